@@ -33,6 +33,7 @@ enum family {
 #include "abi_target.h"
 #include "abi_node.h"
 #include "abi_peer.h"
+#include "abi_hello.h"
 /* clang-format on */
 
 #endif

@@ -96,7 +96,7 @@ struct flow {
 	struct hop hop; /* to the client. The one to the target is that target's own */
 	__u16 asked;	/* when the hop was asked for, see hop_moment() */
 	__u8 answered;	/* half-open: ANSWERED_UNPROVEN, ANSWERED_ANOTHER */
-	__u8 pad;
+	__u8 scales;	/* not 0: the flow is spliced, and "acknowledgment" is its offset; see splice.h */
 };
 WEIR_ASSERT_SIZE(struct flow, 64);
 

@@ -116,9 +116,11 @@ struct event {
 	__u8 protocol;
 	__u8 family;
 	__u8 flags; /* enum flow_flag */
-	__u32 pad;
+	__u32 offset; /* of a spliced flow, else 0 */
+	__u8 scales;  /* as in struct flow */
+	__u8 pad[7];
 };
-WEIR_ASSERT_SIZE(struct event, 104);
+WEIR_ASSERT_SIZE(struct event, 112);
 
 /* The state of the timer that walks the flow table, a slice at a time. */
 struct expiry {

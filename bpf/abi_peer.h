@@ -62,11 +62,12 @@ struct flow_order {
 	__u8 work;     /* enum order_work */
 	__u8 result;   /* enum order_result, written by the program */
 	__u8 heir;     /* whose it is after an ORDER_TURN */
+	__u8 scales;   /* as in struct flow: if not 0, "acknowledgment" counts for every work */
 	/* Of an ORDER_ADOPT: */
 	__u8 state;
 	__u8 flags;
 	__u8 answered;
-	__u8 pad[2];
+	__u8 pad;
 	__u32 index;   /* of its target */
 	__u32 acknowledgment;
 	__u32 pad2;

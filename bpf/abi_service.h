@@ -33,6 +33,7 @@ enum service_flag {
 	SERVICE_PICK_UP = 4,	/* adopt connections that began elsewhere (listeners with a VIP) */
 	SERVICE_SAME_PORT = 8,	/* has several ports, and maybe targets without one: these get the port that the client asked for */
 	SERVICE_REJECT = 16,	/* :when-no-target :reject */
+	SERVICE_SNI = 32,	/* TCP, and has SNI routes */
 };
 
 struct service {

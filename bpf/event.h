@@ -49,6 +49,8 @@ static __always_inline void event_emit(__u8 type, const struct flow *flow, const
 	event->protocol = flow->protocol;
 	event->family = flow->family;
 	event->flags = flags;
+	event->scales = flow->scales;
+	event->offset = flow->scales ? flow->acknowledgment : 0;
 	/* A wakeup costs 765 ns, a record 38. */
 	bpf_ringbuf_submit(event, BPF_RB_NO_WAKEUP);
 }

@@ -88,6 +88,14 @@ struct {
 } routes SEC(".maps");
 
 struct {
+	__uint(type, BPF_MAP_TYPE_HASH);
+	__uint(map_flags, BPF_F_NO_PREALLOC);
+	__uint(max_entries, WEIR_GROUPS);
+	__type(key, struct sni_key);
+	__type(value, struct route);
+} sni_routes SEC(".maps");
+
+struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(map_flags, BPF_F_MMAPABLE);
 	__uint(max_entries, 2 * WEIR_GROUPS);
@@ -235,6 +243,15 @@ struct {
 	__type(key, struct connection_key);
 	__type(value, struct connection_counts);
 } connections SEC(".maps");
+
+/* By proxy. Writer: data path; the node removes those whose proxy has gone. */
+struct {
+	__uint(type, BPF_MAP_TYPE_PERCPU_HASH);
+	__uint(map_flags, BPF_F_NO_PREALLOC);
+	__uint(max_entries, WEIR_GROUPS / 2);
+	__type(key, __u32);
+	__type(value, struct hello_counts);
+} hello_counts SEC(".maps");
 
 /*
  * Limits of new connections, see limit.h: when a bucket will be full again. A client that was not seen for longer than so many

@@ -142,7 +142,7 @@ static __always_inline void record_fetch(__s64 room)
 	struct flow *flow = room < 0 ? NULL : flow_at(room);
 
 	if (flow)
-		flow->pad = 0;
+		flow->asked = 0; /* if it stays after all, its way is asked for again */
 }
 
 static __always_inline void record_clear(struct flow_bucket *bucket, __u32 way)

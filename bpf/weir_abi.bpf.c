@@ -42,6 +42,8 @@ struct abi {
 	struct shadow_owner shadow_owner;
 	struct shadow_state shadow_state;
 	struct flow_order flow_order;
+	struct sni_key sni_key;
+	struct hello_counts hello_counts;
 
 	enum family family;
 	enum direction direction;
@@ -56,6 +58,7 @@ struct abi {
 	enum event_type event_type;
 	enum order_work order_work;
 	enum order_result order_result;
+	enum hello_outcome hello_outcome;
 };
 
 struct abi abi;

@@ -33,6 +33,8 @@ static __always_inline void entry_of(struct entry *entry, const struct flow_orde
 	entry->flow.seen = now;
 	entry->flow.created = now - order->age;
 	entry->flow.owner = order->owner;
+	entry->flow.scales = order->scales;
+	entry->flow.acknowledgment = order->scales ? order->acknowledgment : 0;
 	__builtin_memcpy(entry->flow.proxy, order->proxy, sizeof(order->proxy));
 }
 

@@ -13,6 +13,8 @@ public final class MapShape {
     public static final String SERVICES = "services";
     public static final String RANGES = "ranges";
     public static final String ROUTES = "routes";
+    public static final String SNI_ROUTES = "sni_routes";
+    public static final String HELLO_COUNTS = "hello_counts";
     public static final String GROUPS = "groups";
     public static final String SLOTS = "slots";
     public static final String MEMBERS = "members";
