@@ -128,10 +128,11 @@ struct rewrite {
 	__be16 port;
 	__u16 target;
 	__u8 direction; /* enum direction */
-	__u8 pad;
+	__u8 scales;	/* not 0: the flow is spliced */
 	struct hop hop;
+	__u32 offset;
 };
-WEIR_ASSERT_SIZE(struct rewrite, 44);
+WEIR_ASSERT_SIZE(struct rewrite, 48);
 
 #define FLOW_WAYS 30
 
@@ -191,11 +192,12 @@ struct scratch {
 	struct entry shadowed; /* what a peer says, while entry is asked whether its client has begun anew */
 	struct rewrite rewrite;
 	__s32 place; /* of the confirmed flow that the packet belongs to; -1: it does not */
+	__u32 egress; /* for weir_hello: the hook that has jumped there */
 	__s64 room;  /* for the record of a flow that begins, see room_find() */
 	__u64 word;  /* the first word of that flow's record, which this packet confirms; 0: it does not */
 	struct quote quote;
 };
-WEIR_ASSERT_SIZE(struct scratch, 368);
+WEIR_ASSERT_SIZE(struct scratch, 376);
 
 /* clang-format on */
 

@@ -59,7 +59,12 @@ enum reason {
 	REASON_REJECTED = 44,		/* dropped: as NO_TARGET, NO_TARGET_OF_FAMILY or OWN_CLIENT, and the client was told */
 	REASON_FRAGMENT_EARLY = 45,	/* forwarded: a later fragment that came before its first one, and waited for it */
 	REASON_NO_ROOM = 46,		/* dropped: no flow gives way where one of this client's port could stand */
-	REASON_COUNT = 47,
+	REASON_HELLO_DROPPED = 47,	/* dropped: of a connection that waits for its target, and cannot be used; it is sent again */
+	REASON_CONNECTION_UNKNOWN = 48,	/* dropped: to a listener with SNI routes, which can pick up nothing; the client is told */
+	REASON_TARGET_SILENT = 49,	/* dropped: its hello was read, but no target has answered in time; the client is told */
+	REASON_SYN_ANSWERED = 50,	/* taken: a SYN to a listener with SNI routes */
+	REASON_HELLO_TAKEN = 51,	/* taken: any other packet that ends here while its connection waits for its target */
+	REASON_COUNT = 52,
 };
 
 /* clang-format on */

@@ -252,7 +252,7 @@ __noinline int answer_send(hook_context *context, __u32 length)
 }
 
 /* Answers a packet that is dropped for this reason; what gets no answer is dropped all the same. */
-__noinline int hook_reject(hook_context *context, struct packet *packet, __u32 reason)
+__noinline int reject(hook_context *context, struct packet *packet, __u32 reason)
 {
 	int length, verdict;
 
@@ -264,7 +264,7 @@ __noinline int hook_reject(hook_context *context, struct packet *packet, __u32 r
 	verdict = answer_send(context, length);
 	if (!verdict)
 		return drop_unwritten();
-	count_reason(reason == REASON_ENDED ? REASON_ENDED : REASON_REJECTED);
+	count_reason(reason == REASON_ENDED || reason == REASON_CONNECTION_UNKNOWN ? reason : REASON_REJECTED);
 	return verdict;
 }
 

@@ -62,6 +62,7 @@ static __always_inline int half_open_enter(struct scratch *new, __u8 state, cons
 	int entered;
 
 	entry->flow.state = state;
+	entry->flow.scales = hook_calls() ? SCALES_SAME : 0;
 	entry->flow.seen = now;
 	entry->flow.created = state != FLOW_SYN_SENT ? now : settings->flags & SETTINGS_EVENTS ? microseconds() : 0;
 	entered = record_insert(entry, new->room, now);
@@ -216,6 +217,7 @@ static __always_inline bool leaves_to_target(hook_context *context, struct packe
 enum open_step {
 	OPEN_ON = REASON_COUNT, /* its flow stands in the table, and in the scratch */
 	OPEN_LEFT, /* this hook cannot send the packet, and has noted nothing of it */
+	OPEN_HELLO, /* it is for weir_hello */
 	OPEN_ELSEWHERE, /* another target is needed; without one, this is the reason that was added */
 };
 

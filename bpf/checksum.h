@@ -46,6 +46,17 @@ static __always_inline __u16 checksum_port_delta(const struct flow_key *key, con
 	return (sum & 0xffff) + (sum >> 16);
 }
 
+/* The sum of the pseudo header for so many bytes. Of an IPv4 address the last three words are zero. */
+static __always_inline __u16 checksum_pseudo(const struct flow_key *key, __u32 length)
+{
+	__u64 sum = (__u64)bpf_htons(key->protocol) + bpf_htons(length);
+
+#pragma unroll
+	for (int i = 0; i < 4; i++)
+		sum += (__u64)key->source[i] + key->destination[i];
+	return checksum_fold(sum);
+}
+
 /* HC' = ~(~HC + delta). delta may hold the sum of a few deltas. */
 static __always_inline __u16 checksum_apply(__u16 checksum, __u32 delta)
 {

@@ -26,6 +26,8 @@ static __always_inline void rewrite_fill(struct rewrite *rewrite, const struct f
 	rewrite->port = forward ? flow->port : flow->vip_port;
 	rewrite->target = flow->target;
 	rewrite->direction = direction;
+	rewrite->scales = flow->scales;
+	rewrite->offset = flow->acknowledgment;
 }
 
 static __always_inline void rewrite_entry(struct rewrite *rewrite, const struct entry *entry, __u8 direction)

@@ -63,6 +63,15 @@ static __always_inline bool is_full(const struct expiry *expiry, const struct se
 	return expiry && expiry->flows >= settings->full;
 }
 
+/*
+ * While flows are moved to other maps none ends by its time: it would end in the one table while it lives in the other, or in
+ * both. The rest is bounded, whatever becomes of the process that asked for it.
+ */
+static __always_inline bool is_resting(const struct settings *settings, __u32 now)
+{
+	return settings->resting && settings->resting - now <= REST_SECONDS * settings->hz;
+}
+
 /* So many more, or fewer, records of this node's own flows. */
 static __always_inline void count_flows(struct expiry *expiry, __u8 protocol, __s64 by)
 {

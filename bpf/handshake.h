@@ -5,7 +5,7 @@
 
 #include "flow.h"
 #include "half_open.h"
-#include "parse.h"
+#include "splice.h"
 
 /* What acknowledges the FIN of this packet: the sequence number behind its data, and one more. */
 static __always_inline __u32 behind_fin(const struct packet *packet, const struct tcphdr *tcp)
@@ -19,16 +19,19 @@ static __always_inline bool takes_fin(hook_context *context, const struct packet
 	const struct tcphdr *tcp = packet_at(context, packet->transport, sizeof(*tcp));
 
 	/* Earlier versions have noted no more than three bytes. */
-	return tcp && packet->tcp_flags & TCP_ACK && flow->flags & FLOW_FIN_CLIENT &&
+	return tcp && !flow->scales && packet->tcp_flags & TCP_ACK && flow->flags & FLOW_FIN_CLIENT &&
 	       !((flow->acknowledgment ^ bpf_ntohl(tcp->ack_seq)) & 0xffffff);
 }
 
-/* Notes a FIN of the client, to know whether the target has had it. */
+/*
+ * Notes a FIN of the client, to know whether the target has had it. A spliced flow has its offset there, and need not know: only a
+ * proven handshake replaces it.
+ */
 static __always_inline void note_fin(hook_context *context, const struct packet *packet, struct flow *flow)
 {
 	const struct tcphdr *tcp = packet_at(context, packet->transport, sizeof(*tcp));
 
-	if (tcp && packet->tcp_flags & TCP_FIN)
+	if (tcp && packet->tcp_flags & TCP_FIN && !flow->scales)
 		flow->acknowledgment = behind_fin(packet, tcp);
 }
 
@@ -87,7 +90,7 @@ static __always_inline bool client_confirms(hook_context *context, const struct 
 		return false;
 	}
 	return entry->flow.state == FLOW_GUEST ||
-	       (entry->flow.state == FLOW_SYN_RECEIVED && completes_handshake(context, packet, entry));
+	       (entry->flow.state == FLOW_SYN_RECEIVED && !entry->flow.scales && completes_handshake(context, packet, entry));
 }
 
 static __always_inline bool is_picked_up(__u8 state)
@@ -148,7 +151,7 @@ static __always_inline bool target_confirms(hook_context *context, const struct 
 		return false;
 	}
 	if (packet->tcp_flags & TCP_SYN) {
-		if (tcp && entry->flow.state != FLOW_GUEST) {
+		if (tcp && entry->flow.state != FLOW_GUEST && !entry->flow.scales) {
 			if (entry->flow.state == FLOW_SYN_SENT && entry->flow.created)
 				entry->flow.created = microseconds() - entry->flow.created;
 			entry->flow.acknowledgment = bpf_ntohl(tcp->seq) + 1;

@@ -175,6 +175,12 @@ static __always_inline bool quote_rewrite(hook_context *context, const struct pa
 	return true;
 }
 
+/* A target believes an error only if it quotes a sequence number of its own (RFC 5927 section 4.1). Returns the delta. */
+__noinline int quote_splice(hook_context *context, __u32 transport, __u32 offset)
+{
+	return checksum_fold((__u32)splice_edge(context, transport + offsetof(struct tcphdr, seq), offset));
+}
+
 /* pseudo_delta: of what ICMPv6 counts of the outer header. */
 static __always_inline bool icmp_fix_checksum(hook_context *context, const struct packet *packet, __u32 delta,
 					      __u32 pseudo_delta)
@@ -198,7 +204,8 @@ static __always_inline bool icmp_rewrite(hook_context *context, const struct pac
 	bool forward = rewrite->direction == DIRECTION_FORWARD, v6 = packet->family == FAMILY_V6;
 	/* An error by a router on the way keeps its own source. */
 	bool outer = forward || same_address(packet->key.source, quote->key.source);
-	__u32 port_delta = checksum_port_delta(&quote->key, rewrite);
+	__u32 port_delta = checksum_port_delta(&quote->key, rewrite) +
+ (forward && rewrite->scales ? quote_splice(context, quote->transport, rewrite->offset) : 0);
 	__u32 both = rewrite->address_delta + port_delta;
 	/* In an IPv4 quote, address and header checksum cancel out. */
 	__u32 delta = port_delta + (v6 ? rewrite->address_delta : 0);

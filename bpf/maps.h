@@ -61,6 +61,21 @@ struct {
 	__type(value, struct waiting_line);
 } waiting_lines SEC(".maps");
 
+/* weir_hello, once there are SNI routes. Writer: the node. */
+struct {
+	__uint(type, BPF_MAP_TYPE_PROG_ARRAY);
+	__uint(max_entries, 1);
+	__uint(key_size, sizeof(__u32));
+	__uint(value_size, sizeof(__u32));
+} hello_program SEC(".maps");
+
+struct {
+	__uint(type, BPF_MAP_TYPE_ARRAY);
+	__uint(max_entries, 1);
+	__type(key, __u32);
+	__type(value, struct hello_state);
+} hello_state SEC(".maps");
+
 /* Writer: the engine's thread, like all that follow up to the counters. */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);

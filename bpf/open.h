@@ -69,6 +69,8 @@ static __always_inline bool open_reply(hook_context *context, struct packet *pac
 	entry_describe(entry, packet->family, &packet->key, BY_TARGET);
 	if (!record_read(entry, BY_TARGET, HALF_OPEN, now))
 		return false;
+	if (!HOOK_BINDS && is_binding(&entry->flow))
+		return true;
 	if (is_of_another(packet, entry)) {
 		if (!(entry->flow.answered & ANSWERED_ANOTHER)) {
 			entry->flow.answered |= ANSWERED_ANOTHER;
@@ -123,6 +125,8 @@ static __always_inline int open_forward(hook_context *context, struct packet *pa
 
 	if (service && !(service->flags & SERVICE_PICK_UP) && is_for_many(context, packet))
 		return REASON_NOT_UNICAST;
+	if (!HOOK_BINDS && service && service->flags & SERVICE_SNI)
+		return OPEN_HELLO;
 	entry_describe(&new->entry, packet->family, &packet->key, BY_VIP);
 	if ((!opens || !service) && record_read(&new->entry, BY_VIP, HALF_OPEN, now))
 		return OPEN_ON;
@@ -132,6 +136,8 @@ static __always_inline int open_forward(hook_context *context, struct packet *pa
 		return REASON_ENDED;
 	if (!opens && !(service->flags & SERVICE_PICK_UP))
 		return REASON_NO_FLOW;
+	if (HOOK_BINDS && !opens && service->flags & SERVICE_SNI)
+		return REASON_CONNECTION_UNKNOWN;
 	step = half_open_begin(context, packet, service, settings, now, new);
 	/* Datagrams that have their target keep it, whatever has become of the others. */
 	return step < OPEN_ON && step != REASON_REPLY_TAKEN && !is_opening(packet) &&
@@ -151,6 +157,8 @@ __noinline int open_on(hook_context *context, struct packet *packet, __u32 now)
 	if (!packet || !settings || !new)
 		return REASON_NOT_SERVICE;
 	entry = &new->entry;
+	if (!HOOK_BINDS && entry->flow.scales && (is_binding(&entry->flow) || is_opening(packet)))
+		return OPEN_HELLO; /* its listener has lost the last SNI route since */
 	rewrite_entry(&new->rewrite, entry, DIRECTION_FORWARD);
 	route(context, packet, &new->rewrite, NULL, settings, now);
 	if (packet->flags & PACKET_LATER_FRAGMENT || hook_leaves(packet, &new->rewrite.hop))

@@ -23,10 +23,18 @@
 #define poison(place) ((void)(place))
 #endif
 
+/* Only weir_hello.bpf.c binds connections late, and has its own of these. */
+#ifndef HOOK_BINDS
+#define HOOK_BINDS 0
+#define hook_calls() false
+#define hook_route() NULL
+#endif
+
 enum tcp_flag {
 	TCP_FIN = 1,
 	TCP_SYN = 2,
 	TCP_RST = 4,
+	TCP_PSH = 8,
 	TCP_ACK = 16,
 	TCP_TELLING = TCP_FIN | TCP_SYN | TCP_RST, /* any of these may change a flow */
 };
@@ -71,6 +79,19 @@ static __always_inline __u32 elapsed(__u32 from, __u32 to)
 
 	return passed < 0 ? 0 : passed;
 }
+
+static __always_inline __u32 lesser(__u32 one, __u32 other)
+{
+	return one < other ? one : other;
+}
+
+/* The same with a constant, so that every verifier sees the bound: the compiler would compare a copy, or not at all. */
+#define at_most(number, most) \
+	({ \
+		__u64 bounded = (number); \
+		asm volatile("if %0 <= %1 goto +1; %0 = %1" : "+r"(bounded) : "i"(most)); \
+		bounded; \
+	})
 
 static __always_inline bool same_address(const __be32 *left, const __be32 *right)
 {

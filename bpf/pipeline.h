@@ -13,7 +13,7 @@
 /*
  * What becomes of a known flow when its client's port opens a connection. One that the target has ended is replaced. Else the
  * SYN may be forged, and must not end or move the flow. It goes to the flow's target, if that takes connections. If not, or if
- * the flow has been silent for long, a target is chosen afresh, and the new connection stays half open beside it until its
+ * the flow is spliced or was silent for long, a target is chosen afresh, and the new connection stays half open beside it until its
  * handshake is complete; see yields(). 0: the SYN is handled as if there were no flow.
  */
 static __always_inline int reopen(struct packet *packet, __u32 place, struct flow *flow,
@@ -25,7 +25,9 @@ static __always_inline int reopen(struct packet *packet, __u32 place, struct flo
 		flow_finish(place, flow, 0, settings, now);
 		return 0;
 	}
-	if (!may_serve(packet, flow->target, late ? SERVES_AFRESH : SERVES_NEW)) {
+	if (hook_calls()) /* sent again while another CPU confirmed it */
+		return 1;
+	if (flow->scales || !may_serve(packet, flow->target, late ? SERVES_AFRESH : SERVES_NEW)) {
 		flow_flag(flow, FLOW_CONTESTED, 0);
 		return 0;
 	}
@@ -85,8 +87,12 @@ __noinline int yields(hook_context *context, struct packet *packet, __u32 place,
 	struct scratch *new = scratch_find();
 	struct flow *flow = flow_at(place);
 
-	if (!packet || !flow || !settings || !new || !(flow->flags & FLOW_CONTESTED) || is_opening(packet) ||
+	if (!packet || !flow || !settings || !new || !(flow->flags & FLOW_CONTESTED || is_opening(packet)) ||
 	    new->rewrite.direction != DIRECTION_FORWARD)
+		return 0;
+	if (is_for_sni(packet))
+		return !HOOK_BINDS;
+	if (is_opening(packet))
 		return 0;
 	if (!is_begun_anew(context, packet, now)) {
 		if (flow_find(&new->entry, BY_VIP, HALF_OPEN, now) < 0)
@@ -158,7 +164,7 @@ __noinline int follow(hook_context *context, struct packet *packet, __u32 now)
 	plain = !(packet->tcp_flags & TCP_TELLING);
 	if (is_telling(packet, state) && hook_hides_tags(packet))
 		return 0;
-	if (state != FLOW_ESTABLISHED && !forward && is_past(packet, flags, new, now))
+	if ((state != FLOW_ESTABLISHED || (flags & FLOW_CONTESTED && flow->scales)) && !forward && is_past(packet, flags, new, now))
 		return 0;
 	if (state == FLOW_SILENT && !(packet->tcp_flags & (TCP_SYN | TCP_RST)))
 		flow_wake(place, flow, settings, now);
@@ -229,7 +235,7 @@ __noinline int open_flow(hook_context *context, struct packet *packet, __u32 now
 		found = open_reply(context, packet, settings, now, new) ||
 			(shadows && promote_reply(context, packet, settings, now, new));
 	if (found)
-		return REASON_NONE;
+		return !HOOK_BINDS && is_binding(&new->entry.flow) ? OPEN_HELLO : REASON_NONE;
 	if (hook_is_egress(packet) || !to_listener_port(&packet->key) ||
 	    cannot_be_vip(settings, packet->key.destination))
 		return REASON_NOT_SERVICE;
@@ -270,6 +276,8 @@ static __always_inline int balance(hook_context *context, struct packet *packet)
 			reason = open_elsewhere(packet, new, reason - OPEN_ELSEWHERE, now);
 		if (reason == OPEN_ON)
 			reason = open_on(context, packet, now);
+		if (!HOOK_BINDS && reason == OPEN_HELLO)
+			return HOOK_TO_HELLO;
 		if (reason == OPEN_LEFT)
 			return hook_pass(REASON_NONE);
 		forward = new->rewrite.direction == DIRECTION_FORWARD;

@@ -12,6 +12,14 @@
 #include "open.h"
 #include "peer.h"
 
+/* Whether a client's packet is for a listener with SNI routes. There, only weir_hello can tell whether it begins a connection. */
+__noinline int is_for_sni(struct packet *packet)
+{
+	const struct service *service = packet ? service_find(packet) : NULL;
+
+	return service && service->flags & SERVICE_SNI;
+}
+
 /*
  * Whether a packet of a client belongs to a flow that it has begun here since. A connection that was picked up without an
  * answer did not begin here: the peer knows its target, the hash only guessed it.
@@ -27,6 +35,8 @@ __noinline int is_begun_anew(hook_context *context, struct packet *packet, __u32
 	if (!record_read(&new->entry, BY_VIP | QUOTED, HALF_OPEN, now))
 		return 0;
 	state = new->entry.flow.state;
+	if (new->entry.flow.scales) /* a cookie has proven it */
+		return 1;
 	if (packet->tcp_flags & TCP_RST && (state == FLOW_SYN_SENT || state == FLOW_SYN_RECEIVED))
 		return 1;
 	if (state == FLOW_SYN_SENT)
@@ -45,7 +55,7 @@ static __always_inline int promote_forward(hook_context *context, struct packet 
 	int known = shadow_find(&new->shadowed, &packet->key, packet->family, BY_VIP);
 	bool udp = packet->key.protocol == IPPROTO_UDP;
 
-	if (known == SHADOW_MISSING || is_begun_anew(context, packet, now))
+	if (known == SHADOW_MISSING || (!HOOK_BINDS && is_for_sni(packet)) || is_begun_anew(context, packet, now))
 		return REASON_NONE;
 	if (known == SHADOW_STRAY) /* no other target knows the connection; a datagram it may */
 		return udp ? REASON_NONE : REASON_NO_TARGET;

@@ -15,7 +15,7 @@ __noinline int is_rejected(struct packet *packet, int reason)
 	const struct service *service;
 	struct choice choice;
 
-	if (reason == REASON_ENDED)
+	if (reason == REASON_ENDED || reason == REASON_CONNECTION_UNKNOWN)
 		return 1;
 	if (!packet || !settings ||
 	    (reason != REASON_NO_TARGET && reason != REASON_NO_TARGET_OF_FAMILY && reason != REASON_OWN_CLIENT))

@@ -6,8 +6,7 @@
 #ifndef WEIR_REWRITE_H
 #define WEIR_REWRITE_H
 
-#include "checksum.h"
-#include "parse.h"
+#include "splice.h"
 
 /* An address of the IP header and what follows from it; for a routed packet also one hop less. */
 static __always_inline bool rewrite_network(hook_context *context, const struct packet *packet, bool destination,
@@ -81,9 +80,12 @@ static __always_inline bool rewrite_hops(hook_context *context, const struct pac
 	return true;
 }
 
-/* Address, port and checksums, and what a router writes. False: the packet is not whole and must not leave. */
+/*
+ * Address, port and checksums, and what a router writes. False: the packet is not whole and must not leave.
+ * spliced: the delta of what splice.h has changed.
+ */
 static __always_inline bool rewrite_packet(hook_context *context, const struct packet *packet,
-					   const struct rewrite *rewrite, bool routed)
+					   const struct rewrite *rewrite, bool routed, __u32 spliced)
 {
 	bool destination = rewrite->direction == DIRECTION_FORWARD;
 	struct udphdr *ports; /* TCP has its ports in the same places */
@@ -101,7 +103,7 @@ static __always_inline bool rewrite_packet(hook_context *context, const struct p
 	if (!ports)
 		return false;
 	rewrite_port(ports, destination, rewrite->port);
-	return hook_fix_checksum(context, packet, rewrite->address_delta, checksum_port_delta(&packet->key, rewrite));
+	return hook_fix_checksum(context, packet, rewrite->address_delta, checksum_port_delta(&packet->key, rewrite) + spliced);
 }
 
 #endif

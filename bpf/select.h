@@ -112,14 +112,13 @@ static __always_inline int select_slot(const struct packet *packet, const struct
 				       const struct settings *settings, struct choice *choice)
 {
 	__u32 flags = service->flags, number = service->group;
+	const struct route *route = hook_route();
 
-	if (flags & SERVICE_ROUTES) {
-		struct route *route = route_find(service->proxy, packet);
-
-		if (route) {
-			number = route->group;
-			flags = route->flags;
-		}
+	if (!route && flags & SERVICE_ROUTES)
+		route = route_find(service->proxy, packet);
+	if (route) {
+		number = route->group;
+		flags = route->flags;
 	}
 	choice->slice = group_slice(number, packet->family);
 	if (!choice->slice.size) {

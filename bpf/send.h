@@ -21,6 +21,11 @@ static __always_inline void mark_sent(hook_context *context)
 	context->cb[1] = SENT_SECOND;
 }
 
+static __always_inline void mark_unsent(hook_context *context)
+{
+	context->cb[0] = 0;
+}
+
 static __always_inline bool is_sent(const hook_context *context)
 {
 	return context->cb[0] == SENT_FIRST && context->cb[1] == SENT_SECOND;
@@ -165,7 +170,7 @@ static __always_inline int hook_send(hook_context *context, struct packet *packe
 		return refuse(obstacle);
 	if (is_routed(packet, obstacle) && !take_tag_off(context, packet))
 		return drop_unwritten();
-	if (!rewrite_packet(context, packet, rewrite, is_routed(packet, obstacle)))
+	if (!rewrite_packet(context, packet, rewrite, is_routed(packet, obstacle), splice(context, packet, rewrite)))
 		return drop_unwritten();
 	return leave(context, packet, rewrite, obstacle);
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The types of abi.h and the maps of maps.h, for the node: it reads this object's BTF, and never loads it into the kernel.
+ * The types of abi.h and the maps of maps.h and hello_maps.h, for the node: it reads this object's BTF, and never loads it into the kernel.
  * The programs' own BTF is not enough. clang writes there only what a map, a variable or a function that is not inlined names:
  * no enum, and not struct event.
  */
-#include "maps.h"
+#include "hello_maps.h"
 
 /* Every struct and enum of abi.h, each under its own name. The hash that names the directory of pins is taken in this order. */
 struct abi {
@@ -44,6 +44,15 @@ struct abi {
 	struct flow_order flow_order;
 	struct sni_key sni_key;
 	struct hello_counts hello_counts;
+	struct hello_state hello_state;
+	struct arrival arrival;
+	struct segment segment;
+	struct hello_reader hello_reader;
+	struct span span;
+	struct hello hello;
+	struct hello_set hello_set;
+	struct least_mss least_mss;
+	struct hello_scratch hello_scratch;
 
 	enum family family;
 	enum direction direction;

@@ -142,15 +142,6 @@ __noinline int bucket_examine(__u32 number, __u32 now)
 	return 0;
 }
 
-/*
- * While flows are moved to other maps none ends by its time: it would end in the one table while it lives in the other, or in
- * both. The rest is bounded, whatever becomes of the process that asked for it.
- */
-static __always_inline bool is_resting(const struct settings *settings, __u32 now)
-{
-	return settings->resting && settings->resting - now <= REST_SECONDS * settings->hz;
-}
-
 static __always_inline __u64 pause(const struct settings *settings)
 {
 	__s64 pause = settings->buckets ? ROUND_NS * SLICE / settings->buckets : LONGEST_NS;

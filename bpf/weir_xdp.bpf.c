@@ -94,6 +94,9 @@ static __always_inline int hook_reject(hook_context *context, const struct packe
 	return XDP_PASS;
 }
 
+/* weir_ingress hands it on to weir_hello. */
+#define HOOK_TO_HELLO XDP_PASS
+
 #define HOOK_MAY_LEAVE 1
 
 /* Whether a packet cannot leave by this hop from here. */
@@ -110,13 +113,13 @@ static __always_inline bool hook_hides_tags(const struct packet *packet)
 	return is_odd_link(packet->interface) && link_is(packet->interface, LINK_UNTAGS);
 }
 
-static __always_inline int hook_send(hook_context *context, struct packet *packet, const struct rewrite *rewrite,
+static __always_inline int hook_send(hook_context *context, struct packet *packet, struct rewrite *rewrite,
 				     int place, const struct settings *settings)
 {
 	if (hook_leaves(packet, &rewrite->hop))
 		return XDP_PASS;
 	count_packet(packet, rewrite, place, settings);
-	if (!rewrite_packet(context, packet, rewrite, true)) {
+	if (!rewrite_packet(context, packet, rewrite, true, splice(context, packet, rewrite))) {
 		count_reason(REASON_REWRITE_FAILED);
 		return XDP_DROP;
 	}
@@ -155,7 +158,7 @@ static __always_inline int carry(hook_context *context, struct packet *packet, c
 	struct flow *flow = flow_soon(&spot, &ends, side, v6);
 	const struct flow_addresses *addresses = v6 && flow ? (const void *)flow + LINE : NULL;
 	struct target_counters *counters;
-	__u32 now = bpf_jiffies64();
+	__u32 now = bpf_jiffies64(), spliced = 0;
 	struct rewrite rewrite;
 
 	if (!flow || now - flow->seen >= settings->hz ||
@@ -174,11 +177,18 @@ static __always_inline int carry(hook_context *context, struct packet *packet, c
 		return -1;
 	}
 	if (hook_leaves(packet, &rewrite.hop) ||
-	    !flow_stays(flow, ends.first, rewrite.address[v6 ? 3 : 0] + rewrite.port + rewrite.target))
+	    !flow_stays(flow, ends.first, rewrite.address[v6 ? 3 : 0] + rewrite.port + rewrite.target + rewrite.offset + rewrite.scales))
 		return -1;
+	if (rewrite.scales) {
+		struct tcphdr *tcp = packet_at(context, ETH_HLEN + (v6 ? sizeof(struct ipv6hdr) : sizeof(struct iphdr)), sizeof(*tcp));
+
+		if (!tcp || (forward && tcp->doff * 4 > sizeof(*tcp))) /* may have SACK blocks */
+			return -1;
+		spliced = splice_header(tcp, &rewrite, forward);
+	}
 	counters->packets[!forward]++;
 	counters->bytes[!forward] += packet->bytes;
-	if (!rewrite_packet(context, packet, &rewrite, true)) {
+	if (!rewrite_packet(context, packet, &rewrite, true, spliced)) {
 		count_reason(REASON_REWRITE_FAILED);
 		return XDP_DROP;
 	}
@@ -242,12 +252,8 @@ static __always_inline bool is_unfinished(hook_context *context, const struct pa
 {
 	const __sum16 *check = checksum_of(context, packet);
 	__u32 length = packet->bytes - (packet->transport - packet->network);
-	__u64 sum = (__u64)bpf_htons(packet->key.protocol) + bpf_htons(length);
 
-#pragma unroll
-	for (int i = 0; i < 4; i++) /* of an IPv4 address the last three words are zero */
-		sum += (__u64)packet->key.source[i] + packet->key.destination[i];
-	return check && *check == checksum_fold(sum);
+	return check && *check == checksum_pseudo(&packet->key, length);
 }
 
 /* For packets from a wire: each is complete and has its checksum. */

@@ -27,8 +27,8 @@
 #define LOG_STATISTICS 4
 #define LOG_REASONS 1
 
-static const char *const object_names[] = { "weir_xdp", "weir_tc", "weir_expire", "weir_order" };
-#define OBJECTS 4
+static const char *const object_names[] = { "weir_xdp", "weir_tc", "weir_expire", "weir_order", "weir_hello" };
+#define OBJECTS 5
 static struct bpf_object *objects[OBJECTS];
 static char log_text[LOG_SIZE];
 static int failures;

@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -29,6 +30,11 @@ public final class BpfObjects implements AutoCloseable {
     public static final String WAIT = "weir_wait";
     public static final String EXPIRE = "weir_expire";
     public static final String ORDER = "weir_order";
+    public static final String HELLO = "weir_hello";
+    public static final String TICK = "weir_tick";
+
+    /** An object that is not looked at before one of its programs is asked for: its own maps are large. */
+    private static final String HELLO_OBJECT = "weir_hello";
 
     /**
      * An object whose programs are loaded when they are asked for. An interface needs one of them or none, and the kernel takes longer to
@@ -44,12 +50,14 @@ public final class BpfObjects implements AutoCloseable {
             "weir_expire",
             List.of(EXPIRE),
             "weir_order",
-            List.of(ORDER));
+            List.of(ORDER),
+            HELLO_OBJECT,
+            List.of(HELLO, TICK));
 
     /** Runs a TC program that ignores its packet, the smallest that the kernel takes. */
     static final TestRun RUN = TestRun.packet(new byte[64]);
 
-    private final Map<String, BpfMap> maps = new HashMap<>();
+    private final Map<String, BpfMap> maps = new ConcurrentHashMap<>();
     private final Map<String, BpfProgram> programs = new LinkedHashMap<>();
     private final ObjectFiles files;
     private final Sizes sizes;
@@ -79,8 +87,11 @@ public final class BpfObjects implements AutoCloseable {
         BpfObjects objects = new BpfObjects(files, sizes);
         try {
             existing.forEach((name, map) -> objects.maps.put(name, map.duplicate()));
-            files.elf()
-                    .forEach((name, elf) -> objects.add(name, elf, name.equals(BY_NEED) ? List.of() : programs(name)));
+            files.elf().forEach((name, elf) -> {
+                if (!name.equals(HELLO_OBJECT)) {
+                    objects.add(name, elf, name.equals(BY_NEED) ? List.of() : programs(name));
+                }
+            });
             return objects;
         } catch (RuntimeException failed) {
             objects.close();
@@ -114,6 +125,9 @@ public final class BpfObjects implements AutoCloseable {
         }
         if (!programs.containsKey(name) && programs(BY_NEED).contains(name)) {
             add(BY_NEED, Objects.requireNonNull(files.elf().get(BY_NEED)), List.of(name));
+        }
+        if (!programs.containsKey(name) && programs(HELLO_OBJECT).contains(name)) {
+            add(HELLO_OBJECT, Objects.requireNonNull(files.elf().get(HELLO_OBJECT)), programs(HELLO_OBJECT));
         }
         BpfProgram program = programs.get(name);
         if (program == null) {

@@ -44,7 +44,7 @@ public final class Detach {
                 held.present().forEach((name, index) -> takeFilters(name, index, done));
             }
             takeClsact(record, done);
-            WaitingLine.remove(record).ifPresent(done::add);
+            done.addAll(WaitingLine.remove(record));
             pins.removeAll().forEach(directory -> done.add("removed " + directory));
             done.addAll(new Sysctls(record).restore());
             releaseNextHops(record, done);

@@ -45,8 +45,10 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
     private final HostTables host;
     private final LostFrames lost;
     private final WaitingLine waiting;
+    private final WaitingLine tick;
     private final ShadowTargets shadowTargets;
     private final List<String> hostChanges = new ArrayList<>();
+    private boolean bindsLate;
     private boolean balancesIpv6;
     private boolean balancesLoopback;
 
@@ -66,7 +68,12 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
         }
         this.host = new HostTables(loaded.objects()::map);
         this.lost = LostFrames.watch(loaded.objects()::map);
-        this.waiting = new WaitingLine(record, loaded.objects());
+        this.waiting = new WaitingLine(WaitingLine.Use.FRAGMENTS, record, loaded.objects());
+        waiting.open();
+        this.tick = new WaitingLine(WaitingLine.Use.TICK, record, loaded.objects());
+        if (loaded.objects().maps().containsKey(MapShape.HELLOS)) {
+            bindLate();
+        }
         this.shadowTargets = new ShadowTargets(loaded.objects()::map, tables.targets(), System::nanoTime);
         networkChanged();
     }
@@ -133,6 +140,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
         KernelErrors.translate(() -> {
             attachments.lookAgain(this::withhold);
             waiting.repair();
+            tick.repair();
             lookAround();
             return true;
         });
@@ -222,6 +230,17 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
      */
     public OwnFlows ownFlows(Supplier<Map<Integer, String>> proxyNames) {
         return new OwnFlowTable(loaded.objects()::map, loaded.jiffies(), new ProxyNames(proxyNames), counters);
+    }
+
+    /** What SNI routes need, before a listener has the first. */
+    private void bindLate() {
+        if (bindsLate) {
+            return;
+        }
+        DelayedBinding.start(loaded.objects());
+        new PinDirectory(settings.pinPath()).sets().add(loaded.objects().maps());
+        tick.open();
+        bindsLate = true;
     }
 
     private void attach(String name, Image.Hook hook) {

@@ -86,6 +86,7 @@ record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffies jiffi
                     MapShape.TOTALS,
                     MapShape.SETTINGS,
                     MapShape.EXPIRY,
+                    MapShape.HELLO_PROGRAM,
                     MapShape.TARGET_COUNTERS,
                     MapShape.CONNECTIONS,
                     MapShape.SHADOW_STATE,

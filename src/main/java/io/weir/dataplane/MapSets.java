@@ -83,6 +83,15 @@ final class MapSets {
         maps.forEach((name, map) -> map.pin(making.resolve(name)));
     }
 
+    /** Adds maps to the set that is in force, as far as it lacks them. */
+    void add(Map<String, BpfMap> maps) {
+        maps.forEach((name, map) -> {
+            if (!Files.exists(inForce().resolve(name))) {
+                map.pin(inForce().resolve(name));
+            }
+        });
+    }
+
     /** Marks the new set as complete: programs may use it. */
     void announce() {
         rename(inForce().resolveSibling(AbiCheck.hash() + MAKING), next());

@@ -42,9 +42,20 @@ public final class MapShape {
     public static final String ORDER_SCRATCH = "order_scratch";
     public static final String EVENTS = "events";
     public static final String EVENTS_LOST = "events_lost";
+    public static final String HELLO_PROGRAM = "hello_program";
+    public static final String HELLO_STATE = "hello_state";
+    public static final String HELLO_SETS = "hello_sets";
+    public static final String HELLOS = "hellos";
+    public static final String LEAST_MSS = "least_mss";
+    public static final String HELLO_SCRATCH = "hello_scratch";
 
-    /** Every map, in the order of maps.h. */
-    public static final List<Btf.MapDeclaration> ALL = Abi.TYPES.maps();
+    /** The maps of hello_maps.h, which only a data path with SNI routes has. */
+    static final List<String> OF_HELLOS = List.of(HELLO_SETS, HELLOS, LEAST_MSS, HELLO_SCRATCH);
+
+    /** Every map of maps.h, in its order. */
+    public static final List<Btf.MapDeclaration> ALL = Abi.TYPES.maps().stream()
+            .filter(map -> !OF_HELLOS.contains(map.name()))
+            .toList();
 
     private MapShape() {}
 }

@@ -1,7 +1,6 @@
 package io.weir.dataplane;
 
 import io.weir.libbpf.BpfMap;
-import io.weir.libbpf.Btf;
 import io.weir.libbpf.MapInfo;
 
 /**
@@ -21,8 +20,7 @@ record MemoryEstimate(long now, long full) {
     static MemoryEstimate of(BpfObjects objects) {
         long now = 0;
         long full = 0;
-        for (Btf.MapDeclaration shape : MapShape.ALL) {
-            BpfMap map = objects.map(shape.name());
+        for (BpfMap map : objects.maps().values()) {
             long buckets =
                     isHash(map) ? (long) BUCKET_BYTES * powerOfTwo(map.info().maxEntries()) : 0;
             boolean preallocated = (map.info().flags() & MapInfo.NO_PREALLOC) == 0;

@@ -33,6 +33,7 @@ final class Migration {
             MapShape.TOTALS,
             MapShape.SCRATCH,
             MapShape.ANSWERS,
+            MapShape.HELLO_PROGRAM,
             MapShape.WAITING_LINES,
             MapShape.FRAGMENTS,
             MapShape.SOURCE_LIMITS,

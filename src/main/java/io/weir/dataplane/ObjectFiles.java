@@ -15,7 +15,7 @@ import java.util.Map;
  */
 public record ObjectFiles(Map<String, byte[]> elf) {
 
-    public static final List<String> NAMES = List.of("weir_xdp", "weir_tc", "weir_expire", "weir_order");
+    public static final List<String> NAMES = List.of("weir_xdp", "weir_tc", "weir_expire", "weir_order", "weir_hello");
 
     /** The folder of the class path that has the program's own objects. */
     static final String SHIPPED = "/bpf";

@@ -50,14 +50,21 @@ public enum Reason {
     REDIRECT_LOST(Verdict.DROPPED),
     REJECTED(Verdict.DROPPED),
     FRAGMENT_EARLY(Verdict.FORWARDED),
-    NO_ROOM(Verdict.DROPPED);
+    NO_ROOM(Verdict.DROPPED),
+    HELLO_DROPPED(Verdict.DROPPED),
+    CONNECTION_UNKNOWN(Verdict.DROPPED),
+    TARGET_SILENT(Verdict.DROPPED),
+    SYN_ANSWERED(Verdict.TAKEN),
+    HELLO_TAKEN(Verdict.TAKEN);
 
     /** What happened to the packet. */
     public enum Verdict {
         FORWARDED,
         PASSED,
         PASSED_REWRITTEN,
-        DROPPED;
+        DROPPED,
+        /** It has ended at this host, which speaks for a target that is not known yet. */
+        TAKEN;
 
         /** The name in metrics and status. */
         public String text() {

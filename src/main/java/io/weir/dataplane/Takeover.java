@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Replaces attached programs with newly loaded ones. If some maps are new, flows are moved from the earlier ones in steps. The
@@ -92,7 +93,7 @@ final class Takeover {
     }
 
     private Jiffies run(MapSets.Opened own, Set<String> adopted, List<MapSets.Opened> others, FlowOrders orders) {
-        boolean isNew = adopted.size() < MapShape.ALL.size();
+        boolean isNew = MapShape.ALL.stream().anyMatch(shape -> !adopted.contains(shape.name()));
         List<MapSets.Opened> sources = sources(own, others, isNew);
         if (isNew && !sources.isEmpty()) {
             requireRoom(sources.getLast());
@@ -101,6 +102,11 @@ final class Takeover {
         }
         Jiffies jiffies = clock(own.maps(), adopted);
         attachments.loadPrograms();
+        boolean binds = Stream.concat(Stream.of(own), sources.stream())
+                .anyMatch(set -> set.maps().containsKey(MapShape.HELLOS));
+        if (binds) {
+            objects.program(BpfObjects.HELLO);
+        }
         if (isNew) {
             sets.make(objects.maps());
             steps.after(Step.MADE);
@@ -108,6 +114,9 @@ final class Takeover {
         long began = now();
         rest(sources, jiffies);
         copy(sources, isNew, jiffies, orders);
+        if (binds) {
+            DelayedBinding.start(objects); // with the secret that was copied
+        }
         begin(jiffies);
         rest(sources, jiffies);
         if (isNew) {

@@ -131,7 +131,7 @@ class AbiCheckTest {
                         .filter(field -> field.getType() == String.class)
                         .map(field -> value(MapShape.class, field.getName())))
                 .containsExactlyInAnyOrderElementsOf(
-                        MapShape.ALL.stream().map(Btf.MapDeclaration::name).toList());
+                        Abi.TYPES.maps().stream().map(Btf.MapDeclaration::name).toList());
     }
 
     @Test

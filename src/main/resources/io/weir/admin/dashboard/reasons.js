@@ -47,6 +47,11 @@ export const REASONS = {
   redirect_lost: ['warn', 'A card did not take frames: its queue is full, or it refuses them. See its ring sizes.'],
   other_station: [null, 'Frames for another host’s MAC, on a card or switch that shows them all. Left alone.'],
   reply_by_stack: [null, 'Replies with IP options, tags or no free way: the kernel carries these, slower.'],
+  syn_answered: [null, 'Connections to a proxy with SNI routes begin. Far more than hellos: a flood.'],
+  hello_taken: [null, 'Packets of connections that wait for their target: a few for each.'],
+  hello_dropped: [null, 'Packets that came too early or damaged while their connection waited for its target. They are sent again.'],
+  connection_unknown: ['warn', 'Packets to a proxy with SNI routes, of connections that this node does not know. Their clients were told.'],
+  target_silent: ['bad', 'Hellos were read, but no target answered in time: see the health of the routes’ targets.'],
 };
 
 /** Of a reason that is newer than this page: what is dropped is trouble. */
