@@ -30,15 +30,22 @@ check_layouts() {
         die "bpf/abi.h and its parts are not as they should be: clang's words are above"
 }
 
+# All sources at once: two of them take nearly all the time.
 compile_bpf_directory() {
-    local from=$1 to=$2 source
+    local from=$1 to=$2 source compiler sources=() failed=
     shift 2
     mkdir -p "$to"
     for source in "$from"/*.bpf.c; do
         [[ -e $source ]] || continue
-        bpf_clang -O2 -g -mcpu=v3 "$@" -c "$source" -o "$to/$(basename "${source%.c}").o" ||
-            die "$source does not compile; clang's words are above"
+        bpf_clang -O2 -g -mcpu=v3 "$@" -c "$source" -o "$to/$(basename "${source%.c}").o" 2>"$to/${source##*/}.log" &
+        sources[$!]=$source
     done
+    for compiler in "${!sources[@]}"; do
+        wait "$compiler" || failed=${failed:-${sources[compiler]}}
+    done
+    [[ -z $failed ]] || cat "$to/${failed##*/}.log" >&2 # a mistake in a header is said once
+    rm -f "$to"/*.bpf.c.log
+    [[ -z $failed ]] || die "$failed does not compile; clang's words are above"
 }
 
 # The machine's own include directory: linux/types.h wants asm/types.h, which clang does not look for with -target bpf. Objects name

@@ -47,10 +47,12 @@ is_stale() {
     [[ ! -e $stamp || -n $(find "${sources[@]}" -newer "$stamp" -print -quit 2>/dev/null) ]]
 }
 
+# A function that is named runs beside the training, if there is one.
+# shellcheck disable=SC2120 # most callers name none
 build_program() {
     is_stale .built "$ROOT/src/main" "$ROOT/src/bench/bpf" || return 0
     need_packages "${BUILD_PACKAGES[@]}"
-    alone build_program_now
+    alone build_program_now "${1:-true}"
 }
 
 build_program_now() {
@@ -60,12 +62,16 @@ build_program_now() {
     say "building the node"
     maven compile
     copy_libraries
-    archive
+    make_jar
+    "$1" &
+    local beside=$!
+    train
     mv "$TARGET/.building" "$TARGET/.built"
+    wait "$beside"
 }
 
 build_everything() {
-    build_program
+    build_program build_tests_now
     is_stale .built-tests "$ROOT/src" || return 0
     alone build_tests_now
 }
@@ -87,18 +93,24 @@ give_back() {
 }
 
 maven() {
+    local log=$TARGET/${MAVEN_LOG:-maven.log}
     mkdir -p "$TARGET"
-    if ! (cd "$ROOT" && mvn -B -ntp -l "$TARGET/maven.log" "$@" >/dev/null 2>&1); then
-        grep -E '^\[(ERROR|WARNING)\]|^    ' "$TARGET/maven.log" >&2 || tail -n 20 "$TARGET/maven.log" >&2
+    if ! (cd "$ROOT" && mvn -B -ntp -l "$log" "$@" >/dev/null 2>&1); then
+        grep -E '^\[(ERROR|WARNING)\]|^    ' "$log" >&2 || tail -n 20 "$log" >&2
         die "Maven could not do '$*': its words are above"
     fi
 }
 
-# A jar, because the JVM keeps an archive of classes only for jars; then a training run to make it.
-archive() {
+# A jar, because the JVM keeps an archive of classes only for jars.
+make_jar() {
     "$JAVA_HOME/bin/jar" --create --file "$TARGET/weir.jar.new" -C "$TARGET/classes" .
     mv "$TARGET/weir.jar.new" "$TARGET/weir.jar"
     printf '%s\n' "${JVM_OPTIONS[@]}" -cp "$(runtime_class_path)" >"$TARGET/java.options"
+}
+
+# Training runs make the archives.
+train() {
+    mount_bpffs # or no node can run, and the archive lacks most of its classes
     rm -f "$TARGET/weir.aot" "$TARGET/weir-verbs.aot"
     write_training
     # Without an archive it only starts slower.

@@ -135,7 +135,8 @@ list_skipped() {
 run_format() {
     need_packages "${BUILD_PACKAGES[@]}" "${FORMAT_PACKAGES[@]}"
     find_java
-    local sources=()
+    # shellcheck disable=SC2034 # maven reads it: a build may run meanwhile
+    local sources=() MAVEN_LOG=format.log
     mapfile -t sources < <(find "$ROOT/bpf" "$ROOT/src/bench/bpf" "$ROOT/src/test/kernels" -name '*.[ch]' 2>/dev/null)
     if [[ ${1:-} == --check ]]; then
         "$(llvm_tool clang-format)" --dry-run --Werror "${sources[@]}" || die "C files are not formatted: run ./weir format"
