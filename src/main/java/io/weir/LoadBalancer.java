@@ -39,8 +39,8 @@ import io.weir.metrics.ReloadCounts;
 import io.weir.model.Desired;
 import io.weir.model.Destination;
 import io.weir.model.Endpoint;
+import io.weir.model.Proxy;
 import io.weir.model.Settings.OnStop;
-import io.weir.model.SourceRoute;
 import io.weir.model.Subscription;
 import io.weir.operations.EngineOperations;
 import io.weir.operations.NodeStats;
@@ -356,9 +356,7 @@ public final class LoadBalancer implements Operations {
 
     private static Set<Endpoint> targets(Desired desired) {
         return desired.proxies().stream()
-                .flatMap(proxy -> Stream.concat(
-                        Stream.of(proxy.defaultGroup()),
-                        proxy.sourceRoutes().stream().map(SourceRoute::group)))
+                .flatMap(Proxy::groups)
                 .flatMap(group -> group.targets().stream())
                 .flatMap(target -> target.destination() instanceof Destination.Fixed fixed
                         ? Stream.of(fixed.endpoint())

@@ -1,19 +1,15 @@
 package io.weir.config;
 
 import io.weir.model.ControlPlane.RateLimits;
-import io.weir.model.Desired;
-import io.weir.model.Endpoint;
 import io.weir.model.Group;
 import io.weir.model.HealthCheck;
 import io.weir.model.Listen;
-import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
+import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
-import io.weir.model.Target;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * Reads a configuration, or a part of one, that a caller sends as JSON. The rules are those of the file, and the output of {@link
@@ -23,9 +19,6 @@ import java.util.Set;
  * numbers, booleans, and {@code Optional.empty()} for null.
  */
 public final class ConfigParts {
-
-    /** A placeholder for the targets that a part does not include. */
-    private static final Group SOMEWHERE = new Group(List.of(Target.of(Endpoint.parse("127.0.0.1:1"))));
 
     private ConfigParts() {}
 
@@ -40,9 +33,7 @@ public final class ConfigParts {
      * @param settings provide the defaults for keys that the proxy does not have
      */
     public static Proxy proxy(Object tree, Settings settings) {
-        Proxy proxy = read(tree, ProxyKeys.under(settings));
-        requireRunnable(proxy, "");
-        return proxy;
+        return read(tree, ProxyKeys.under(settings));
     }
 
     /**
@@ -51,9 +42,16 @@ public final class ConfigParts {
      * @param listen of its proxy: if that has several ports, targets need none
      */
     public static SourceRoute sourceRoute(Object tree, Settings settings, Listen listen) {
-        SourceRoute route = read(tree, RouteKeys.ofSources(group(settings, listen)));
-        requireRunnable(proxyOf(SOMEWHERE, List.of(route)), "source-routes[0]");
-        return route;
+        return read(tree, RouteKeys.ofSources(group(settings, listen)));
+    }
+
+    /**
+     * One item of {@code :sni-routes}.
+     *
+     * @param listen of its proxy: if that has several ports, targets need none
+     */
+    public static SniRoute sniRoute(Object tree, Settings settings, Listen listen) {
+        return read(tree, RouteKeys.ofNames(group(settings, listen)));
     }
 
     /**
@@ -62,9 +60,7 @@ public final class ConfigParts {
      * @param listen of its proxy: if that has several ports, targets need none
      */
     public static Group group(Object tree, Settings settings, Listen listen) {
-        Group group = read(tree, group(settings, listen));
-        requireRunnable(proxyOf(group, List.of()), "default-target");
-        return group;
+        return read(tree, group(settings, listen));
     }
 
     private static Kind<Group> group(Settings settings, Listen listen) {
@@ -97,28 +93,5 @@ public final class ConfigParts {
             throw new ConfigException("", findings.errors());
         }
         return read.get();
-    }
-
-    private static Proxy proxyOf(Group group, List<SourceRoute> routes) {
-        Listen listen = new Listen(List.of("any"), 1, Optional.empty(), Set.of(Protocol.TCP));
-        return new Proxy("any", listen, group, routes, List.of(), false, Optional.empty());
-    }
-
-    /** @param part the path of the part within the proxy; empty for the whole proxy */
-    private static void requireRunnable(Proxy proxy, String part) {
-        try {
-            RunConditions.require(new Desired(List.of(proxy), Settings.DEFAULT));
-        } catch (ConfigException refused) {
-            String place = part.isEmpty() ? "proxies[0]" : Paths.key("proxies[0]", part);
-            throw new ConfigException(
-                    "",
-                    refused.errors().stream()
-                            .map(error -> new ConfigError(below(place, error.path()), error.line(), error.message()))
-                            .toList());
-        }
-    }
-
-    private static String below(String place, String path) {
-        return path.substring(place.length()).replaceFirst("^\\.", "");
     }
 }

@@ -10,9 +10,9 @@ public final class RunConditions {
     private RunConditions() {}
 
     /**
-     * Returns the configuration if a node of this version can run it. For configurations that were not read from a file.
+     * Returns the configuration if a node can run it. For configurations that were not read from a file.
      *
-     * @throws ConfigException with each setting that this version does not support, and each one that is not safe
+     * @throws ConfigException with each setting that is not safe
      */
     public static Desired require(Desired desired) {
         List<ConfigError> refusals = violated(desired, Lines.NONE);
@@ -24,7 +24,6 @@ public final class RunConditions {
 
     static List<ConfigError> violated(Desired desired, Lines lines) {
         Findings findings = new Findings();
-        Unimplemented.in(desired, lines).forEach(findings::add);
         sealed(desired.settings().control().cluster(), lines, findings);
         return findings.errors();
     }

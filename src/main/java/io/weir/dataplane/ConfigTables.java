@@ -13,6 +13,7 @@ final class ConfigTables implements AutoCloseable {
     private final TargetTable targets;
     private final SlotTable slots;
     private final ServiceTable services;
+    private final SniTable names;
     private final PortTable ports;
     private final SettingsTable settings;
     private final GuardTables guards;
@@ -29,6 +30,8 @@ final class ConfigTables implements AutoCloseable {
                 new SlotTable(maps.apply(MapShape.SLOTS), maps.apply(MapShape.MEMBERS), maps.apply(MapShape.GROUPS));
         this.services = new ServiceTable(
                 maps.apply(MapShape.SERVICES), maps.apply(MapShape.RANGES), maps.apply(MapShape.ROUTES));
+        this.names =
+                new SniTable(maps.apply(MapShape.SNI_ROUTES), maps.apply(MapShape.HELLO_COUNTS), services::proxies);
         this.ports = new PortTable(maps.apply(MapShape.PORTS));
         this.settings = new SettingsTable(maps.apply(MapShape.SETTINGS));
         this.guards = new GuardTables(maps.apply(MapShape.TARGET_HOSTS), maps.apply(MapShape.CLIENT_LINKS));
@@ -45,6 +48,7 @@ final class ConfigTables implements AutoCloseable {
      */
     void begin() {
         guards.begin(targets.read());
+        names.forgetOrphans();
         if (settings.vipFilter().isEmpty()) {
             settings.write(VipFilter.of(services.services().keySet().stream()
                     .map(Image.ServiceKey::address)
@@ -64,12 +68,14 @@ final class ConfigTables implements AutoCloseable {
         Map<Image.GroupKey, Image.Slice> groups = slots.groups();
         Map<Image.Slice, Image.Slots> contents = new HashMap<>();
         groups.values().forEach(slice -> contents.computeIfAbsent(slice, slots::slots));
+        Map<Image.Match, Image.Route> routes = new HashMap<>(services.routes());
+        routes.putAll(names.read());
         return new Image(
                 targets.read(),
                 contents,
                 groups,
                 services.services(),
-                services.routes(),
+                routes,
                 ports.read(),
                 hooks,
                 settings.parameters(jiffies).withGuarded(guards.links()));
@@ -100,9 +106,12 @@ final class ConfigTables implements AutoCloseable {
             case Write.RemoveService remove -> {
                 services.remove(remove.key());
                 connections.noteGone();
+                names.noteListenerGone();
             }
             case Write.PutRoute put -> services.put(put.key(), put.route());
             case Write.RemoveRoute remove -> services.remove(remove.key());
+            case Write.PutSniRoute put -> names.put(put.key(), put.route());
+            case Write.RemoveSniRoute remove -> names.remove(remove.key());
             case Write.PutPort put -> ports.put(put.port(), put.bits());
             case Write.PutParameters put -> {
                 guards.putLinks(put.parameters().guarded());

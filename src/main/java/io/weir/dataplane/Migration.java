@@ -50,7 +50,7 @@ final class Migration {
 
     /** Counters. They are copied last, so that few counts are lost. */
     private static final Set<String> COUNTS =
-            Set.of(MapShape.TARGET_COUNTERS, MapShape.CONNECTIONS, MapShape.EVENTS_LOST);
+            Set.of(MapShape.TARGET_COUNTERS, MapShape.CONNECTIONS, MapShape.HELLO_COUNTS, MapShape.EVENTS_LOST);
 
     /** Fields of counters that are not copied: the new data path counts the flows, and asks for the ways to targets again. */
     private static final Set<String> ANEW = Set.of("active", "half_open", "hop", "asked", "from");

@@ -74,4 +74,21 @@ public final class ServiceAbi {
 
         private Group() {}
     }
+
+    /** A server name of a proxy. Its value is a {@link Route}. */
+    public static final class SniKey {
+        public static final Layout LAYOUT = Layout.of("sni_key");
+        public static final Field PROXY = LAYOUT.field("proxy");
+        public static final Field NAME = LAYOUT.field("name");
+
+        private SniKey() {}
+    }
+
+    /** What the hellos of a proxy led to. */
+    public static final class HelloCounts {
+        public static final Layout LAYOUT = Layout.of("hello_counts");
+        public static final Field OUTCOMES = LAYOUT.field("outcomes");
+
+        private HelloCounts() {}
+    }
 }

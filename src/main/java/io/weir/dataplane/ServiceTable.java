@@ -82,11 +82,21 @@ final class ServiceTable {
 
     void put(Image.RouteKey key, Image.Route route) {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment value = ServiceAbi.Route.LAYOUT.allocate(arena);
-            ServiceAbi.Route.GROUP.set(value, route.group());
-            ServiceAbi.Route.FLAGS.set(value, route.persistent() ? ServiceAbi.SERVICE_PERSISTENT : 0);
-            routes.update(key(key, arena), value);
+            routes.update(key(key, arena), value(route, arena));
         }
+    }
+
+    static MemorySegment value(Image.Route route, Arena arena) {
+        MemorySegment value = ServiceAbi.Route.LAYOUT.allocate(arena);
+        ServiceAbi.Route.GROUP.set(value, route.group());
+        ServiceAbi.Route.FLAGS.set(value, route.persistent() ? ServiceAbi.SERVICE_PERSISTENT : 0);
+        return value;
+    }
+
+    static Image.Route route(MemorySegment value) {
+        return new Image.Route(
+                ServiceAbi.Route.GROUP.getInt(value),
+                (ServiceAbi.Route.FLAGS.getInt(value) & ServiceAbi.SERVICE_PERSISTENT) != 0);
     }
 
     void remove(Image.RouteKey key) {
@@ -103,11 +113,7 @@ final class ServiceTable {
             Cidr source = new Cidr(
                     Addresses.read(key, ServiceAbi.RouteKey.SOURCE, family),
                     ServiceAbi.RouteKey.PREFIX_LENGTH.getInt(key) - SCOPE_BITS);
-            found.put(
-                    new Image.RouteKey(scope >>> 1, source),
-                    new Image.Route(
-                            ServiceAbi.Route.GROUP.getInt(value),
-                            (ServiceAbi.Route.FLAGS.getInt(value) & ServiceAbi.SERVICE_PERSISTENT) != 0));
+            found.put(new Image.RouteKey(scope >>> 1, source), route(value));
         });
         return found;
     }
@@ -173,6 +179,7 @@ final class ServiceTable {
             case PICK_UP -> ServiceAbi.SERVICE_PICK_UP;
             case SAME_PORT -> ServiceAbi.SERVICE_SAME_PORT;
             case REJECT -> ServiceAbi.SERVICE_REJECT;
+            case SNI -> ServiceAbi.SERVICE_SNI;
         };
     }
 }

@@ -25,7 +25,7 @@ public final class RefusedException extends RuntimeException {
         LISTENER_CONFLICT,
         /** Weights or targets that a configuration file may not have either. */
         INVALID_GROUP,
-        /** A source route that no client can match. */
+        /** A route that no client can match. */
         INVALID_ROUTE,
         /** A key whose feature this version does not have. */
         UNSUPPORTED,

@@ -5,6 +5,7 @@ import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
+import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
 import io.weir.model.Target;
 import io.weir.policy.Weights;
@@ -68,7 +69,17 @@ public record Snapshot(
      * @param number the data path's
      * @param targets of the default group
      */
-    public record ProxyStatus(Proxy proxy, int number, List<TargetStatus> targets, List<RouteStatus> routes) {
+    public record ProxyStatus(
+            Proxy proxy,
+            int number,
+            List<TargetStatus> targets,
+            List<RouteStatus> routes,
+            List<SniRouteStatus> sniRoutes) {
+
+        /** Of a proxy without SNI routes. */
+        public ProxyStatus(Proxy proxy, int number, List<TargetStatus> targets, List<RouteStatus> routes) {
+            this(proxy, number, targets, routes, List.of());
+        }
 
         /** Whether all targets have the same effective weights as in the other status. */
         public boolean hasWeightsOf(ProxyStatus other) {
@@ -81,7 +92,16 @@ public record Snapshot(
 
         /** The targets of the default group, then those of the routes. */
         public Stream<TargetStatus> allTargets() {
-            return Stream.concat(targets.stream(), routes.stream().flatMap(route -> route.targets().stream()));
+            return groups().flatMap(List::stream);
+        }
+
+        /** The targets of each group: the default group, the source routes, the SNI routes. */
+        public Stream<List<TargetStatus>> groups() {
+            return Stream.concat(
+                    Stream.of(targets),
+                    Stream.concat(
+                            routes.stream().map(RouteStatus::targets),
+                            sniRoutes.stream().map(SniRouteStatus::targets)));
         }
 
         /** The endpoints of all targets, each once. */
@@ -92,6 +112,9 @@ public record Snapshot(
 
     /** @param prefixes several when the route names a host with several addresses */
     public record RouteStatus(SourceRoute route, List<Cidr> prefixes, List<TargetStatus> targets) {}
+
+    /** An SNI route with the present weights of its targets. */
+    public record SniRouteStatus(SniRoute route, List<TargetStatus> targets) {}
 
     /**
      * @param endpoint empty while its name has no address

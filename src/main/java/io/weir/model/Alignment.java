@@ -1,5 +1,6 @@
 package io.weir.model;
 
+import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,5 +37,22 @@ public final class Alignment {
             positions[i] = position == null ? -1 : position;
         }
         return positions;
+    }
+
+    /** The elements of the earlier list that are at none of these positions. */
+    public static <T> List<T> missing(List<T> before, int[] positions) {
+        boolean[] kept = new boolean[before.size()];
+        for (int position : positions) {
+            if (position >= 0) {
+                kept[position] = true;
+            }
+        }
+        List<T> missing = new ArrayList<>();
+        for (int i = 0; i < kept.length; i++) {
+            if (!kept[i]) {
+                missing.add(before.get(i));
+            }
+        }
+        return missing;
     }
 }

@@ -42,7 +42,7 @@ final class AnyPortTargets {
     }
 
     private static Stream<Target> in(Proxy proxy) {
-        return Stream.concat(proxy.groups(), proxy.sniRoutes().stream().map(SniRoute::group))
+        return proxy.groups()
                 .flatMap(group -> group.targets().stream())
                 .filter(target -> target.destination().port() == 0);
     }

@@ -64,14 +64,23 @@ public record Proxy(
                 name, listen, defaultGroup, routes, sniRoutes, sessionPersistence, circuitBreaker, whenNoTarget);
     }
 
+    public Proxy withSniRoutes(List<SniRoute> routes) {
+        return new Proxy(
+                name, listen, defaultGroup, sourceRoutes, routes, sessionPersistence, circuitBreaker, whenNoTarget);
+    }
+
     public Proxy with(WhenNoTarget action) {
         return new Proxy(
                 name, listen, defaultGroup, sourceRoutes, sniRoutes, sessionPersistence, circuitBreaker, action);
     }
 
-    /** The default group and those of the source routes. */
+    /** The default group and those of the source routes and SNI routes. */
     public Stream<Group> groups() {
-        return Stream.concat(Stream.of(defaultGroup), sourceRoutes.stream().map(SourceRoute::group));
+        return Stream.concat(
+                Stream.of(defaultGroup),
+                Stream.concat(
+                        sourceRoutes.stream().map(SourceRoute::group),
+                        sniRoutes.stream().map(SniRoute::group)));
     }
 
     /** Whether any target gets the port that the client asked for. */

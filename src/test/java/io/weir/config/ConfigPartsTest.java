@@ -69,13 +69,4 @@ final class ConfigPartsTest {
         assertThatThrownBy(() -> ConfigParts.group(List.of(half, half), Settings.DEFAULT, ON_80))
                 .hasMessage("[1]: 10.0.0.1:80 is in this group twice, first as [0]");
     }
-
-    @Test
-    void a_part_that_this_version_lacks_is_refused() {
-        Map<String, Object> sni = Map.of("sni-hostname", "a.example", "target", TARGET);
-        assertThatThrownBy(() -> ConfigParts.proxy(
-                        Map.of("name", "web", "listen", LISTEN, "default-target", TARGET, "sni-routes", List.of(sni)),
-                        Settings.DEFAULT))
-                .hasMessage("sni-routes: this version has no SNI routes; leave it out");
-    }
 }

@@ -5,20 +5,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.weir.model.Desired;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 final class RunConditionsTest {
 
-    private static final String EVERYTHING_MISSING = """
+    private static final String EVERY_FEATURE = """
             {:proxies [{:name "web"
                         :listen {:interfaces ["eth0"] :port 443}
                         :default-target [{:ip "10.0.0.1" :port 80 :weight 50
@@ -43,22 +39,9 @@ final class RunConditionsTest {
                         :cluster {:enabled true :insecure true}}}
             """;
 
-    /** When a feature is added, remove it from this list and from {@link Unimplemented}. */
     @Test
-    void what_this_version_lacks_is_refused_by_name() {
-        assertThat(refusals(EVERYTHING_MISSING))
-                .containsExactly("config.edn:11: proxies[0].sni-routes: this version has no SNI routes; leave it out");
-    }
-
-    /** The manual marks an unsupported section as {@code | `:key` **later** | …}. */
-    @Test
-    void the_manual_marks_as_later_what_is_refused() throws IOException {
-        Matcher marked = Pattern.compile("(?m)^\\| `:([a-z-]+)`[^|]*\\*\\*later\\*\\*")
-                .matcher(Files.readString(Path.of("docs/configuration.md")));
-        assertThat(Unimplemented.in(ConfigFile.parse(EVERYTHING_MISSING, "config.edn"), Lines.NONE))
-                .extracting(error -> error.path().substring(error.path().lastIndexOf('.') + 1))
-                .containsExactlyInAnyOrderElementsOf(
-                        marked.results().map(found -> found.group(1)).toList());
+    void a_configuration_with_every_feature_can_be_run() {
+        assertThat(refusals(EVERY_FEATURE)).isEmpty();
     }
 
     @Test
@@ -86,15 +69,15 @@ final class RunConditionsTest {
 
     @Test
     void a_configuration_that_was_not_written_in_a_file_is_refused_without_lines() {
-        Desired desired = ConfigFile.parse(EVERYTHING_MISSING, "config.edn");
-        assertThat(Unimplemented.in(desired, Lines.NONE))
+        Desired desired = ConfigFile.parse(EVERY_FEATURE.replace(" :insecure true", ""), "config.edn");
+        assertThat(RunConditions.violated(desired, Lines.NONE))
                 .hasSize(1)
                 .allSatisfy(error -> assertThat(error.line()).isZero())
                 .extracting(ConfigError::path)
-                .contains("proxies[0].sni-routes");
+                .contains("settings.cluster.bind-address");
         assertThatThrownBy(() -> RunConditions.require(desired))
                 .isInstanceOf(ConfigException.class)
-                .hasMessageContaining("proxies[0].sni-routes: this version has no SNI routes; leave it out");
+                .hasMessageContaining("settings.cluster.bind-address: 0.0.0.0 is reachable by others");
     }
 
     @ParameterizedTest

@@ -106,6 +106,25 @@ class KernelDataplaneTest {
     }
 
     @Test
+    void sni_routes_are_read_back_by_the_next_process_until_they_are_removed() throws Exception {
+        Image.SniKey wildcard = new Image.SniKey(4, "*.example.com");
+        Image.SniKey longest = new Image.SniKey(5, "abc.".repeat(63) + "d");
+        Map<Image.SniKey, Image.Route> routes =
+                Map.of(wildcard, new Image.Route(3, true), longest, new Image.Route(7, false));
+        inside(() -> {
+            try (KernelDataplane dataplane = open(settings)) {
+                routes.forEach((key, route) -> dataplane.apply(new Write.PutSniRoute(key, route)));
+            }
+            try (KernelDataplane dataplane = open(settings)) {
+                assertThat(dataplane.read().routes()).isEqualTo(routes);
+                dataplane.apply(new Write.RemoveSniRoute(longest));
+                assertThat(dataplane.read().routes()).containsOnlyKeys(wildcard);
+                return null;
+            }
+        });
+    }
+
+    @Test
     void what_is_removed_is_gone() throws Exception {
         inside(() -> {
             try (KernelDataplane dataplane = open(settings)) {
@@ -113,7 +132,7 @@ class KernelDataplaneTest {
                 write(dataplane);
                 Image full = dataplane.read();
                 full.services().keySet().forEach(key -> dataplane.apply(new Write.RemoveService(key)));
-                full.routes().keySet().forEach(key -> dataplane.apply(new Write.RemoveRoute(key)));
+                full.routes().keySet().forEach(key -> dataplane.apply(new Write.RemoveRoute((Image.RouteKey) key)));
                 full.ports().keySet().forEach(port -> dataplane.apply(new Write.PutPort(port, 0)));
                 full.groups().keySet().forEach(key -> dataplane.apply(new Write.PutGroup(key, Image.Slice.EMPTY)));
                 full.targets().forEach((index, target) -> dataplane.apply(new Write.RemoveTarget(index, target)));

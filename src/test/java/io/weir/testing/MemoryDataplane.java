@@ -5,9 +5,9 @@ import io.weir.engine.image.Dataplane;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Image.GroupKey;
 import io.weir.engine.image.Image.Hook;
+import io.weir.engine.image.Image.Match;
 import io.weir.engine.image.Image.Parameters;
 import io.weir.engine.image.Image.Route;
-import io.weir.engine.image.Image.RouteKey;
 import io.weir.engine.image.Image.Service;
 import io.weir.engine.image.Image.ServiceKey;
 import io.weir.engine.image.Image.Slice;
@@ -59,7 +59,7 @@ public final class MemoryDataplane implements Dataplane {
     public final Map<Slice, Slots> slots = new HashMap<>();
     public final Map<GroupKey, Slice> groups = new HashMap<>();
     public final Map<ServiceKey, Service> services = new HashMap<>();
-    public final Map<RouteKey, Route> routes = new HashMap<>();
+    public final Map<Match, Route> routes = new HashMap<>();
     public final Map<Integer, Integer> ports = new HashMap<>();
     public final Map<String, Hook> hooks = new HashMap<>();
     public Parameters parameters = new Parameters(Settings.Timeouts.DEFAULT, false, false, -1);
@@ -171,6 +171,8 @@ public final class MemoryDataplane implements Dataplane {
             case Write.RemoveService remove -> services.remove(remove.key());
             case Write.PutRoute put -> routes.put(put.key(), put.route());
             case Write.RemoveRoute remove -> routes.remove(remove.key());
+            case Write.PutSniRoute put -> routes.put(put.key(), put.route());
+            case Write.RemoveSniRoute remove -> routes.remove(remove.key());
             case Write.PutPort put -> {
                 ports.put(put.port(), put.bits());
                 ports.values().removeIf(bits -> bits == 0);

@@ -10,6 +10,7 @@ import io.weir.model.Endpoint;
 import io.weir.model.Group;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
+import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
 import io.weir.model.Target;
 import io.weir.policy.LeastConnections;
@@ -60,6 +61,11 @@ public final class Balance {
                 if (!route.sessionPersistence()) {
                     GroupName name = new GroupName(proxy.name(), Optional.of(route.source()));
                     put(balances, name, route.group(), state, conditions);
+                }
+            }
+            for (SniRoute route : proxy.sniRoutes()) {
+                if (!route.sessionPersistence()) {
+                    put(balances, GroupName.of(proxy.name(), route), route.group(), state, conditions);
                 }
             }
         }

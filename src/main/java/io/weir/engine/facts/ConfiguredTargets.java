@@ -6,9 +6,9 @@ import io.weir.model.Endpoint;
 import io.weir.model.Group;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
+import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
 import io.weir.model.Target;
-import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -35,7 +35,6 @@ final class ConfiguredTargets {
     /** Looks only at proxies and routes that differ: all targets may be very many. */
     static Set<ProxyTarget> removed(Desired before, Desired after, Observed observed) {
         int[] positions = Alignment.of(before.proxies(), after.proxies());
-        BitSet kept = kept(positions);
         Map<String, Proxy> changed = new HashMap<>();
         for (int i = 0; i < positions.length; i++) {
             if (positions[i] < 0) {
@@ -43,8 +42,7 @@ final class ConfiguredTargets {
             }
         }
         Set<ProxyTarget> removed = new HashSet<>();
-        for (int i = kept.nextClearBit(0); i < before.proxies().size(); i = kept.nextClearBit(i + 1)) {
-            Proxy proxy = before.proxies().get(i);
+        for (Proxy proxy : Alignment.missing(before.proxies(), positions)) {
             Optional<Proxy> now = Optional.ofNullable(changed.get(proxy.name()));
             for (Endpoint endpoint : gone(proxy, now, observed)) {
                 removed.add(new ProxyTarget(proxy.name(), endpoint));
@@ -55,29 +53,25 @@ final class ConfiguredTargets {
 
     private static Set<Endpoint> gone(Proxy before, Optional<Proxy> after, Observed observed) {
         List<SourceRoute> routes = after.map(Proxy::sourceRoutes).orElse(List.of());
+        List<SniRoute> sniRoutes = after.map(Proxy::sniRoutes).orElse(List.of());
         Set<Endpoint> gone = new HashSet<>();
         if (after.isEmpty() || after.get().defaultGroup() != before.defaultGroup()) {
             addAll(gone, before.defaultGroup(), observed);
         }
-        BitSet kept = kept(Alignment.of(before.sourceRoutes(), routes));
-        for (int i = kept.nextClearBit(0); i < before.sourceRoutes().size(); i = kept.nextClearBit(i + 1)) {
-            addAll(gone, before.sourceRoutes().get(i).group(), observed);
-        }
+        missing(before.sourceRoutes(), routes).forEach(route -> addAll(gone, route.group(), observed));
+        missing(before.sniRoutes(), sniRoutes).forEach(route -> addAll(gone, route.group(), observed));
         after.ifPresent(proxy -> removeAll(gone, proxy.defaultGroup(), observed));
         for (int i = 0; i < routes.size() && !gone.isEmpty(); i++) {
             removeAll(gone, routes.get(i).group(), observed);
         }
+        for (int i = 0; i < sniRoutes.size() && !gone.isEmpty(); i++) {
+            removeAll(gone, sniRoutes.get(i).group(), observed);
+        }
         return gone;
     }
 
-    private static BitSet kept(int[] positions) {
-        BitSet kept = new BitSet();
-        for (int position : positions) {
-            if (position >= 0) {
-                kept.set(position);
-            }
-        }
-        return kept;
+    private static <R> List<R> missing(List<R> before, List<R> after) {
+        return Alignment.missing(before, Alignment.of(before, after));
     }
 
     private static void addAll(Set<Endpoint> endpoints, Group group, Observed observed) {

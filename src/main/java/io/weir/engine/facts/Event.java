@@ -10,6 +10,7 @@ import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
+import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
 import io.weir.policy.Circuit;
 import io.weir.policy.HealthTrack;
@@ -48,6 +49,14 @@ public sealed interface Event {
 
     /** Other targets or weights: of a source route, or of the default group when {@code route} is empty. */
     record ReplaceTargets(String proxy, Optional<SourceRoute.Source> route, Group group) implements Command {}
+
+    record AddSniRoute(String proxy, SniRoute route) implements Command {}
+
+    /** Takes the place of the route with the same name. */
+    record ReplaceSniRoute(String proxy, SniRoute route) implements Command {}
+
+    /** @param hostname as {@link SniRoute} has it */
+    record RemoveSniRoute(String proxy, String hostname) implements Command {}
 
     /** Attaches the data path to interfaces that no listener names, or that it was detached from. */
     record AttachInterfaces(List<String> names) implements Command {

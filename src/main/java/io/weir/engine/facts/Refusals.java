@@ -7,6 +7,7 @@ import io.weir.model.Contradiction;
 import io.weir.model.Contradiction.Listener;
 import io.weir.model.Contradiction.Listener.Place;
 import io.weir.model.Desired;
+import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.Rules;
 import io.weir.model.SourceRoute;
@@ -41,7 +42,7 @@ final class Refusals {
         Set<Proxy> unseen = Collections.newSetFromMap(new IdentityHashMap<>());
         unseen.addAll(fresh);
         Map<String, Proxy> named = named(fresh, before);
-        fresh.forEach(Refusals::refuseSniRoutes);
+        fresh.forEach(Refusals::refuseSniWithoutTcp);
         Rules.check(
                 desired.proxies(),
                 desired.settings(),
@@ -62,10 +63,10 @@ final class Refusals {
         return named;
     }
 
-    private static void refuseSniRoutes(Proxy proxy) {
-        if (!proxy.sniRoutes().isEmpty()) {
+    private static void refuseSniWithoutTcp(Proxy proxy) {
+        if (!proxy.sniRoutes().isEmpty() && !proxy.listen().protocols().contains(Protocol.TCP)) {
             throw new RefusedException(
-                    Reason.UNSUPPORTED, "proxy '" + proxy.name() + "': SNI routes are not supported yet");
+                    Reason.INVALID_ROUTE, "proxy '" + proxy.name() + "' takes no TCP; TLS names come with TCP only");
         }
     }
 

@@ -21,7 +21,7 @@ import java.util.Set;
  * @param slots contents of the Maglev tables by slice
  * @param groups slice of each group and family
  * @param services listeners
- * @param routes source routes
+ * @param routes source routes and SNI routes
  * @param ports bit sets (PORT_* of abi.h) by port number
  * @param hooks how the data path is attached, by interface name
  * @param parameters timeouts and flags
@@ -31,7 +31,7 @@ public record Image(
         Map<Slice, Slots> slots,
         Map<GroupKey, Slice> groups,
         Map<ServiceKey, Service> services,
-        Map<RouteKey, Route> routes,
+        Map<Match, Route> routes,
         Map<Integer, Integer> ports,
         Map<String, Hook> hooks,
         Parameters parameters) {
@@ -123,10 +123,19 @@ public record Image(
         PERSISTENT,
         PICK_UP,
         SAME_PORT,
-        REJECT
+        REJECT,
+        SNI
     }
 
-    public record RouteKey(int proxy, Cidr source) {
+    /** Which connections of a proxy a route takes. */
+    public sealed interface Match {
+        int proxy();
+    }
+
+    /** @param name as {@link io.weir.model.SniRoute} has it */
+    public record SniKey(int proxy, String name) implements Match {}
+
+    public record RouteKey(int proxy, Cidr source) implements Match {
 
         /** Written by hand for speed, as in {@link IpAddress}. */
         @Override

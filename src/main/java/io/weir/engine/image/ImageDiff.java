@@ -23,6 +23,15 @@ public final class ImageDiff {
     private static final Comparator<GroupKey> GROUPS =
             Comparator.comparing(GroupKey::group).thenComparing(GroupKey::family);
 
+    /**
+     * The route that wins is added first and removed last. Otherwise a wildcard would get, for a moment, connections that it has
+     * neither before the change nor after it.
+     */
+    private static final Comparator<Image.Match> PRECEDENCE = Comparator.comparingInt(match -> switch (match) {
+        case Image.SniKey key -> key.name().startsWith("*") ? 1 : 0;
+        case Image.RouteKey _ -> 2;
+    });
+
     private final Image installed;
     private final Image image;
     private final List<Write> writes = new ArrayList<>();
@@ -60,7 +69,7 @@ public final class ImageDiff {
                 writes.add(new Write.PutPort(port, before | bits));
             }
         });
-        puts(installed.routes(), image.routes(), Comparator.comparing(Object::toString), Write.PutRoute::new);
+        puts(installed.routes(), image.routes(), PRECEDENCE.thenComparing(Object::toString), ImageDiff::put);
         puts(installed.services(), image.services(), Comparator.comparing(Object::toString), Write.PutService::new);
         puts(installed.hooks(), image.hooks(), Comparator.naturalOrder(), Write.Attach::new);
     }
@@ -72,7 +81,11 @@ public final class ImageDiff {
                 image.services(),
                 Comparator.comparing(Object::toString),
                 Write.RemoveService::new);
-        removes(installed.routes(), image.routes(), Comparator.comparing(Object::toString), Write.RemoveRoute::new);
+        removes(
+                installed.routes(),
+                image.routes(),
+                PRECEDENCE.reversed().thenComparing(Object::toString),
+                ImageDiff::removal);
         new TreeMap<>(SharedMap.without(installed.ports(), image.ports())).forEach((port, before) -> {
             int bits = image.ports().getOrDefault(port, 0);
             if ((before & ~bits) != 0) {
@@ -119,6 +132,20 @@ public final class ImageDiff {
             }
         });
         return groups;
+    }
+
+    private static Write put(Image.Match match, Image.Route route) {
+        return switch (match) {
+            case Image.RouteKey key -> new Write.PutRoute(key, route);
+            case Image.SniKey key -> new Write.PutSniRoute(key, route);
+        };
+    }
+
+    private static Write removal(Image.Match match) {
+        return switch (match) {
+            case Image.RouteKey key -> new Write.RemoveRoute(key);
+            case Image.SniKey key -> new Write.RemoveSniRoute(key);
+        };
     }
 
     private static Write emptied(GroupKey key) {

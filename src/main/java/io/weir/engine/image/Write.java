@@ -23,6 +23,10 @@ public sealed interface Write {
 
     record RemoveRoute(Image.RouteKey key) implements Write {}
 
+    record PutSniRoute(Image.SniKey key, Image.Route route) implements Write {}
+
+    record RemoveSniRoute(Image.SniKey key) implements Write {}
+
     /** @param bits PORT_* of abi.h, 0 to clear */
     record PutPort(int port, int bits) implements Write {}
 

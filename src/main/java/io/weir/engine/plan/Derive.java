@@ -4,8 +4,8 @@ import io.weir.engine.RefusedException;
 import io.weir.engine.facts.State;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Image.GroupKey;
+import io.weir.engine.image.Image.Match;
 import io.weir.engine.image.Image.Parameters;
-import io.weir.engine.image.Image.RouteKey;
 import io.weir.engine.image.Image.ServiceKey;
 import io.weir.engine.plan.Ids.GroupKind;
 import io.weir.model.Desired;
@@ -166,13 +166,13 @@ public final class Derive {
     /** Finds which groups replace which. */
     private void switchGroups() {
         Map<ServiceKey, GroupKind> listeners = new HashMap<>();
-        Map<RouteKey, GroupKind> routes = new HashMap<>();
+        Map<Match, GroupKind> routes = new HashMap<>();
         for (ProxyPart part : unchangedSince ? proxyParts.proxies().added() : parts) {
             part.listeners().forEach(key -> listeners.put(key, part.fallback().kind()));
         }
         Stream<RoutePart> heading = unchangedSince
                 ? proxyParts.routes().added().stream()
-                : parts.stream().flatMap(part -> part.routes().stream());
+                : parts.stream().flatMap(ProxyPart::allRoutes);
         heading.forEach(route ->
                 route.keys().forEach(key -> routes.put(key, route.group().kind())));
         for (ProxyPart part : proxyParts.proxies().removed()) {
@@ -219,7 +219,7 @@ public final class Derive {
                 edit.slots(tables.touched()),
                 edit.slices(goneSlices),
                 edit.services(),
-                edit.routes(),
+                edit.routes(parts),
                 edit.ports(allPorts),
                 Ids.frozen(Hooks.wanted(state, replies, installed.image())),
                 parameters);

@@ -146,6 +146,10 @@ public record Ids(
         for (Image.Service service : image.services().values()) {
             nextProxy = Math.max(nextProxy, service.proxy() + 1);
         }
+        // A process that died may have left routes without their listener. A new proxy must not inherit them.
+        for (Image.Match route : image.routes().keySet()) {
+            nextProxy = Math.max(nextProxy, route.proxy() + 1);
+        }
         return new Ids(
                 recoveredTargets(image, now),
                 recoveredTables(image),

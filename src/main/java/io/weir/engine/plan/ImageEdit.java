@@ -5,8 +5,8 @@ import io.weir.engine.RefusedException.Reason;
 import io.weir.engine.facts.State;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Image.GroupKey;
+import io.weir.engine.image.Image.Match;
 import io.weir.engine.image.Image.Route;
-import io.weir.engine.image.Image.RouteKey;
 import io.weir.engine.image.Image.Service;
 import io.weir.engine.image.Image.ServiceFlag;
 import io.weir.engine.image.Image.ServiceKey;
@@ -16,9 +16,12 @@ import io.weir.engine.image.SharedMap;
 import io.weir.engine.plan.Ids.GroupKind;
 import io.weir.model.Endpoint;
 import io.weir.model.PortRange;
+import io.weir.model.Protocol;
 import io.weir.model.Proxy;
+import io.weir.model.SniRoute;
 import io.weir.model.WhenNoTarget;
 import java.util.BitSet;
+import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -83,9 +86,15 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
                 SharedMap.copyOf(base.services()).edit();
         Map<ServiceKey, Service> services = new HashMap<>();
         for (ProxyPart part : parts.proxies().added()) {
-            Service service =
-                    new Service(part.number(), groups.of(part.fallback().kind()), flags(part.proxy()));
-            part.listeners().forEach(key -> services.put(key, service));
+            int group = groups.of(part.fallback().kind());
+            Map<Protocol, Service> byProtocol = new EnumMap<>(Protocol.class);
+            for (ServiceKey key : part.listeners()) {
+                services.put(
+                        key,
+                        byProtocol.computeIfAbsent(
+                                key.protocol(),
+                                protocol -> new Service(part.number(), group, flags(part.proxy(), protocol))));
+            }
         }
         parts.proxies()
                 .removed()
@@ -93,13 +102,18 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
                         .filter(key -> !services.containsKey(key))
                         .forEach(edit::remove));
         services.forEach(edit::put);
-        return limited(edit.done(), SERVICES, "listeners");
+        Map<ServiceKey, Service> all = edit.done();
+        requireRoom(all.size(), SERVICES, "listeners");
+        return all;
     }
 
-    private static Set<ServiceFlag> flags(Proxy proxy) {
+    private static Set<ServiceFlag> flags(Proxy proxy, Protocol protocol) {
         Set<ServiceFlag> flags = EnumSet.noneOf(ServiceFlag.class);
         if (!proxy.sourceRoutes().isEmpty()) {
             flags.add(ServiceFlag.ROUTES);
+        }
+        if (protocol == Protocol.TCP && !proxy.sniRoutes().isEmpty()) {
+            flags.add(ServiceFlag.SNI);
         }
         if (proxy.sessionPersistence()) {
             flags.add(ServiceFlag.PERSISTENT);
@@ -116,13 +130,16 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
         return Set.copyOf(flags);
     }
 
-    Map<RouteKey, Route> routes() {
-        SharedMap.Edit<RouteKey, Route> edit = SharedMap.copyOf(base.routes()).edit();
-        Map<RouteKey, Route> routes = new HashMap<>();
+    /** @param proxies the parts of all proxies, changed or not */
+    Map<Match, Route> routes(List<ProxyPart> proxies) {
+        SharedMap.Edit<Match, Route> edit = SharedMap.copyOf(base.routes()).edit();
+        Map<Match, Route> routes = new HashMap<>();
         for (RoutePart part : parts.routes().added()) {
             part.keys()
-                    .forEach(key ->
-                            routes.put(key, new Route(groups.of(part.group().kind()), part.persistent())));
+                    .forEach(key -> routes.put(
+                            key,
+                            new Route(
+                                    groups.of(part.group().kind()), part.group().persistent())));
         }
         parts.routes()
                 .removed()
@@ -130,15 +147,23 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
                         .filter(key -> !routes.containsKey(key))
                         .forEach(edit::remove));
         routes.forEach(edit::put);
-        return limited(edit.done(), ROUTES, "source routes");
+        Map<Match, Route> all = edit.done();
+        int configured = 0;
+        int served = 0;
+        for (ProxyPart proxy : proxies) {
+            configured += proxy.sniRoutes().size();
+            served += proxy.listeners().isEmpty() ? 0 : proxy.sniRoutes().size();
+        }
+        requireRoom(configured, SniRoute.MAX_ROUTES, "SNI routes");
+        requireRoom(all.size() - served, ROUTES, "source routes");
+        return all;
     }
 
-    private static <K, V> Map<K, V> limited(Map<K, V> map, int capacity, String what) {
-        if (map.size() > capacity) {
+    private static void requireRoom(int entries, int capacity, String what) {
+        if (entries > capacity) {
             throw new RefusedException(
-                    Reason.NO_ROOM, map.size() + " " + what + " are too many: the data path holds " + capacity);
+                    Reason.NO_ROOM, entries + " " + what + " are too many: the data path holds " + capacity);
         }
-        return map;
     }
 
     Map<Integer, Integer> ports(BitSet changed) {

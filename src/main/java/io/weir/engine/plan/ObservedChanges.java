@@ -72,7 +72,8 @@ public record ObservedChanges(Set<String> links, Set<String> hosts, Set<ProxyTar
         return proxy -> proxies.contains(proxy.name())
                 || concerns(proxy.listen())
                 || concerns(proxy.defaultGroup())
-                || proxy.sourceRoutes().stream().anyMatch(this::concerns);
+                || proxy.sourceRoutes().stream().anyMatch(this::concerns)
+                || proxy.sniRoutes().stream().anyMatch(route -> concerns(route.group()));
     }
 
     /** A listener with an address does not depend on interfaces. */

@@ -4,6 +4,7 @@ import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.image.Image.ServiceKey;
 import io.weir.model.Proxy;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The planned part of one proxy. Reused while the proxy is the same object and no observation about it changed. Otherwise its
@@ -12,6 +13,7 @@ import java.util.List;
  * @param listeners empty: its interface does not exist
  * @param fallback the default group
  * @param routes one for each source route, in the order of the configuration
+ * @param sniRoutes the same for SNI routes
  * @param hasHosts whether any source is a host name
  */
 record ProxyPart(
@@ -19,6 +21,12 @@ record ProxyPart(
         int number,
         List<ServiceKey> listeners,
         GroupPart fallback,
-        List<RoutePart> routes,
+        List<RoutePart.OfSource> routes,
+        List<RoutePart.OfName> sniRoutes,
         boolean hasHosts,
-        ProxyStatus status) {}
+        ProxyStatus status) {
+
+    Stream<RoutePart> allRoutes() {
+        return Stream.concat(routes.stream(), sniRoutes.stream());
+    }
+}

@@ -2,10 +2,12 @@ package io.weir.engine.plan;
 
 import io.weir.engine.GroupName;
 import io.weir.engine.Snapshot.RouteStatus;
+import io.weir.engine.Snapshot.SniRouteStatus;
 import io.weir.engine.facts.State;
 import io.weir.engine.image.Image.RouteKey;
 import io.weir.engine.image.Image.ServiceKey;
 import io.weir.engine.image.Image.Slice;
+import io.weir.engine.image.Image.SniKey;
 import io.weir.engine.plan.Ids.GroupKind;
 import io.weir.model.Alignment;
 import io.weir.model.Cidr;
@@ -13,6 +15,7 @@ import io.weir.model.Endpoint;
 import io.weir.model.Group;
 import io.weir.model.PortRange;
 import io.weir.model.Proxy;
+import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
 import io.weir.model.SourceRoute.Source;
 import java.util.ArrayList;
@@ -70,10 +73,12 @@ final class ProxyParts {
     void removed(ProxyPart part) {
         proxies.removed().add(part);
         groups.removed().add(part.fallback());
-        part.routes().forEach(route -> {
-            groups.removed().add(route.group());
-            routes.removed().add(route);
-        });
+        part.allRoutes().forEach(this::removed);
+    }
+
+    private void removed(RoutePart route) {
+        groups.removed().add(route.group());
+        routes.removed().add(route);
     }
 
     /** A proxy was added. */
@@ -102,6 +107,9 @@ final class ProxyParts {
         /** Each group object is planned once, even if several routes have it. */
         private final Map<Group, GroupPlan> plans = new IdentityHashMap<>();
 
+        /** The same with session persistence, where least connections does not change the weights. */
+        private final Map<Group, GroupPlan> persistentPlans = new IdentityHashMap<>();
+
         private final Set<RouteKey> keys = new HashSet<>();
 
         Making(Proxy proxy, int number, Optional<ProxyPart> before) {
@@ -114,20 +122,27 @@ final class ProxyParts {
         }
 
         ProxyPart part() {
-            GroupPart fallback =
-                    group(proxy.defaultGroup(), Optional.empty(), before.map(ProxyPart::fallback), true, true);
+            GroupPart fallback = group(
+                    proxy.defaultGroup(),
+                    new GroupName(proxy.name(), Optional.empty()),
+                    proxy.sessionPersistence(),
+                    before.map(ProxyPart::fallback),
+                    true,
+                    true);
             int[] positions = Alignment.of(
                     before.map(last -> last.proxy().sourceRoutes()).orElse(List.of()), proxy.sourceRoutes());
             boolean hasHosts = hasHosts(positions);
-            List<RoutePart> made = before.isEmpty() ? routes() : routes(before.get(), positions, hasHosts);
+            List<RoutePart.OfSource> made = before.isEmpty() ? routes() : routes(before.get(), positions, hasHosts);
+            List<RoutePart.OfName> named = sniRoutes();
             ProxyPart part = new ProxyPart(
                     proxy,
                     number,
                     listeners,
                     fallback,
                     made,
+                    named,
                     hasHosts,
-                    Publication.proxy(proxy, number, fallback, made));
+                    Publication.proxy(proxy, number, fallback, made, named));
             proxies.added().add(part);
             return part;
         }
@@ -146,53 +161,78 @@ final class ProxyParts {
             return false;
         }
 
-        private List<RoutePart> routes() {
-            List<RoutePart> made = new ArrayList<>();
+        private List<RoutePart.OfSource> routes() {
+            List<RoutePart.OfSource> made = new ArrayList<>();
             proxy.sourceRoutes().forEach(route -> made.add(route(route, Optional.empty(), false)));
             return List.copyOf(made);
         }
 
-        private List<RoutePart> routes(ProxyPart before, int[] positions, boolean hasHosts) {
-            List<RoutePart> all = before.routes();
+        private List<RoutePart.OfSource> routes(ProxyPart before, int[] positions, boolean hasHosts) {
+            List<RoutePart.OfSource> all = before.routes();
             boolean sameKeys = before.number() == number
                     && before.listeners().isEmpty() == listeners.isEmpty()
                     && !before.hasHosts()
                     && !hasHosts;
-            boolean[] found = new boolean[all.size()];
             boolean holds =
                     sameKeys && !weighsAnew && difference.isNone(); // then the same route object has the same part
-            List<RoutePart> made = new ArrayList<>(positions.length);
+            List<RoutePart.OfSource> made = new ArrayList<>(positions.length);
             for (int i = 0; i < positions.length; i++) {
                 if (positions[i] < 0) {
                     made.add(route(proxy.sourceRoutes().get(i), Optional.empty(), sameKeys));
                 } else {
-                    RoutePart last = all.get(positions[i]);
-                    found[positions[i]] = true;
+                    RoutePart.OfSource last = all.get(positions[i]);
                     made.add(holds ? last : route(last.route(), Optional.of(last), sameKeys));
                 }
             }
-            for (int i = 0; i < found.length; i++) {
-                if (!found[i]) {
-                    groups.removed().add(all.get(i).group());
-                    routes.removed().add(all.get(i));
-                }
-            }
+            Alignment.missing(all, positions).forEach(ProxyParts.this::removed);
             return List.copyOf(made);
         }
 
+        private List<RoutePart.OfName> sniRoutes() {
+            List<RoutePart.OfName> all = before.map(ProxyPart::sniRoutes).orElse(List.of());
+            int[] positions =
+                    Alignment.of(before.map(last -> last.proxy().sniRoutes()).orElse(List.of()), proxy.sniRoutes());
+            List<RoutePart.OfName> made = new ArrayList<>(positions.length);
+            for (int i = 0; i < positions.length; i++) {
+                made.add(sniRoute(
+                        proxy.sniRoutes().get(i),
+                        positions[i] < 0 ? Optional.empty() : Optional.of(all.get(positions[i]))));
+            }
+            Alignment.missing(all, positions).forEach(ProxyParts.this::removed);
+            return List.copyOf(made);
+        }
+
+        private RoutePart.OfName sniRoute(SniRoute route, Optional<RoutePart.OfName> last) {
+            boolean served = !listeners.isEmpty();
+            List<SniKey> own = served ? List.of(new SniKey(number, route.hostname())) : List.of();
+            boolean same = last.isPresent() && last.get().keys().equals(own);
+            GroupName name = GroupName.of(proxy.name(), route);
+            GroupPart group =
+                    group(route.group(), name, route.sessionPersistence(), last.map(RoutePart::group), same, served);
+            if (last.isPresent() && last.get().group() == group) {
+                return last.get();
+            }
+            last.ifPresent(routes.removed()::add);
+            RoutePart.OfName part = new RoutePart.OfName(group, own, new SniRouteStatus(route, group.status()));
+            routes.added().add(part);
+            return part;
+        }
+
         /** @param sameKeys whether the same route object has the same keys as before */
-        private RoutePart route(SourceRoute route, Optional<RoutePart> last, boolean sameKeys) {
+        private RoutePart.OfSource route(SourceRoute route, Optional<RoutePart.OfSource> last, boolean sameKeys) {
             List<Cidr> prefixes = state.observed().prefixes(route.source());
             List<RouteKey> own = sameKeys && last.isPresent() ? last.get().keys() : keys(prefixes);
             boolean served = !own.isEmpty();
             boolean same = last.isPresent() && last.get().keys().isEmpty() != served;
-            Optional<GroupPart> before = last.map(RoutePart::group);
-            GroupPart group = group(route.group(), Optional.of(route), before, same, served);
+            Optional<GroupPart> before = last.map(RoutePart.OfSource::group);
+            GroupName name = new GroupName(proxy.name(), Optional.of(route.source()));
+            GroupPart group = group(route.group(), name, route.sessionPersistence(), before, same, served);
             if (sameKeys && last.isPresent() && last.get().group() == group) {
                 return last.get();
             }
             last.ifPresent(routes.removed()::add);
-            RoutePart part = new RoutePart(route, group, own, new RouteStatus(route, prefixes, group.status()));
+            RoutePart.OfSource part =
+                    new RoutePart.OfSource(route, group, own, new RouteStatus(route, prefixes, group.status()));
             routes.added().add(part);
             return part;
         }
@@ -207,14 +247,16 @@ final class ProxyParts {
         }
 
         /**
-         * @param route empty for the default group
          * @param same whether it was in use before if and only if it is now
          * @param served whether a listener or route uses it; otherwise it gets no tables
          */
         private GroupPart group(
-                Group group, Optional<SourceRoute> route, Optional<GroupPart> last, boolean same, boolean served) {
-            GroupName name = new GroupName(proxy.name(), route.map(SourceRoute::source));
-            boolean persistent = route.map(SourceRoute::sessionPersistence).orElse(proxy.sessionPersistence());
+                Group group,
+                GroupName name,
+                boolean persistent,
+                Optional<GroupPart> last,
+                boolean same,
+                boolean served) {
             if (same
                     && !weighsAnew
                     && last.isPresent()
@@ -224,7 +266,8 @@ final class ProxyParts {
                 return last.get();
             }
             last.ifPresent(groups.removed()::add);
-            GroupPlan plan = plans.computeIfAbsent(group, key -> GroupPlan.of(name, key, proxy.whenNoTarget(), state));
+            GroupPlan plan = (persistent ? persistentPlans : plans)
+                    .computeIfAbsent(group, key -> GroupPlan.of(name, key, proxy.whenNoTarget(), state));
             int[] indices = claim(plan);
             GroupKind kind = served ? kind(plan, persistent) : NO_TABLES;
             GroupPart part =

@@ -4,7 +4,6 @@ import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.HookStatus;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.Snapshot.Purpose;
-import io.weir.engine.Snapshot.RouteStatus;
 import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.State;
@@ -21,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.RandomAccess;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.ToIntFunction;
 
 /** Makes snapshots of the state. */
@@ -50,22 +50,33 @@ public final class Publication {
                 last.refusals());
     }
 
-    static ProxyStatus proxy(Proxy proxy, int number, GroupPart fallback, List<RoutePart> routes) {
-        return new ProxyStatus(proxy, number, fallback.status(), new RouteStatuses(routes));
+    static ProxyStatus proxy(
+            Proxy proxy,
+            int number,
+            GroupPart fallback,
+            List<RoutePart.OfSource> routes,
+            List<RoutePart.OfName> sniRoutes) {
+        return new ProxyStatus(
+                proxy,
+                number,
+                fallback.status(),
+                new Statuses<>(routes, RoutePart.OfSource::status),
+                new Statuses<>(sniRoutes, RoutePart.OfName::status));
     }
 
     /** A view without a copy: there may be ten thousand routes, of which one has changed. */
-    private static final class RouteStatuses extends AbstractList<RouteStatus> implements RandomAccess {
+    private static final class Statuses<P, S> extends AbstractList<S> implements RandomAccess {
+        private final List<P> parts;
+        private final Function<P, S> status;
 
-        private final List<RoutePart> parts;
-
-        RouteStatuses(List<RoutePart> parts) {
+        Statuses(List<P> parts, Function<P, S> status) {
             this.parts = parts;
+            this.status = status;
         }
 
         @Override
-        public RouteStatus get(int index) {
-            return parts.get(index).status();
+        public S get(int index) {
+            return status.apply(parts.get(index));
         }
 
         @Override

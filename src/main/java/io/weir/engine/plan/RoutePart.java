@@ -1,18 +1,22 @@
 package io.weir.engine.plan;
 
 import io.weir.engine.Snapshot.RouteStatus;
+import io.weir.engine.Snapshot.SniRouteStatus;
+import io.weir.engine.image.Image.Match;
 import io.weir.engine.image.Image.RouteKey;
+import io.weir.engine.image.Image.SniKey;
 import io.weir.model.SourceRoute;
 import java.util.List;
 
-/**
- * The planned part of one source route. Compared by identity.
- *
- * @param keys its keys in the route map: none without a listener, and none that an earlier route has
- */
-record RoutePart(SourceRoute route, GroupPart group, List<RouteKey> keys, RouteStatus status) {
+/** The planned part of one route. Compared by identity. */
+sealed interface RoutePart {
 
-    boolean persistent() {
-        return route.sessionPersistence();
-    }
+    GroupPart group();
+
+    /** Its keys in the maps: none without a listener, and none that an earlier route has. */
+    List<? extends Match> keys();
+
+    record OfSource(SourceRoute route, GroupPart group, List<RouteKey> keys, RouteStatus status) implements RoutePart {}
+
+    record OfName(GroupPart group, List<SniKey> keys, SniRouteStatus status) implements RoutePart {}
 }

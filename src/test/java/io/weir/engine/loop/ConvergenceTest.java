@@ -19,6 +19,7 @@ import io.weir.model.Listen;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
+import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
 import io.weir.model.SourceRoute.Source;
 import io.weir.model.Target;
@@ -153,7 +154,7 @@ class ConvergenceTest {
             Random random = new Random(number);
             failNow(random);
             String name = "proxy" + random.nextInt(5);
-            switch (random.nextInt(9)) {
+            switch (random.nextInt(11)) {
                 case 0, 1 -> put(proxy(name, random), random);
                 case 2 -> remove(name);
                 case 3, 4 -> regroup(name, random);
@@ -163,6 +164,7 @@ class ConvergenceTest {
                     rig.flows.put(random.nextInt(1, 12), (long) random.nextInt(2));
                     rig.pass(random.nextInt(90_000));
                 }
+                case 8, 9 -> changeSniRoute(name, random);
                 default -> {
                     if (random.nextInt(4) == 0) {
                         restart();
@@ -235,6 +237,28 @@ class ConvergenceTest {
                     () -> wanted.put(name, before));
         }
 
+        private void changeSniRoute(String name, Random random) {
+            Proxy before = wanted.get(name);
+            if (before == null) {
+                return;
+            }
+            SniRoute route = sniRoute(random);
+            List<SniRoute> routes = new ArrayList<>(before.sniRoutes());
+            boolean there = routes.removeIf(other -> other.hostname().equals(route.hostname()));
+            Event.Command command = new Event.RemoveSniRoute(name, route.hostname());
+            if (!there || random.nextBoolean()) {
+                routes.add(route);
+                command = there ? new Event.ReplaceSniRoute(name, route) : new Event.AddSniRoute(name, route);
+            }
+            wanted.put(name, before.withSniRoutes(routes));
+            allowAll();
+            submit(command, () -> wanted.put(name, before));
+        }
+
+        private static SniRoute sniRoute(Random random) {
+            return new SniRoute("ab*".charAt(random.nextInt(3)) + ".example.com", group(random), random.nextBoolean());
+        }
+
         /** If a command is refused, nothing has changed: the engine accepts no commands while the data path cannot be read. */
         private void submit(Event.Command command, Runnable undo) {
             boolean unreadable = rig.dataplane.unreadable;
@@ -286,10 +310,12 @@ class ConvergenceTest {
             Map<Object, Set<Endpoint>> really = new HashMap<>();
             rig.dataplane.services.forEach((key, service) -> really.put(key, rig.dataplane.reachable(service.group())));
             assertThat(really).isEqualTo(leads);
+            wanted.values().forEach(proxy -> keys(proxy).forEach(key -> assertSniRoutes(proxy, key)));
             assertThat(rig.dataplane.routes)
                     .hasSize(wanted.values().stream()
                             .filter(proxy -> !keys(proxy).isEmpty())
-                            .mapToInt(proxy -> proxy.sourceRoutes().size())
+                            .mapToInt(proxy -> proxy.sourceRoutes().size()
+                                    + proxy.sniRoutes().size())
                             .sum());
             rig.dataplane
                     .services
@@ -303,17 +329,33 @@ class ConvergenceTest {
                             .collect(java.util.stream.Collectors.toSet()));
         }
 
+        private void assertSniRoutes(Proxy proxy, ServiceKey key) {
+            Image.Service service = rig.dataplane.services.get(key);
+            assertThat(service.flags().contains(Image.ServiceFlag.SNI))
+                    .isEqualTo(
+                            key.protocol() == Protocol.TCP && !proxy.sniRoutes().isEmpty());
+            for (SniRoute route : proxy.sniRoutes()) {
+                Image.Route to = rig.dataplane.routes.get(new Image.SniKey(service.proxy(), route.hostname()));
+                assertThat(rig.dataplane.reachable(to.group())).isEqualTo(endpoints(route.group()));
+                assertThat(to.persistent()).isEqualTo(route.sessionPersistence());
+            }
+        }
+
+        private void allow(Proxy proxy, Object match, Group group) {
+            for (ServiceKey key : keys(proxy)) {
+                allowed.computeIfAbsent(List.of(place(key), match), k -> new TreeSet<>())
+                        .addAll(endpoints(group));
+            }
+        }
+
         private void allowAll() {
             wanted.values().forEach(proxy -> {
                 Set<Endpoint> targets = endpoints(proxy.defaultGroup());
                 keys(proxy)
                         .forEach(key -> allowed.computeIfAbsent(key, k -> new TreeSet<>())
                                 .addAll(targets));
-                proxy.sourceRoutes()
-                        .forEach(route -> keys(proxy)
-                                .forEach(key -> allowed.computeIfAbsent(
-                                                List.of(place(key), prefix(route)), k -> new TreeSet<>())
-                                        .addAll(endpoints(route.group()))));
+                proxy.sourceRoutes().forEach(route -> allow(proxy, prefix(route), route.group()));
+                proxy.sniRoutes().forEach(route -> allow(proxy, route.hostname(), route.group()));
             });
         }
 
@@ -326,10 +368,15 @@ class ConvergenceTest {
             });
         }
 
-        private void assertRoute(ServiceKey key, Image.Service service, RouteKey route, Image.Route to) {
-            if (route.proxy() == service.proxy() && service.flags().contains(Image.ServiceFlag.ROUTES)) {
-                assertThat(allowed.getOrDefault(List.of(place(key), route.source()), Set.of()))
-                        .as("route %s of listener %s", route.source(), key)
+        private void assertRoute(ServiceKey key, Image.Service service, Image.Match route, Image.Route to) {
+            Object match = switch (route) {
+                case RouteKey bySource -> bySource.source();
+                case Image.SniKey byName -> byName.name();
+            };
+            Image.ServiceFlag flag = route instanceof RouteKey ? Image.ServiceFlag.ROUTES : Image.ServiceFlag.SNI;
+            if (route.proxy() == service.proxy() && service.flags().contains(flag)) {
+                assertThat(allowed.getOrDefault(List.of(place(key), match), Set.of()))
+                        .as("route %s of listener %s", match, key)
                         .containsAll(rig.dataplane.reachable(to.group()));
             }
         }
@@ -378,7 +425,8 @@ class ConvergenceTest {
                     random.nextBoolean() ? Set.of(Protocol.TCP) : Set.of(Protocol.TCP, Protocol.UDP));
             WhenNoTarget whenNoTarget = random.nextBoolean() ? WhenNoTarget.DROP : WhenNoTarget.REJECT;
             return new Proxy(name, listen, group(random), List.of(), List.of(), random.nextBoolean(), Optional.empty())
-                    .with(whenNoTarget);
+                    .with(whenNoTarget)
+                    .withSniRoutes(random.nextInt(3) == 0 ? List.of(sniRoute(random)) : List.of());
         }
 
         private static Group group(Random random) {

@@ -34,6 +34,11 @@ final class WriteText {
                         + put.route().group() + (put.route().persistent() ? " PERSISTENT" : "");
             case Write.RemoveRoute remove ->
                 "route proxy " + remove.key().proxy() + " " + remove.key().source() + " removed";
+            case Write.PutSniRoute put ->
+                "name proxy " + put.key().proxy() + " " + put.key().name() + " = group "
+                        + put.route().group() + (put.route().persistent() ? " PERSISTENT" : "");
+            case Write.RemoveSniRoute remove ->
+                "name proxy " + remove.key().proxy() + " " + remove.key().name() + " removed";
             case Write.PutPort put -> "port " + put.port() + " = " + ports(put.bits());
             case Write.PutParameters put ->
                 "settings = idle " + put.parameters().timeouts().established().toSeconds() + " s"
