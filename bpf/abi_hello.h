@@ -144,8 +144,9 @@ WEIR_ASSERT_SIZE(struct hello_set, 104);
 struct least_mss {
 	__u32 mss; /* 0: none has asked for less than was offered */
 	__u32 seen;
+	__u32 lowered; /* when it became this; until then clients were offered more */
 };
-WEIR_ASSERT_SIZE(struct least_mss, 8);
+WEIR_ASSERT_SIZE(struct least_mss, 12);
 
 /* Per CPU, beside struct scratch. */
 struct hello_scratch {

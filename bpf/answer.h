@@ -17,7 +17,9 @@
 /* ICMP errors a second and CPU, and as many at once. An RST needs no limit: it is no larger than what it answers. */
 #define ANSWER_RATE 1000
 #define ICMP_PORT_UNREACHABLE 3
+#define ICMP_FRAGMENTATION_NEEDED 4
 #define ICMPV6_DESTINATION_UNREACHABLE 1
+#define ICMPV6_PACKET_TOO_BIG 2
 #define ICMPV6_PORT_UNREACHABLE 4
 #define INTERNETWORK_CONTROL 0xc0 /* the precedence of ICMP errors: RFC 1812 section 4.3.2.5 */
 
@@ -97,17 +99,16 @@ static __always_inline void answer_begin(struct answer *answer, const struct pac
 #define CHECKSUM_PART 508 /* whole words below 512, the most that the helper takes at once */
 
 /* The checksum of the so many bytes behind the answer's IP header. Behind them stand zeros up to a whole word. */
-__noinline int answer_checksum(struct packet *packet, __u32 length)
+__noinline int answer_checksum(struct packet *packet, __u32 protocol, __u32 length)
 {
 	struct answer *answer = answer_find();
 	__u64 sum = 0;
 
 	if (!answer || !packet)
 		return 0;
-	if (packet->key.protocol != IPPROTO_UDP ||
-	    packet->family == FAMILY_V6) { /* ICMP of IPv4 has no pseudo header */
+	if (protocol != IPPROTO_ICMP) { /* ICMP of IPv4 has no pseudo header */
 		sum = (__u64)bpf_htonl(length) +
-		      bpf_htonl(packet->key.protocol == IPPROTO_UDP ? IPPROTO_ICMPV6 : IPPROTO_TCP);
+		      bpf_htonl(protocol);
 		for (int i = 0; i < 4; i++) /* of an IPv4 address the last three words are zero */
 			sum += (__u64)packet->key.source[i] + packet->key.destination[i];
 	}
@@ -154,12 +155,15 @@ __noinline int answer_tcp(hook_context *context, struct packet *packet)
 		reset->ack = 1;
 		reset->ack_seq = bpf_htonl(bpf_ntohl(asked->seq) + data + asked->syn + asked->fin);
 	}
-	reset->check = answer_checksum(packet, sizeof(*reset));
+	reset->check = answer_checksum(packet, IPPROTO_TCP, sizeof(*reset));
 	return header + sizeof(*reset);
 }
 
-/* "Port unreachable", with as much of the packet as may be quoted; the length of the answer, 0 if there is none. */
-__noinline int answer_udp(hook_context *context, struct packet *packet)
+/*
+ * "Port unreachable", or with an MTU "too big", with as much of the packet as may be quoted; the length of the answer, 0 if there is
+ * none.
+ */
+__noinline int answer_icmp(hook_context *context, struct packet *packet, __u32 mtu)
 {
 	const struct settings *settings = settings_find();
 	struct answer *answer = answer_find();
@@ -183,12 +187,16 @@ __noinline int answer_udp(hook_context *context, struct packet *packet)
 	icmp = (void *)(answer->packet + header);
 	icmp->type = v4 ? ICMP_DESTINATION_UNREACHABLE : ICMPV6_DESTINATION_UNREACHABLE;
 	icmp->code = v4 ? ICMP_PORT_UNREACHABLE : ICMPV6_PORT_UNREACHABLE;
+	if (mtu) {
+		icmp->type = v4 ? ICMP_DESTINATION_UNREACHABLE : ICMPV6_PACKET_TOO_BIG;
+		icmp->code = v4 ? ICMP_FRAGMENTATION_NEEDED : 0;
+	}
 	icmp->checksum = 0;
-	icmp->rest = 0;
+	icmp->rest = bpf_htonl(mtu);
 	if (bpf_skb_load_bytes(context, packet->network, icmp + 1, quoted))
 		return 0;
 	__builtin_memset((__u8 *)(icmp + 1) + quoted, 0, sizeof(__u32));
-	icmp->checksum = answer_checksum(packet, sizeof(*icmp) + quoted);
+	icmp->checksum = answer_checksum(packet, v4 ? IPPROTO_ICMP : IPPROTO_ICMPV6, sizeof(*icmp) + quoted);
 	return header + sizeof(*icmp) + quoted;
 }
 
@@ -258,7 +266,7 @@ __noinline int reject(hook_context *context, struct packet *packet, __u32 reason
 
 	if (!packet || !may_answer(context, packet))
 		return refuse(reason);
-	length = packet->key.protocol == IPPROTO_TCP ? answer_tcp(context, packet) : answer_udp(context, packet);
+	length = packet->key.protocol == IPPROTO_TCP ? answer_tcp(context, packet) : answer_icmp(context, packet, 0);
 	if (length <= 0)
 		return refuse(reason);
 	verdict = answer_send(context, length);

@@ -37,7 +37,7 @@
 static __always_inline int bind_take(void)
 {
 	count_reason(REASON_HELLO_TAKEN);
-	return TC_ACT_STOLEN;
+	return TC_ACT_SHOT; /* TCX takes TC_ACT_STOLEN for "go on" */
 }
 
 static __always_inline void hello_wait(struct hello *hello, __u32 until)

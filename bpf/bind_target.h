@@ -16,14 +16,50 @@ static __always_inline __u8 scales_between(__u32 client, __u32 target)
 	return target == NO_SCALE ? client << 4 | 1 : target + 1;
 }
 
-/* Some hosts answer with the client's size if that is less than their own: no client may lower that of all others. */
-static __always_inline void mss_learn(const struct hello *hello, __u32 mss, const struct settings *settings, __u32 now)
+/*
+ * Notes a target that takes smaller segments than clients are offered; whether this client may have been offered more. Some hosts answer
+ * with the client's size if that is less than their own: no client may lower that of all others.
+ */
+__noinline int mss_learn(struct hello *hello, __u32 mss, __u32 now)
 {
-	struct least_mss *least = least_mss_of(hello->proxy, hello->arrival.family);
+	struct least_mss *least = hello ? least_mss_of(hello->proxy, hello->arrival.family) : NULL;
+	const struct settings *settings = settings_find();
+	__u32 offered;
 
-	if (least && mss >= MSS_LEAST && mss < cookie_mss(hello->cookie) &&
-	    mss <= mss_offered(hello->proxy, hello->arrival.family, settings, now))
-		*least = (struct least_mss){ .mss = mss, .seen = now };
+	if (!least || !settings || mss < MSS_LEAST || mss >= cookie_mss(hello->cookie) ||
+	    mss >= mss_of(ETH_DATA_LEN, hello->arrival.family))
+		return 0;
+	offered = mss_offered(hello->proxy, hello->arrival.family, settings, now);
+	if (mss < offered)
+		least->lowered = now;
+	if (mss <= offered) {
+		least->mss = mss;
+		least->seen = now;
+	}
+	return now + 1 - least->lowered <= 2 * COOKIE_SECONDS * settings->hz;
+}
+
+/* Such a client hears what a router would say (RFC 1191): the target itself may drop larger segments in silence. */
+__noinline int mss_tell(hook_context *context, struct packet *packet, struct hello *hello)
+{
+	struct hello_scratch *work = hello_scratch_find();
+	int length;
+
+	if (!packet || !hello || !work)
+		return drop_unwritten();
+	work->out = (struct segment){
+		.sequence = hello->first + hello->spans[0].to, /* which nobody can have acknowledged yet */
+		.acknowledgment = hello->cookie + 1,
+		.flags = TCP_ACK,
+	};
+	*packet = (struct packet){};
+	if (!segment_write(context, &hello->arrival, &work->out, false, NULL) || parse_any(context, packet))
+		return drop_unwritten();
+	length = answer_icmp(context, packet, answer_header_length(packet) + sizeof(struct tcphdr) + work->in.mss);
+	if (length <= 0 || !answer_send(context, length))
+		return bind_take();
+	count_reason(REASON_HELLO_TAKEN);
+	return bpf_redirect(hello->arrival.interface, 0);
 }
 
 /* What the target and the way to it take. */
@@ -45,7 +81,7 @@ static __always_inline bool bind_confirm(struct scratch *new, __u8 flags, __u32 
 }
 
 /* The target's SYN-ACK: its flow's record gets what the two ends disagree about. The reason why not. */
-__noinline int bind_splice(hook_context *context, struct packet *packet, struct hello *hello, __u32 now)
+__noinline int bind_splice(struct hello *hello, __u32 now)
 {
 	const struct settings *settings = settings_find();
 	const struct hello_scratch *work = hello_scratch_find();
@@ -53,7 +89,7 @@ __noinline int bind_splice(hook_context *context, struct packet *packet, struct 
 	struct flow *flow;
 	int reason;
 
-	if (!packet || !hello || !settings || !work || !new)
+	if (!hello || !settings || !work || !new)
 		return REASON_HELLO_DROPPED;
 	flow = &new->entry.flow;
 	if (flow->state != FLOW_SYN_SENT)
@@ -61,8 +97,6 @@ __noinline int bind_splice(hook_context *context, struct packet *packet, struct 
 	reason = limit_refuses_handshake(&new->entry);
 	if (reason)
 		return reason;
-	if (is_from_target(context, packet, flow->target))
-		mss_learn(hello, work->in.mss, settings, now);
 	flow->state = FLOW_SYN_RECEIVED;
 	flow->acknowledgment = hello->cookie - work->in.sequence;
 	flow->scales = scales_between(cookie_scale(hello->cookie), work->in.scale);
@@ -80,7 +114,8 @@ __noinline int bind_splice(hook_context *context, struct packet *packet, struct 
 static __always_inline int bind_answered(hook_context *context, struct packet *packet, struct hello *hello,
 					 const struct hello_scratch *work, struct scratch *new, __u32 now)
 {
-	int reason = bind_splice(context, packet, hello, now);
+	int reason = bind_splice(hello, now);
+	bool smaller;
 
 	if (reason)
 		return refuse(reason);
@@ -89,8 +124,9 @@ static __always_inline int bind_answered(hook_context *context, struct packet *p
 			return refuse(REASON_REPLY_TAKEN);
 		hello_end(hello, HELLO_ABANDONED);
 	}
+	smaller = is_from_target(context, packet, new->entry.flow.target) && mss_learn(hello, work->in.mss, now);
 	hello_replay(context, hello, mss_to_target(&new->entry.flow, work->in.mss));
-	return bind_take();
+	return smaller ? mss_tell(context, packet, hello) : bind_take();
 }
 
 /* Another answer to the SYN than a SYN-ACK. */

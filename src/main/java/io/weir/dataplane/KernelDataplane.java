@@ -128,6 +128,10 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
                         });
                     }
                 }
+                case Write.PutSniRoute put -> {
+                    bindLate();
+                    tables.apply(put);
+                }
                 default -> tables.apply(write);
             }
             return true;
