@@ -76,22 +76,26 @@ static __always_inline __u32 mss_offered(__u32 proxy, __u8 family, const struct 
 											 mss_of(ETH_DATA_LEN, family);
 }
 
-/* The scratch memory describes a hello's connection, whose client has proven it: a confirmed flow with the same ends is over. */
-__noinline int earlier_finish(struct hello *hello, __u32 now)
+/* A function of its own, for its stack. */
+__noinline int earlier_finish_at(struct hello *hello, __u32 place, __u32 now)
 {
 	const struct settings *settings = settings_find();
-	struct scratch *new = scratch_find();
-	struct flow *flow;
-	int place;
+	struct flow *flow = flow_at(place);
 
-	if (!hello || !settings || !new)
-		return 0;
-	place = flow_find(&new->entry, BY_VIP, CONFIRMED, now);
-	flow = place < 0 ? NULL : flow_at(place);
-	if (!flow)
+	if (!hello || !settings || !flow)
 		return 0;
 	hello->earlier_target = flow->target + 1;
 	return flow_finish(place, flow, 0, settings, now);
+}
+
+/* The scratch memory describes a hello's connection, whose client has proven it: a confirmed flow with the same ends is over. */
+static __always_inline void earlier_finish(struct hello *hello, __u32 now)
+{
+	struct scratch *new = scratch_find();
+	int place = new ? flow_find(&new->entry, BY_VIP, CONFIRMED, now) : NOWHERE;
+
+	if (place >= 0)
+		earlier_finish_at(hello, place, now);
 }
 
 #endif

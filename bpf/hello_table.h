@@ -234,16 +234,13 @@ __noinline int span_feed(hook_context *context, struct hello *hello, __u32 from,
 }
 
 /* Sends the target all that is kept, in segments of this size. The first of them completes its handshake. */
-__noinline int hello_replay(hook_context *context, struct hello *hello, __u32 size)
+static __always_inline void hello_replay(hook_context *context, struct hello *hello, __u32 size)
 {
-	if (!hello)
-		return 0;
 	size = size < MSS_LEAST ? MSS_LEAST : lesser(size, HELLO_PART);
 	if (!hello->spans[0].to)
 		hello_feed(context, hello, 0, 0);
 	for (int i = 0; i < HELLO_SPANS; i++)
 		span_feed(context, hello, hello->spans[i].from, hello->spans[i].to, size);
-	return 0;
 }
 
 #endif

@@ -118,8 +118,11 @@ class ClusterLabTest {
     private static String config(int number) {
         return """
                 {:proxies [{:name "web" :listen {:interfaces ["eth0"] :address "%s" :port 80}
-                            :default-target {:ip "%s" :port 8080}}]
-                 :settings {:pin-path "%s" :xdp-mode :tc :on-stop :detach :max-connections 1000
+                            :default-target {:ip "%s" :port 8080}}
+                           {:name "https" :listen {:interfaces ["eth0"] :address "%1$s" :port 443}
+                            :default-target {:ip "%2$s" :port 8443}
+                            :sni-routes [{:sni-hostname "a.test" :target {:ip "%2$s" :port 7001}}]}]
+                 :settings {:pin-path "%s" :xdp-mode :tc :on-stop :detach :max-connections 2000
                             :closing-timeout-sec 1
                             :admin-api {:enabled true}
                             :cluster {:enabled true :node-id "lb-%d" :bind-address "192.0.2.%4$d"
@@ -326,6 +329,39 @@ class ClusterLabTest {
             assertThat(idle.ask()).isEqualTo("web1");
             assertThat(get(1, "cluster/status").at("/sync/promoted").asInt()).isEqualTo(1);
         }
+    }
+
+    @Test
+    @Order(7)
+    void a_thousand_connections_by_server_name_outlive_their_process_and_then_their_host() throws Exception {
+        for (int number : List.of(1, 2)) {
+            if (!running.get(number - 1).isAlive()) {
+                node(number).run("ip link set eth0 up");
+                startAgain(number);
+            }
+        }
+        lead(node(1));
+        Tenant.start(server, "tenant", 7001);
+        List<Visit> visits = Crowd.repeat(1000, () -> {
+            Visit visit = Visit.open(client, VIP, 443);
+            assertThat(visit.greet(Visit.hello("a.test", 1700))).isEqualTo("tenant");
+            return visit;
+        });
+        visits.forEach(lab::closes);
+        Await.until(
+                "the other holds them ready",
+                () -> shadows(2) >= visits.size() && shadows(2) == get(1, "cluster/status").at("/sync/own").asLong());
+
+        running.getFirst().kill();
+        for (Visit visit : visits) {
+            visit.exchange();
+        }
+        die(1);
+        lead(node(2));
+        for (Visit visit : visits) {
+            visit.exchange();
+        }
+        Proof.say("%d connections by server name live after the death of the process, and of the host", visits.size());
     }
 
     private static void die(int number) {

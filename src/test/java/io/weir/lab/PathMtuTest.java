@@ -11,6 +11,7 @@ import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import io.weir.model.Settings.XdpMode;
+import io.weir.model.SniRoute;
 import io.weir.model.Target;
 import io.weir.testing.LabTest;
 import java.util.List;
@@ -105,6 +106,7 @@ class PathMtuTest {
             route(hosts, i);
         }
         echo = Echo.serve(server, MEGABYTES);
+        Tenant.start(server, "tenant", SniSite.EXACT_PORT);
         new Weir(balancer, "weir").run(desired(mode));
     }
 
@@ -131,7 +133,8 @@ class PathMtuTest {
 
     private static Desired desired(XdpMode mode) {
         return new Desired(
-                List.of(echo("echo", Site.VIP_V4, SERVERS.v4(2)), echo("echo6", Site.VIP_V6, SERVERS.v6(2))),
+                List.of(echo("echo", Site.VIP_V4, SERVERS.v4(2)), echo("echo6", Site.VIP_V6, SERVERS.v6(2)),
+ byName("https", Site.VIP_V4, SERVERS.v4(2)), byName("https6", Site.VIP_V6, SERVERS.v6(2))),
                 Settings.DEFAULT.withXdpMode(mode));
     }
 
@@ -139,6 +142,12 @@ class PathMtuTest {
         Listen listen =
                 new Listen(List.of("left"), Site.ECHO_PORT, Optional.of(IpAddress.parse(vip)), Set.of(Protocol.TCP));
         return Site.proxy(name, listen, new Group(List.of(Target.of(Endpoint.of(server, Site.ECHO_PORT)))));
+    }
+
+    private static Proxy byName(String name, String vip, String server) {
+        Listen listen = new Listen(List.of("left"), SniSite.PORT, Optional.of(IpAddress.parse(vip)), Set.of(Protocol.TCP));
+        Group group = new Group(List.of(Target.of(Endpoint.of(server, SniSite.EXACT_PORT))));
+        return new Proxy(name, listen, group, List.of(), List.of(new SniRoute("a.test", group, false)), false, Optional.empty());
     }
 
     @AfterParameterizedClassInvocation
@@ -170,6 +179,20 @@ class PathMtuTest {
                 mode, echo.megabytes(), family, place, clientLearned, serverLearned);
         assertThat(clientLearned).isEqualTo(NARROW);
         assertThat(serverLearned).isEqualTo(NARROW);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void so_do_the_ends_of_a_connection_by_server_name_whose_hello_is_larger_than_that(Place place) throws Exception {
+        links.get(1 + place.ordinal()).mtu(NARROW);
+
+        for (String vip : List.of(Site.VIP_V4, Site.VIP_V6)) {
+            try (Visit visit = Visit.open(client, vip, SniSite.PORT)) {
+                visit.greet(Visit.hello("a.test", 1700));
+                visit.exchange(1);
+            }
+            assertThat(pathMtu(server, vip.contains(":") ? CLIENTS.v6(1) : CLIENTS.v4(1))).isEqualTo(NARROW);
+        }
     }
 
     /** The path MTU that the kernel has learned for an address; 1500 if it has learned none. */

@@ -1,0 +1,165 @@
+package io.weir.lab;
+
+import static io.weir.lab.Visit.hello;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.model.Settings.XdpMode;
+import io.weir.testing.LabTest;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+
+/** SNI routes when packets are lost and ends are odd. The node's process is dead all the while: the kernel needs no help. */
+@LabTest
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class SniFaultTest {
+
+    private static final byte[] HELLO = hello("exact.a.test", 3000);
+
+    private static SniSite sni;
+
+    @BeforeAll
+    static void build() {
+        sni = new SniSite(XdpMode.NATIVE);
+        sni.run("").kill();
+    }
+
+    @AfterAll
+    static void close() {
+        sni.close();
+    }
+
+    @Test
+    void a_client_that_says_nothing_hears_the_default_target() throws Exception {
+        try (Visit v4 = sni.open(Site.VIP_V4);
+                Visit v6 = sni.open(Site.VIP_V6)) {
+            for (Visit visit : List.of(v4, v6)) {
+                assertThat(visit.tenant(new byte[0])).isEqualTo("default");
+                visit.exchange();
+            }
+        }
+    }
+
+    @Test
+    void a_lost_syn_to_the_target_is_sent_again() throws Exception {
+        greetDespiteLossOf("tcp flags syn");
+    }
+
+    @Test
+    void lost_bytes_that_the_client_takes_for_delivered_are_sent_again() throws Exception {
+        greetDespiteLossOf("meta length > 100");
+    }
+
+    private static void greetDespiteLossOf(String packets) throws Exception {
+        try (Visit visit = sni.open(Site.VIP_V4)) {
+            drop(sni.server, "input", "tcp dport " + SniSite.EXACT_PORT + " " + packets);
+            sendHead(visit);
+            sendRest(visit);
+            awaitLoss(sni.server);
+            assertThat(visit.tenant(HELLO)).isEqualTo("exact");
+        }
+    }
+
+    @Test
+    void a_target_that_still_has_the_ports_earlier_connection_is_told_that_it_is_over() throws Exception {
+        try (Visit visit = Visit.open(sni.client, 20_000, Site.VIP_V4, SniSite.PORT)) {
+            visit.greet(HELLO);
+            drop(sni.client, "output", "tcp sport 20000 tcp flags rst");
+            visit.socket().setSoLinger(true, 0);
+        }
+        awaitLoss(sni.client);
+        try (Visit visit = Visit.open(sni.client, 20_000, Site.VIP_V4, SniSite.PORT)) {
+            assertThat(visit.greet(HELLO)).isEqualTo("exact");
+        }
+    }
+
+    @Test
+    void either_end_may_know_neither_scaled_windows_nor_sack() throws Exception {
+        for (Host end : List.of(sni.client, sni.server)) {
+            end.run("sysctl -qw net.ipv4.tcp_window_scaling=0 net.ipv4.tcp_sack=0");
+            try (Visit visit = sni.open(Site.VIP_V4)) {
+                assertThat(visit.greet(HELLO)).isEqualTo("exact");
+                visit.exchange(4);
+            } finally {
+                end.run("sysctl -qw net.ipv4.tcp_window_scaling=1 net.ipv4.tcp_sack=1");
+            }
+        }
+    }
+
+    @Test
+    void a_target_that_takes_only_small_segments_gets_no_others() throws Exception {
+        sni.server.run("ip -6 route change default via fd80:1::1 advmss 1300");
+        try {
+            for (int i = 0; i < 2; i++) {
+                try (Visit visit = sni.open(Site.VIP_V6)) {
+                    assertThat(visit.greet(HELLO)).isEqualTo("exact");
+                    visit.exchange(1);
+                    assertThat(sni.client.run("ss -Hti sport = :" + visit.socket().getLocalPort())).as(i == 0 ? "told by ICMP" : "offered no more").contains(" mss:1300 ");
+                    sni.client.run("ip -6 route flush cache");
+                }
+            }
+        } finally {
+            sni.server.run("ip -6 route change default via fd80:1::1");
+        }
+    }
+
+    @Test
+    void a_syn_flood_leaves_connections_and_waiting_hellos_alone() throws Exception {
+        sni.site.balancer().route("10.64.0.0/10", Site.CLIENT_V4);
+        try (Visit established = sni.open(Site.VIP_V4)) {
+            established.greet(HELLO);
+            CompletableFuture<SynFlood.Sent> flood = CompletableFuture.supplyAsync(
+                    () -> SynFlood.run(sni.client, sni.site.balancer(), "front", Site.VIP_V4, SniSite.PORT, Duration.ofSeconds(2)),
+                    Thread.ofPlatform()::start);
+            int handshakes = 0;
+            for (; !flood.isDone(); handshakes++) {
+                established.exchange();
+                assertThat(sni.reached(Site.VIP_V4, HELLO)).isEqualTo("exact");
+            }
+            long answered = sni.weir.verdict("syn_answered") - handshakes;
+            assertThat(answered).as("SYNs of the flood that have arrived").isGreaterThan(10_000);
+            Proof.say("%d SYNs in 2 s, %d answered; all %d handshakes beside them succeeded", flood.get().syns(), answered, handshakes);
+        }
+    }
+
+    @Test
+    @Order(Integer.MAX_VALUE)
+    void a_new_process_with_another_table_keeps_the_connections_and_detach_leaves_nothing() throws Exception {
+        try (Visit established = sni.open(Site.VIP_V6)) {
+            established.greet(HELLO);
+            Program node = sni.run(":max-connections 150000");
+            established.exchange(1);
+            assertThat(sni.reached(Site.VIP_V4, HELLO)).isEqualTo("exact");
+            node.stop();
+        }
+        sni.weir.ask("detach", "--force");
+        assertThat(sni.site.balancer().run("ip -br link")).doesNotContain("weir-");
+        assertThat(sni.weir.pins()).doesNotExist();
+    }
+
+    /** Nagle's algorithm holds the rest back until these are acknowledged. */
+    private static void sendHead(Visit visit) throws Exception {
+        visit.send(Arrays.copyOf(HELLO, HELLO.length - 20));
+    }
+
+    private static void sendRest(Visit visit) throws Exception {
+        visit.send(Arrays.copyOfRange(HELLO, HELLO.length - 20, HELLO.length));
+    }
+
+    private static void drop(Host host, String hook, String packets) {
+        host.run("nft 'table inet loss { chain lose { type filter hook %s priority 0; %s counter drop; }; }'".formatted(hook, packets));
+    }
+
+    /** Waits until a packet was dropped, and lets the next ones pass. */
+    private static void awaitLoss(Host host) {
+        Await.until("a packet is lost", () -> !host.run("nft list table inet loss").contains("packets 0 "));
+        host.run("nft delete table inet loss");
+    }
+}

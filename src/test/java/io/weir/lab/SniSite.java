@@ -1,0 +1,87 @@
+package io.weir.lab;
+
+import io.weir.lab.Site.Frames;
+import io.weir.model.Settings.XdpMode;
+import java.io.IOException;
+import java.util.Locale;
+
+/**
+ * A site whose VIPs have SNI routes on port 443. Beside those of {@link TlsServers}, each name leads to the {@link Tenant} of its first
+ * label; nobody listens behind closed.test.
+ */
+final class SniSite implements AutoCloseable {
+
+    static final int PORT = 443;
+    static final int DEFAULT_PORT = 7000;
+    static final int EXACT_PORT = 7001;
+    private static final int ANY_PORT = 7002;
+    private static final int LOCAL_PORT = 7003;
+    private static final int CLOSED_PORT = 7004;
+
+    final Site site;
+    final Host client;
+    final Host server;
+    final Weir weir;
+    private final XdpMode mode;
+
+    SniSite(XdpMode mode) {
+        this.mode = mode;
+        site = Site.twoArm(1, mode == XdpMode.TC ? Frames.OFFLOADED : Frames.WHOLE);
+        client = site.client();
+        server = site.serverHost(1);
+        weir = new Weir(site.balancer(), "weir");
+        Tenant.start(server, "default", DEFAULT_PORT);
+        Tenant.start(server, "exact", EXACT_PORT);
+        Tenant.start(server, "any", ANY_PORT);
+        Tenant.start(site.balancer(), "local", LOCAL_PORT);
+    }
+
+    /** Starts the node with these further settings. */
+    Program run(String settings) {
+        Program node = weir.begin("{:proxies [%s %s] :settings {:pin-path \"%s\" :xdp-mode :%s %s}}"
+                .formatted(
+                        proxy("https", Site.VIP_V4, "10.80.1.2", "127.0.0.1"),
+                        proxy("https6", Site.VIP_V6, "fd80:1::2", "fd80:1::1"),
+                        weir.pins(),
+                        mode.name().toLowerCase(Locale.ROOT),
+                        settings));
+        node.await(line -> line.contains(" ready: "));
+        return node;
+    }
+
+    private String proxy(String name, String vip, String server, String local) {
+        StringBuilder routes = new StringBuilder(route("exact.a.test", server, EXACT_PORT)
+                + route("*.a.test", server, ANY_PORT)
+                + route("local.test", local, LOCAL_PORT)
+                + route("closed.test", server, CLOSED_PORT));
+        for (int number = 0; number < TlsServers.COUNT; number++) {
+            routes.append(route("t" + number + ".example.com", server, TlsServers.FIRST_PORT + number));
+        }
+        return """
+                {:name "%s" :listen {:interfaces ["front" %s] :address "%s" :port %d}
+                 :default-target {:ip "%s" :port %d} :sni-routes [%s]}
+                """.formatted(name, mode == XdpMode.NATIVE ? "" : "\"lo\"", vip, PORT, server, DEFAULT_PORT, routes);
+    }
+
+    private static String route(String name, String address, int port) {
+        return "{:sni-hostname \"%s\" :target {:ip \"%s\" :port %d}}\n".formatted(name, address, port);
+    }
+
+    Visit open(String vip) throws IOException {
+        return Visit.open(client, vip, PORT);
+    }
+
+    String reached(String vip, byte[] first) throws IOException {
+        return Visit.reached(client, vip, PORT, first);
+    }
+
+    /** A counter of a host's TCP, by its name in nstat. */
+    static long counted(Host host, String name) {
+        return Long.parseLong(host.run("nstat -asz " + name + " | awk 'NR > 1 { print $2 }'").strip());
+    }
+
+    @Override
+    public void close() {
+        site.close();
+    }
+}

@@ -1,0 +1,179 @@
+package io.weir.lab;
+
+import static io.weir.lab.SniSite.counted;
+import static io.weir.lab.Visit.hello;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.model.Settings.XdpMode;
+import io.weir.testing.LabTest;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.AfterParameterizedClassInvocation;
+import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** SNI routes between real clients and servers. */
+@LabTest
+@ParameterizedClass(name = "{0}")
+@EnumSource(names = {"TC", "NATIVE", "GENERIC"})
+class SniTest {
+
+    /** Of 100 packets that a host receives, one is lost, and two take a slower way. */
+    private static final String BAD_WAY = """
+            ip link add slow type veth peer name late
+            ip link set late address $(ip -br link show eth0 | awk '{ print $3 }') up
+            ip link set slow up
+            sysctl -qw net.ipv4.conf.all.rp_filter=0 net.ipv4.conf.late.rp_filter=0
+            tc qdisc add dev slow root tbf rate 100mbit burst 1600 limit 1000000
+            nft 'table netdev bad { chain in { type filter hook ingress device eth0 priority 0;
+                meta l4proto tcp numgen inc mod 101 50 drop; meta l4proto tcp numgen inc mod 50 25 fwd to slow; }; }'
+            """;
+
+    private static SniSite sni;
+    private static Path pem;
+
+    @Parameter
+    XdpMode mode;
+
+    @BeforeParameterizedClassInvocation
+    static void build(XdpMode mode) {
+        sni = new SniSite(mode);
+        pem = TlsServers.start(sni.server);
+        sni.run("");
+    }
+
+    @AfterParameterizedClassInvocation
+    static void close() {
+        sni.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
+    void handshakes_over_ten_names_each_reach_their_own_server_which_sees_the_client(String vip) {
+        List<String> answers = curl(vip, "-Z --parallel-max 8 --parallel-immediate --http1.1 -H 'Connection: close'", "t[0-9].example.com/[1-20]")
+                .lines()
+                .toList();
+        String client = vip.contains(":") ? Site.CLIENT_V6 : Site.CLIENT_V4;
+        assertThat(answers).hasSize(200).allMatch(line -> line.matches("(t\\d) \\1.example.com \\S*" + client + ".*"));
+        Proof.say("%s: %d handshakes over ten names to %s, none at a wrong server", mode, answers.size(), vip);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
+    void http2_and_client_certificates_are_between_the_ends(String vip) {
+        assertThat(curl(vip, "--http2 --cert " + pem + " -w 'HTTP/%{http_version}\\n'", "t{0,9}.example.com"))
+                .matches("t0 .*CN=lab\nHTTP/2\nt9 .*CN=lab\nHTTP/2\\s*");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"1.2", "1.3"})
+    void openssl_resumes_its_session(String version) {
+        // OpenSSL has the hybrid group from 3.5 on, and then offers it unasked: its hello takes two segments.
+        for (String name : List.of("t0", "t9")) {
+            String ask = "printf 'GET / HTTP/1.0\\r\\n\\r\\n' | timeout 30 openssl s_client -ign_eof -connect %s:443 -tls%s -servername %s.example.com -sess_%%s %s 2>&1"
+                    .formatted(Site.VIP_V4, version.replace('.', '_'), name, sni.site.lab().file("session"));
+            String answer = name + " " + name + ".example.com";
+            assertThat(sni.client.run(ask.formatted("out"))).contains("New, TLSv" + version, answer);
+            assertThat(sni.client.run(ask.formatted("in"))).contains("Reused, TLSv" + version, "\n" + name + " ");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
+    void the_exact_name_goes_before_the_wildcard_and_all_else_to_the_default_target(String vip) throws Exception {
+        assertThat(sni.reached(vip, hello("Exact.A.test.", 0))).isEqualTo("exact");
+        assertThat(sni.reached(vip, hello("other.a.test", 0))).isEqualTo("any");
+        assertThat(sni.reached(vip, hello("two.labels.a.test", 0))).isEqualTo("default");
+        assertThat(sni.reached(vip, hello("a.test", 0))).isEqualTo("default");
+        assertThat(sni.reached(vip, "SSH-2.0-lab\r\n".getBytes(StandardCharsets.US_ASCII))).isEqualTo("default");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
+    void a_client_that_waits_for_an_acknowledgment_before_it_sends_the_name_gets_one(String vip) throws Exception {
+        assertThat(sni.reached(vip, hello("exact.a.test", 16_300))).as("more than its first window").isEqualTo("exact");
+        byte[] hello = hello("exact.a.test", 0);
+        for (int cut = 1; cut < hello.length; cut++) {
+            try (Visit visit = sni.open(vip)) {
+                visit.send(Arrays.copyOf(hello, cut));
+                visit.send(Arrays.copyOfRange(hello, cut, hello.length));
+                assertThat(visit.tenant(hello)).as("Nagle's algorithm, cut at %d", cut).isEqualTo("exact");
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
+    void this_host_can_be_the_target_or_the_client(String vip) throws Exception {
+        for (int padding : List.of(0, 3000)) {
+            assertThat(sni.reached(vip, hello("local.test", padding))).isEqualTo("local");
+            if (mode != XdpMode.NATIVE) { // which lo cannot run
+ assertThat(Visit.reached(sni.site.balancer(), vip, SniSite.PORT, hello("exact.a.test", padding))).isEqualTo("exact");
+}
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
+    void a_target_that_refuses_resets_the_client(String vip) throws Exception {
+        long resets = counted(sni.server, "TcpOutRsts");
+        try (Visit visit = sni.open(vip)) {
+            assertThatThrownBy(() -> visit.greet(hello("closed.test", 3000))).hasMessageContaining("reset");
+        }
+        assertThat(counted(sni.server, "TcpOutRsts")).isGreaterThan(resets);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
+    void a_port_that_is_used_again_goes_where_its_new_name_says(String vip) throws Exception {
+        for (String name : List.of("exact", "any", "any", "exact")) {
+            try (Visit visit = Visit.open(sni.client, 20_000, vip, SniSite.PORT)) {
+                assertThat(visit.greet(hello(name + ".a.test", 0))).isEqualTo(name);
+                visit.socket().setSoLinger(true, 0);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
+    void no_byte_changes_on_a_way_that_loses_and_reorders(String vip) throws Exception {
+        overBadWay(vip, 16);
+    }
+
+    @Tag("slow")
+    @ParameterizedTest
+    @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
+    void no_byte_of_a_gigabyte_each_way_changes(String vip) throws Exception {
+        overBadWay(vip, 1024);
+    }
+
+    private void overBadWay(String vip, int megabytes) throws Exception {
+        List<Host> ends = List.of(sni.client, sni.server);
+        long disordered = counted(sni.client, "TcpExtTCPOFOQueue");
+        ends.forEach(end -> end.run(BAD_WAY));
+        try (Visit visit = sni.open(vip)) {
+            assertThat(visit.greet(hello("exact.a.test", 1700))).isEqualTo("exact");
+            visit.exchange(megabytes);
+        } finally {
+            ends.forEach(end -> end.run("nft delete table netdev bad; ip link del slow"));
+        }
+        disordered = counted(sni.client, "TcpExtTCPOFOQueue") - disordered;
+        assertThat(disordered).as("segments that the client has told of by SACK").isPositive();
+        assertThat(counted(sni.server, "TcpExtTCPSACKDiscard")).as("SACK blocks that made no sense").isZero();
+        ends.forEach(end -> assertThat(counted(end, "TcpInCsumErrors")).isZero());
+        Proof.say("%s: %d MB each way through %s, every byte compared; %d segments came out of order", mode, megabytes, vip, disordered);
+    }
+
+    private static String curl(String vip, String options, String place) {
+        return sni.client.run("curl --no-progress-meter -m 30 --noproxy '*' --cacert %s --capath %s --connect-to '::%s:' %s 'https://%s'"
+                .formatted(pem, pem.getParent(), vip.contains(":") ? "[" + vip + "]" : vip, options, place));
+    }
+}

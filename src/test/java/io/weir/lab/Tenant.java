@@ -1,0 +1,43 @@
+package io.weir.lab;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+
+/** A server behind an SNI route that knows no TLS. It says its name in a line, and sends back every byte: the hello too. */
+final class Tenant {
+
+    private Tenant() {}
+
+    static void start(Host host, String name, int port) {
+        ServerSocket listener = host.lab().closes(host.in(() -> {
+            ServerSocket socket = new ServerSocket();
+            socket.bind(new InetSocketAddress(port), 4096);
+            return socket;
+        }));
+        Thread.ofVirtual().start(() -> {
+            try {
+                while (true) {
+                    Socket connection = listener.accept();
+                    Thread.ofVirtual().start(() -> serve(connection, name));
+                }
+            } catch (IOException closed) {
+                // the test is over
+            }
+        });
+    }
+
+    private static void serve(Socket connection, String name) {
+        try (connection) {
+            connection.setTcpNoDelay(true);
+            connection.setSoTimeout(120_000); // a client that goes with its lab says nothing more
+            connection.getOutputStream().write((name + "\n").getBytes(US_ASCII));
+            connection.getInputStream().transferTo(connection.getOutputStream());
+        } catch (IOException clientLeft) {
+            // the client ended the connection
+        }
+    }
+}

@@ -1,0 +1,120 @@
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.SplittableRandom;
+import java.util.concurrent.FutureTask;
+
+/** A client's connection to a {@link Tenant}. */
+record Visit(Socket socket) implements AutoCloseable {
+
+    private static final int PATIENCE_MS = (int) Await.LONG.toMillis();
+    private static final int BLOCK = 1 << 16;
+
+    /** A ClientHello whose name stands behind so many bytes of padding. */
+    static byte[] hello(String name, int padding) {
+        ByteBuffer out = ByteBuffer.allocate(65 + padding + name.length());
+        out.put(new byte[] {22, 3, 1}).putShort((short) (out.remaining() - 2));
+        out.putInt(1 << 24 | out.remaining() - 4).putShort((short) 0x0303).put(new byte[32]);
+        out.put(new byte[] {0, 0, 2, 0x13, 1, 1, 0}).putShort((short) (out.remaining() - 2));
+        out.putInt(21 << 16 | padding).put(new byte[padding]);
+        out.putInt(name.length() + 5).putShort((short) (name.length() + 3));
+        out.put((byte) 0).putShort((short) name.length());
+        return out.put(name.getBytes(StandardCharsets.US_ASCII)).array();
+    }
+
+    static Visit open(Host client, String vip, int port) throws IOException {
+        return open(client, 0, vip, port);
+    }
+
+    static Visit open(Host client, int ownPort, String vip, int port) throws IOException {
+        Socket socket = client.in(() -> {
+            Socket made = new Socket();
+            made.setReuseAddress(ownPort != 0);
+            made.bind(new InetSocketAddress(ownPort));
+            return made;
+        });
+        socket.connect(new InetSocketAddress(vip, port), PATIENCE_MS);
+        socket.setSoTimeout(PATIENCE_MS);
+        return new Visit(socket);
+    }
+
+    /** The name of the tenant that a connection with these first bytes reaches. */
+    static String reached(Host client, String vip, int port, byte[] first) throws IOException {
+        try (Visit visit = open(client, vip, port)) {
+            return visit.greet(first);
+        }
+    }
+
+    String greet(byte[] first) throws IOException {
+        send(first);
+        return tenant(first);
+    }
+
+    void send(byte[] bytes) throws IOException {
+        socket.getOutputStream().write(bytes);
+    }
+
+    /** Reads the tenant's name, behind which what was sent must come back. */
+    String tenant(byte[] sent) throws IOException {
+        StringBuilder name = new StringBuilder();
+        for (int next; (next = socket.getInputStream().read()) != '\n'; ) {
+            if (next < 0) {
+                throw new EOFException("after '" + name + "'");
+            }
+            name.append((char) next);
+        }
+        expect(sent);
+        return name.toString();
+    }
+
+    void expect(byte[] bytes) throws IOException {
+        assertThat(socket.getInputStream().readNBytes(bytes.length)).isEqualTo(bytes);
+    }
+
+    /** Shows that the connection lives. */
+    void exchange() throws IOException {
+        byte[] bytes = new byte[100];
+        new SplittableRandom().nextBytes(bytes);
+        send(bytes);
+        expect(bytes);
+    }
+
+    /** Sends and receives at the same time, and compares every byte. */
+    void exchange(int megabytes) throws Exception {
+        int blocks = megabytes * ((1 << 20) / BLOCK);
+        FutureTask<Void> sending = new FutureTask<>(() -> {
+            for (int i = 0; i < blocks; i++) {
+                send(block(i));
+            }
+            return null;
+        });
+        Thread.ofPlatform().daemon().start(sending);
+        for (int i = 0; i < blocks; i++) {
+            expect(block(i));
+        }
+        sending.get();
+    }
+
+    private static byte[] block(int number) {
+        byte[] block = new byte[BLOCK];
+        new SplittableRandom(number).nextBytes(block);
+        return block;
+    }
+
+    @Override
+    public void close() {
+        try {
+            socket.close();
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+}
