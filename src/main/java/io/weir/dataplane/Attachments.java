@@ -192,7 +192,7 @@ final class Attachments {
         int index = hook.interfaceIndex();
         HostLinks host = HostLinks.read();
         NetworkLink link = link(host, name, index);
-        Attachment wanted = choose(host, link, hook);
+        Attachment wanted = ModeChoice.loaded(link, hook.mode(), choose(host, link, hook), objects);
         boolean isNew = mode(pins, tc, name, index).isEmpty();
         held.take(name, index);
         try {

@@ -2,17 +2,23 @@ package io.weir.dataplane;
 
 import io.weir.engine.DataplaneException;
 import io.weir.engine.image.Dataplane.Attachment;
+import io.weir.libbpf.BpfException;
 import io.weir.libbpf.Interfaces;
 import io.weir.libbpf.NetworkLink;
 import io.weir.model.Settings.XdpMode;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Chooses how the data path is attached to an interface: XDP in the driver if there is a card, because it is the fastest.
  * Otherwise TC, which sees the same packets as generic XDP with more information.
  */
 final class ModeChoice {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ModeChoice.class);
 
     /** Virtual buses that pass packets of other guests to XDP without complete checksums. */
     private static final Set<String> SHARED = Set.of("xen", "vmbus");
@@ -61,9 +67,40 @@ final class ModeChoice {
         return isWire ? BpfObjects.XDP : BpfObjects.XDP_LOCAL;
     }
 
-    /** TC, because XDP was refused. */
+    /** TC, because the driver refused XDP. */
     static Attachment refused(Optional<String> driver, String refusal) {
         return new Attachment(
                 XdpMode.TC, "the driver" + driver.map(name -> " " + name).orElse("") + " refused XDP: " + refusal);
+    }
+
+    /**
+     * Loads the program of the chosen mode before a driver sees it, so that the two refusals are told apart.
+     *
+     * @param wanted what the settings ask for
+     * @return the chosen mode; with {@code :auto}, TC if the kernel refuses the program
+     * @throws DataplaneException if it refuses that of a mode that the settings name
+     */
+    static Attachment loaded(NetworkLink link, XdpMode wanted, Attachment chosen, BpfObjects objects) {
+        if (chosen.mode() == XdpMode.TC) {
+            return chosen;
+        }
+        String program = program(link, chosen.mode());
+        try {
+            objects.program(program);
+            return chosen;
+        } catch (BpfException refused) {
+            LOG.warn("the kernel refused the program {} for {}: {}", program, link.name(), refused.getMessage());
+            String why = "the kernel refused to load the program " + program + ": " + refused.errorName()
+                    + ", the log says why";
+            if (wanted != XdpMode.AUTO) {
+                throw new DataplaneException(
+                        "interface " + link.name() + " cannot run "
+                                + wanted.name().toLowerCase(Locale.ROOT) + " XDP: " + why
+                                + "; set :xdp-mode :auto, which takes TC there",
+                        refused.errno(),
+                        refused);
+            }
+            return new Attachment(XdpMode.TC, why);
+        }
     }
 }

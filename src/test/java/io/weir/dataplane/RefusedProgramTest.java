@@ -1,0 +1,71 @@
+package io.weir.dataplane;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.engine.image.Dataplane.Attachment;
+import io.weir.engine.image.Image;
+import io.weir.engine.image.Write;
+import io.weir.libbpf.Interfaces;
+import io.weir.libbpf.NetworkLink;
+import io.weir.libbpf.NetworkNamespace;
+import io.weir.model.Settings;
+import io.weir.model.Settings.XdpMode;
+import io.weir.testing.Clang;
+import io.weir.testing.KernelTest;
+import io.weir.testing.Namespaces;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** XDP programs that the verifier refuses, because they read a packet without a look at its length. */
+@KernelTest
+class RefusedProgramTest {
+
+    private final byte[] unchecked = Clang.object("""
+            #include <linux/bpf.h>
+            #define UNCHECKED(name) __attribute__((section("xdp"))) int name(struct xdp_md *c) { return *(char *)(long)c->data; }
+            UNCHECKED(weir_xdp)
+            UNCHECKED(weir_xdp_local)
+            UNCHECKED(weir_xdp_generic)
+            """);
+
+    @Test
+    void a_card_gets_tc_and_its_driver_is_not_blamed() {
+        NetworkLink card = new NetworkLink(
+                2, "eth0", Interfaces.ARPHRD_ETHER, Optional.empty(), 1, 1500, 0, 0, true, false, Optional.of("pci"));
+        try (BpfObjects objects = BpfObjects.load(new ObjectFiles(Map.of("weir_xdp", unchecked)), new Sizes(1000))) {
+            assertThat(ModeChoice.loaded(card, XdpMode.AUTO, ModeChoice.of(card, XdpMode.AUTO, false), objects))
+                    .isEqualTo(new Attachment(
+                            XdpMode.TC, "the kernel refused to load the program weir_xdp: EACCES, the log says why"));
+        }
+    }
+
+    @Test
+    void a_mode_that_was_asked_for_is_refused_in_the_name_of_the_kernel() throws Exception {
+        Map<String, byte[]> elf = new LinkedHashMap<>(ObjectFiles.shipped().elf());
+        elf.put("weir_xdp", unchecked);
+        var how = new LoadedPrograms.How(
+                new ObjectFiles(elf), TcHook.Kind.ofKernel(), Set.of(), Takeover.Steps.UNWATCHED);
+        Path pins = Path.of("/sys/fs/bpf/weirtest-rp-" + ProcessHandle.current().pid());
+        try (Namespaces namespaces = new Namespaces("rp")) {
+            NetworkNamespace.run(namespaces.make("lb"), () -> {
+                try (KernelDataplane dataplane =
+                        KernelDataplane.open(Settings.DEFAULT.withPinPath(pins).withMaxConnections(1000), how)) {
+                    assertThatThrownBy(
+                                    () -> dataplane.apply(new Write.Attach("lo", new Image.Hook(1, XdpMode.GENERIC))))
+                            .hasMessageContaining("the kernel refused to load the program weir_xdp_generic")
+                            .hasMessageNotContaining("driver")
+                            .hasStackTraceContaining("invalid access to packet");
+                    assertThat(dataplane.read().hooks()).isEmpty();
+                } finally {
+                    Detach.everythingUnder(pins);
+                }
+                return null;
+            });
+        }
+    }
+}
