@@ -28,6 +28,13 @@ public interface CommandServices {
                         Optional.ofNullable(console.readLine("%s", question)).orElse(""));
     }
 
+    /** As {@link #ask}, but also empty when the input has ended: a question that is repeated needs a way out. */
+    default Optional<String> askUnlessEnded(String question) {
+        return Optional.ofNullable(System.console())
+                .filter(Console::isTerminal)
+                .map(console -> console.readLine("%s", question));
+    }
+
     /** Reads and validates a configuration file. */
     Configuration load(Path file);
 

@@ -1,20 +1,14 @@
 package io.weir.cli;
 
-import io.weir.model.Endpoint;
-import io.weir.model.IpAddress;
-import io.weir.model.PortRange;
-import io.weir.model.Protocol;
 import io.weir.setup.Setup;
-import io.weir.setup.SetupException;
-import io.weir.setup.Wish;
+import io.weir.setup.Wish.Part;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -102,9 +96,9 @@ final class SetupCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         PrintWriter out = spec.commandLine().getOut();
-        Setup setup = setup();
+        Setup setup = new SetupQuestions(services, out, name(), options())
+                .setup(draft -> new SetupFiles(etc, draft).requireValid(services));
         SetupFiles files = new SetupFiles(etc, setup);
-        files.requireValid(services);
         files.difference().forEach(out::println);
         out.flush();
         if (dryRun) {
@@ -112,7 +106,7 @@ final class SetupCommand implements Callable<Integer> {
         }
         if (!files.isChanged()) {
             out.println("the files are as they should be");
-        } else if (isWanted()) {
+        } else if (yes || isWanted(out)) {
             files.write(services).forEach(out::println);
         } else {
             out.println("nothing was written");
@@ -122,43 +116,22 @@ final class SetupCommand implements Callable<Integer> {
         return ExitCode.DONE;
     }
 
-    private Setup setup() {
-        try {
-            return Setup.of(wish(), services.network());
-        } catch (SetupException refused) {
-            throw new CommandFailure(ExitCode.USAGE, String.valueOf(refused.getMessage()));
-        }
-    }
-
-    private Wish wish() {
-        List<IpAddress> addresses = parsed(
-                given(vips, "Address that clients use (VIP; several with blanks between): ", "--vip"),
-                IpAddress::parse,
-                "--vip");
-        List<Endpoint> backends = parsed(
-                given(targets, "Backends, as in 10.0.0.1:8080 10.0.0.2:8080: ", "--target"),
-                SetupCommand::target,
-                "--target");
-        Optional<IpAddress> other = peer().map(text -> parse(text, IpAddress::parse, "--peer"));
-        if (other.isEmpty() && !gateways.isEmpty()) {
-            throw new CommandFailure(
-                    ExitCode.USAGE,
-                    "--gateway is for a pair, where it moves: name the other load balancer with --peer, or leave it out");
-        }
-        List<String> moving = other.isEmpty()
-                ? List.of()
-                : given(gateways, "Default gateway of the backends, which will move with the VIP: ", "--gateway");
-        return new Wish(
-                name(),
-                addresses,
-                ports().stream()
-                        .map(port -> parse(port, PortRange::parse, "--port").toString())
-                        .toList(),
-                udp ? Protocol.UDP : Protocol.TCP,
-                backends,
-                Optional.ofNullable(clients),
-                other,
-                parsed(moving, IpAddress::parse, "--gateway"));
+    private Map<Part, List<String>> options() {
+        return Map.of(
+                Part.VIPS,
+                vips,
+                Part.PORTS,
+                ports,
+                Part.PROTOCOL,
+                udp ? List.of("udp") : List.of(),
+                Part.TARGETS,
+                targets,
+                Part.PEER,
+                Stream.ofNullable(peer).toList(),
+                Part.GATEWAYS,
+                gateways,
+                Part.INTERFACE,
+                Stream.ofNullable(clients).toList());
     }
 
     private String name() {
@@ -169,65 +142,20 @@ final class SetupCommand implements Callable<Integer> {
         return name;
     }
 
-    private List<String> ports() {
-        return ports.isEmpty() ? List.of("80") : ports;
-    }
-
-    /** Asked only in a terminal, where other answers were asked, too. */
-    private Optional<String> peer() {
-        String answer = peer != null
-                ? peer
-                : vips.isEmpty() || targets.isEmpty()
-                        ? services.ask("The other load balancer's own address (empty: there is none): ")
-                                .orElse("")
-                        : "";
-        return Optional.of(answer.strip()).filter(text -> !text.isEmpty() && !text.equals("none"));
-    }
-
-    private List<String> given(List<String> options, String question, String option) {
-        if (!options.isEmpty()) {
-            return options;
+    private boolean isWanted(PrintWriter out) {
+        while (true) {
+            String answer = services.ask("Write this? [y/N] ")
+                    .orElseThrow(
+                            () -> new CommandFailure(
+                                    ExitCode.USAGE,
+                                    "nothing was written: without a terminal nobody can be asked; --yes writes without a question"))
+                    .strip();
+            if (answer.matches("(?i)y|yes|n|no|")) {
+                return answer.matches("(?i)y|yes");
+            }
+            out.println("answer y or n");
+            out.flush();
         }
-        List<String> words = services.ask(question).stream()
-                .flatMap(answer -> Arrays.stream(answer.split("[\\s,]+")))
-                .filter(word -> !word.isEmpty())
-                .toList();
-        if (words.isEmpty()) {
-            throw new CommandFailure(ExitCode.USAGE, "nothing was set up: " + option + " is missing");
-        }
-        return words;
-    }
-
-    private static Endpoint target(String text) {
-        if (text.matches("\\[[^]]*]")) {
-            return Endpoint.withoutPort(text.substring(1, text.length() - 1));
-        }
-        return text.matches("[0-9.]+|[0-9a-fA-F:]*:[0-9a-fA-F:.]*(%.+)?") && !text.matches("[0-9.]+:[0-9]+")
-                ? Endpoint.withoutPort(text)
-                : Endpoint.parse(text);
-    }
-
-    private static <T> List<T> parsed(List<String> words, Function<String, T> parser, String option) {
-        return words.stream().map(word -> parse(word, parser, option)).toList();
-    }
-
-    private static <T> T parse(String word, Function<String, T> parser, String option) {
-        try {
-            return parser.apply(word);
-        } catch (IllegalArgumentException wrong) {
-            throw new CommandFailure(ExitCode.USAGE, option + ": " + wrong.getMessage());
-        }
-    }
-
-    private boolean isWanted() {
-        return yes
-                || services.ask("Write this? [y/N] ")
-                        .orElseThrow(
-                                () -> new CommandFailure(
-                                        ExitCode.USAGE,
-                                        "nothing was written: without a terminal nobody can be asked; --yes writes without a question"))
-                        .strip()
-                        .matches("(?i)y|yes");
     }
 
     private List<String> nextSteps(Setup setup) {

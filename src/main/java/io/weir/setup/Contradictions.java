@@ -3,6 +3,7 @@ package io.weir.setup;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
+import io.weir.setup.Wish.Part;
 import java.util.List;
 import java.util.Optional;
 
@@ -15,34 +16,60 @@ final class Contradictions {
     static void refuse(Wish wish) {
         wish.vips().forEach(vip -> requireTarget(vip, wish));
         List<IpAddress> targets = wish.targets().stream().map(Endpoint::address).toList();
-        refuseShared(wish.vips(), targets, "a VIP and a backend: name the backend's own address with --target");
+        refuseShared(
+                wish.vips(),
+                targets,
+                "a VIP and a backend: name the backend's own address with --target",
+                Part.TARGETS,
+                Part.VIPS);
         wish.peer().map(List::of).ifPresent(peer -> {
-            refuseShared(peer, wish.vips(), "a VIP, which moves: --peer is the other load balancer's own address");
+            refuseShared(
+                    peer,
+                    wish.vips(),
+                    "a VIP, which moves: --peer is the other load balancer's own address",
+                    Part.PEER,
+                    Part.VIPS);
             refuseShared(
                     peer,
                     wish.gateways(),
-                    "the backends' gateway, which moves: --peer is the other load balancer's own address");
-            refuseShared(peer, targets, "a backend: --peer is the other load balancer's own address");
+                    "the backends' gateway, which moves: --peer is the other load balancer's own address",
+                    Part.PEER,
+                    Part.GATEWAYS);
+            refuseShared(
+                    peer,
+                    targets,
+                    "a backend: --peer is the other load balancer's own address",
+                    Part.PEER,
+                    Part.TARGETS);
         });
         refuseShared(
                 wish.gateways(),
                 wish.vips(),
-                "a VIP: the backends' default gateway needs an address of its own, --gateway");
+                "a VIP: the backends' default gateway needs an address of its own, --gateway",
+                Part.GATEWAYS,
+                Part.VIPS);
         refuseShared(
-                wish.gateways(), targets, "a backend: --gateway is an address that moves between the load balancers");
+                wish.gateways(),
+                targets,
+                "a backend: --gateway is an address that moves between the load balancers",
+                Part.GATEWAYS,
+                Part.TARGETS);
     }
 
-    private static void refuseShared(List<IpAddress> some, List<IpAddress> others, String what) {
+    private static void refuseShared(List<IpAddress> some, List<IpAddress> others, String what, Part... parts) {
         Optional<IpAddress> shared = some.stream().filter(others::contains).findFirst();
         if (shared.isPresent()) {
-            throw new SetupException(shared.get() + " is " + what);
+            throw new SetupException(shared.get() + " is " + what, parts);
         }
     }
 
     private static void requireTarget(IpAddress vip, Wish wish) {
         if (wish.targets().stream().noneMatch(target -> target.address().family() == vip.family())) {
-            throw new SetupException("clients of " + vip + " need a backend with an " + name(vip.family())
-                    + " address, and none is named");
+            throw new SetupException(
+                    "clients of " + vip + " need a backend with an " + name(vip.family())
+                            + " address, and none is named",
+                    Part.TARGETS,
+                    Part.VIPS);
         }
     }
 
@@ -54,8 +81,11 @@ final class Contradictions {
     private static void requireVip(Endpoint target, Wish wish) {
         Family family = target.address().family();
         if (wish.vips().stream().noneMatch(vip -> vip.family() == family)) {
-            throw new SetupException("no client would get to the backend " + target.scopedAddress() + ": name an "
-                    + name(family) + " address for clients with --vip, or leave the backend out");
+            throw new SetupException(
+                    "no client would get to the backend " + target.scopedAddress() + ": name an " + name(family)
+                            + " address for clients with --vip, or leave the backend out",
+                    Part.TARGETS,
+                    Part.VIPS);
         }
     }
 

@@ -5,6 +5,7 @@ import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.setup.Network.Held;
+import io.weir.setup.Wish.Part;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -42,19 +43,25 @@ record Placement(Map<IpAddress, String> clients, Optional<IpAddress> own, Map<Ip
 
     private static void requireAddress(String interfaceName, Network network) {
         if (network.addresses().stream().noneMatch(held -> held.interfaceName().equals(interfaceName))) {
-            throw new SetupException("the interface " + interfaceName + " has no address: bring it up before, or name"
-                    + " another one with --interface");
+            throw new SetupException(
+                    "the interface " + interfaceName + " has no address: bring it up before, or name"
+                            + " another one with --interface",
+                    Part.INTERFACE);
         }
     }
 
     private static void requireRoute(Endpoint target, Network network) {
         if (target.address().isLinkLocal() && target.zone().isEmpty()) {
-            throw new SetupException("the backend " + target.address()
-                    + " is link-local: say on which interface, as in " + target.address() + "%eth1");
+            throw new SetupException(
+                    "the backend " + target.address() + " is link-local: say on which interface, as in "
+                            + target.address() + "%eth1",
+                    Part.TARGETS);
         }
         if (target.zone().or(() -> network.interfaceTo(target.address())).isEmpty()) {
-            throw new SetupException("there is no route to the backend " + target.scopedAddress()
-                    + ": correct its address, or add a route");
+            throw new SetupException(
+                    "there is no route to the backend " + target.scopedAddress()
+                            + ": correct its address, or add a route",
+                    Part.TARGETS);
         }
     }
 
@@ -71,8 +78,11 @@ record Placement(Map<IpAddress, String> clients, Optional<IpAddress> own, Map<Ip
                         .findFirst())
                 .map(Held::interfaceName)
                 .or(() -> network.interfaceTo(vip))
-                .orElseThrow(() -> new SetupException("no interface has a network with the VIP " + vip
-                        + ": name the one where clients come in with --interface"));
+                .orElseThrow(() -> new SetupException(
+                        "no interface has a network with the VIP " + vip
+                                + ": name the one where clients come in with --interface",
+                        Part.VIPS,
+                        Part.INTERFACE));
     }
 
     private static Optional<Held> inNetworkOf(IpAddress address, Network network) {
@@ -86,7 +96,7 @@ record Placement(Map<IpAddress, String> clients, Optional<IpAddress> own, Map<Ip
     private static IpAddress own(IpAddress peer, Wish wish, Network network) {
         if (network.addresses().stream().anyMatch(held -> held.address().equals(peer))) {
             throw new SetupException(
-                    peer + " is an address of this host: --peer is the other load balancer's own address");
+                    peer + " is an address of this host: --peer is the other load balancer's own address", Part.PEER);
         }
         List<Held> fixed = network.addresses().stream()
                 .filter(held -> !wish.vips().contains(held.address())
@@ -100,8 +110,10 @@ record Placement(Map<IpAddress, String> clients, Optional<IpAddress> own, Map<Ip
                                 && network.interfaceTo(peer).equals(Optional.of(held.interfaceName())))
                         .findFirst())
                 .map(Held::address)
-                .orElseThrow(() -> new SetupException("this host has no address of its own towards its peer " + peer
-                        + ": give its interface one, beside the VIPs"));
+                .orElseThrow(() -> new SetupException(
+                        "this host has no address of its own towards its peer " + peer
+                                + ": give its interface one, beside the VIPs",
+                        Part.PEER));
     }
 
     private static void requireGateway(Family family, Wish wish) {
@@ -112,7 +124,8 @@ record Placement(Map<IpAddress, String> clients, Optional<IpAddress> own, Map<Ip
                     .orElseThrow();
             throw new SetupException(
                     "a pair needs the address that " + target.scopedAddress()
-                            + " and its like have as their default gateway, because it moves with the VIPs: name it with --gateway");
+                            + " and its like have as their default gateway, because it moves with the VIPs: name it with --gateway",
+                    Part.GATEWAYS);
         }
     }
 
@@ -124,13 +137,16 @@ record Placement(Map<IpAddress, String> clients, Optional<IpAddress> own, Map<Ip
                     .flatMap(target -> target.zone().or(() -> network.interfaceTo(target.address())).stream())
                     .findFirst()
                     .map(name -> new Held(name, gateway, new Cidr(gateway, LINK_LOCAL_PREFIX)))
-                    .orElseThrow(
-                            () -> new SetupException(
-                                    "the gateway " + gateway
-                                            + " is link-local, and no backend of its family says on which interface: name one with --target"));
+                    .orElseThrow(() -> new SetupException(
+                            "the gateway " + gateway
+                                    + " is link-local, and no backend of its family says on which interface: name one with --target",
+                            Part.GATEWAYS,
+                            Part.TARGETS));
         }
         return inNetworkOf(gateway, network)
-                .orElseThrow(() -> new SetupException("the gateway " + gateway
-                        + " is in no network of this host: it is an address beside the backends"));
+                .orElseThrow(() -> new SetupException(
+                        "the gateway " + gateway
+                                + " is in no network of this host: it is an address beside the backends",
+                        Part.GATEWAYS));
     }
 }

@@ -26,6 +26,17 @@ public record Wish(
         Optional<IpAddress> peer,
         List<IpAddress> gateways) {
 
+    /** The parts of a wish that can be asked for, in the order of the questions. */
+    public enum Part {
+        VIPS,
+        PORTS,
+        PROTOCOL,
+        TARGETS,
+        PEER,
+        GATEWAYS,
+        INTERFACE
+    }
+
     public Wish {
         vips = vips.stream().distinct().toList();
         ports = ports.stream().distinct().toList();

@@ -12,6 +12,9 @@ import io.weir.model.Settings;
 import io.weir.setup.Network;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -54,7 +57,18 @@ final class FakeCommandServices implements CommandServices {
     @Override
     public Optional<String> ask(String question) {
         asked = question;
-        return answer;
+        return Optional.ofNullable(typed.poll()).or(() -> answer);
+    }
+
+    /** The lines that a user types before the input ends. */
+    final Deque<String> typed = new ArrayDeque<>();
+
+    final List<String> prompts = new ArrayList<>();
+
+    @Override
+    public Optional<String> askUnlessEnded(String question) {
+        prompts.add(question);
+        return Optional.ofNullable(typed.poll());
     }
 
     @Override

@@ -13,10 +13,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class SetupCommandTest {
 
@@ -36,6 +39,61 @@ class SetupCommandTest {
                         Stream.of("setup", "--etc", etc.toString(), "--vip", "192.0.2.80", "--target", "10.0.0.1:80"),
                         Stream.of(options))
                 .toArray(String[]::new));
+    }
+
+    /** @param lines with semicolons between them */
+    private int answer(String lines, String... options) {
+        services.typed.addAll(List.of(lines.split(";", -1)));
+        return run(Stream.concat(Stream.of("setup", "--etc", etc.toString()), Stream.of(options))
+                .toArray(String[]::new));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            192.0.2.300;192.0.2.80;53;udp;10.0.0.1;;y              | 192.0.2.300
+            ;192.0.2.80;53;udp;10.0.0.1;;y                         | this needs an answer
+            192.0.2.80;70000;53;udp;10.0.0.1;;y                    | 70000
+            192.0.2.80;53;sctp;UDP;10.0.0.1;;y                     | neither tcp nor udp
+            192.0.2.80;53;tcp udp;udp;10.0.0.1;;y                  | name only one
+            192.0.2.80;53;udp;10.0.0.1:dns;10.0.0.1;;y             | 10.0.0.1:dns
+            192.0.2.80;53;udp;192.0.2.80;;10.0.0.1;y               | is a VIP and a backend
+            2001:db8::80;53;udp;10.0.0.1;;;192.0.2.80;y            | need a backend with an IPv6 address
+            192.0.2.80;53;udp;10.0.0.1;10.0.0.251;10.0.0.254;none;y | is an address of this host
+            192.0.2.80;53;udp;10.0.0.1;;sure;y                     | answer y or n
+            """)
+    void a_wrong_answer_is_explained_and_asked_for_again(String lines, String why) {
+        assertThat(answer(lines)).isZero();
+        assertThat(out.toString()).contains(why);
+        assertThat(services.typed).isEmpty();
+        Map<Path, String> byAnswers = Map.copyOf(services.written);
+        assertThat(answer("y", "--vip", "192.0.2.80", "--port", "53", "--udp", "--target", "10.0.0.1"))
+                .isZero();
+        assertThat(byAnswers).isEqualTo(services.written);
+    }
+
+    @Test
+    void what_options_say_is_not_asked_and_an_empty_answer_takes_the_usual() {
+        assertThat(answer(";10.0.0.1;10.9.9.9;10.0.0.254;y", "--vip", "192.0.2.80", "--udp", "--peer", "10.0.0.252"))
+                .isZero();
+        assertThat(services.prompts).hasSize(4).last().asString().endsWith("[10.9.9.9]: ");
+        assertThat(out.toString())
+                .contains("is in no network of this host", "--port 80 --udp --target 10.0.0.1 --gateway 10.0.0.254");
+    }
+
+    @Test
+    void a_wrong_option_ends_the_questions() {
+        assertThat(answer("192.0.2.80;;;10.0.0.1;", "--interface", "eth7")).isEqualTo(ExitCode.USAGE);
+        assertThat(err.toString()).contains("eth7 has no address");
+    }
+
+    @Test
+    void answers_that_could_not_run_are_asked_for_until_the_input_ends() {
+        services.refusals = List.of(":4: proxies[0]: wrong");
+        assertThat(answer("192.0.2.80;;;10.0.0.1;;", "--yes")).isEqualTo(ExitCode.USAGE);
+        assertThat(out.toString()).contains("proxies[0]: wrong");
+        assertThat(services.prompts.getLast()).startsWith("Ports");
+        assertThat(err.toString()).contains("the input has ended");
+        assertThat(services.written).isEmpty();
     }
 
     @Test
