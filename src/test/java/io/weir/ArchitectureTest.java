@@ -46,6 +46,21 @@ class ArchitectureTest {
                     List.of("model", "policy", "engine", "engine.facts", "engine.loop", "probe", "stats", "api")),
             Map.entry("admin", List.of("model", "policy", "engine", "probe", "stats", "flow", "api")),
             Map.entry("metrics", List.of("model", "policy", "engine", "stats", "flow", "api")),
+            Map.entry(
+                    "doctor",
+                    List.of(
+                            "model",
+                            "policy",
+                            "engine",
+                            "engine.image",
+                            "stats",
+                            "libbpf",
+                            "dataplane",
+                            "cluster",
+                            "vip",
+                            "host",
+                            "setup",
+                            "cli")),
             Map.entry("setup", List.of("model")),
             Map.entry("cli", List.of("model", "files", "api", "setup")),
             Map.entry(

@@ -14,7 +14,6 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -64,7 +63,6 @@ class DoctorTest {
 
     @Test
     void a_link_local_backend_is_asked_on_its_interface() {
-        assertThat(Reachability.of(Endpoint.parse("[fe80::1%none0]:80"), Optional.empty()))
-                .contains("there is no interface none0");
+        assertThat(Reachability.of(Endpoint.parse("[fe80::1%none0]:80"))).contains("there is no interface none0");
     }
 }

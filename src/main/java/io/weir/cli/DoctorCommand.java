@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
         description = {
             "Look at all that is between clients and backends on this host, and say what to do.",
             "",
-            "It changes nothing. It opens a connection to each backend of a TCP service and to each peer.",
+            "It changes nothing. It opens a connection to each backend of a TCP service and to each peer, and sends backends a few SYNs in the name of clients, to see where their answers go.",
             "",
             "Exit codes: 0 nothing stops traffic, 1 something does."
         })

@@ -5,13 +5,13 @@ import io.weir.libbpf.Errno;
 import java.util.Optional;
 
 /**
- * Explains why a kernel refused the data path. Used only after a refusal: some distributions add features of later kernels to old
+ * Explains why a kernel refused the data path. Its version alone refuses nothing: some distributions add features of later kernels to old
  * ones.
  *
  * @param version of the kernel
  * @param architecture Java's name: {@code amd64}, {@code aarch64}
  */
-record KernelNeeds(KernelVersion version, String architecture) {
+public record KernelNeeds(KernelVersion version, String architecture) {
 
     private static final KernelVersion OLDEST = new KernelVersion(5, 15);
 
@@ -21,7 +21,7 @@ record KernelNeeds(KernelVersion version, String architecture) {
     /** The end of the verifier's message about a timer in an interpreted program. */
     private static final String INTERPRETED = "not allowed in non-JITed programs";
 
-    static KernelNeeds ofThisHost() {
+    public static KernelNeeds ofThisHost() {
         return new KernelNeeds(KernelVersion.running(), System.getProperty("os.arch", ""));
     }
 
@@ -30,6 +30,13 @@ record KernelNeeds(KernelVersion version, String architecture) {
         if (!isAboutTheKernel(refused)) {
             return Optional.empty();
         }
+        return tooOld().or(() -> refused.log().contains(INTERPRETED)
+                ? Optional.of("this kernel's BPF JIT is off: run 'sysctl net.core.bpf_jit_enable=1'")
+                : Optional.empty());
+    }
+
+    /** What a kernel of this version lacks unless its distribution has added it, and what to do. */
+    public Optional<String> tooOld() {
         if (architecture.equals("aarch64") && isOlderThan(OLDEST_ARM64)) {
             return Optional.of("this arm64 kernel, " + version
                     + ", has no compare-and-exchange in its BPF JIT: install Linux " + OLDEST_ARM64 + " or newer");
@@ -38,9 +45,7 @@ record KernelNeeds(KernelVersion version, String architecture) {
             return Optional.of(
                     "this kernel, " + version + ", lacks what weir needs: install Linux " + OLDEST + " or newer");
         }
-        return refused.log().contains(INTERPRETED)
-                ? Optional.of("this kernel's BPF JIT is off: run 'sysctl net.core.bpf_jit_enable=1'")
-                : Optional.empty();
+        return Optional.empty();
     }
 
     /** Whether the kernel's version may be the reason, and not missing privileges, missing memory or another program. */

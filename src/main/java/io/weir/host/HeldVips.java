@@ -111,6 +111,11 @@ public final class HeldVips {
 
     /** Whether a keepalived runs in the network namespace of this process. */
     public static boolean keepalivedRuns() {
+        return keepalived().isPresent();
+    }
+
+    /** A process of the keepalived that runs in the network namespace of this process. */
+    public static Optional<ProcessHandle> keepalived() {
         Optional<Path> here = namespace(ProcessHandle.current().pid());
         return ProcessHandle.allProcesses() // any user can run a program of that name
                 .filter(process -> process.info()
@@ -119,7 +124,8 @@ public final class HeldVips {
                         .filter(program -> program.endsWith(KEEPALIVED))
                         .isPresent())
                 .filter(process -> TrustedProcess.is(process.pid()))
-                .anyMatch(process -> namespace(process.pid()).equals(here));
+                .filter(process -> namespace(process.pid()).equals(here))
+                .findFirst();
     }
 
     private static Optional<Path> namespace(long pid) {

@@ -116,6 +116,38 @@ public final class Obstacles {
                 .toList();
     }
 
+    /** What to do if the firewall drops the calls of peers that arrive by an interface. */
+    public Optional<String> ofPeers(String from, Family family, int port) {
+        return droppedInput(
+                "the calls of peers",
+                "tcp dport " + port,
+                new FirewallPacket(
+                        "input",
+                        family,
+                        Protocol.TCP,
+                        from,
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.of(port),
+                        "new"));
+    }
+
+    /** What to do if the firewall drops VRRP adverts: then both nodes take the VIPs. */
+    public Optional<String> ofAdverts(String from, Family family) {
+        return droppedInput(
+                "VRRP adverts",
+                "meta l4proto 112",
+                new FirewallPacket(
+                        "input", family, "vrrp", from, Optional.empty(), Optional.empty(), Optional.empty(), "new"));
+    }
+
+    private Optional<String> droppedInput(String what, String match, FirewallPacket packet) {
+        return firewall.flatMap(rules -> rules.dropping(packet))
+                .map(place ->
+                        "the firewall (" + place + ") drops " + what + ": accept them there, as with nft insert rule "
+                                + place + " iifname \"" + packet.from() + "\" " + match + " accept");
+    }
+
     /** @param what the target's packets, as in "what clients send to the target 127.0.0.1:8080" */
     private record Need(String what, String rule, Function<Protocol, FirewallPacket> packet) {}
 

@@ -32,6 +32,7 @@ public final class Interfaces {
     private static final int ETHTOOL_GDRVINFO = 3;
     private static final int ETHTOOL_GFLAGS = 0x25;
     private static final int ETH_FLAG_RXVLAN = 1 << 8;
+    private static final int ETH_FLAG_LRO = 1 << 15;
     private static final int DRIVER_INFO_BYTES = 196;
     private static final int AF_INET = 2;
     private static final int SOCK_DGRAM_CLOEXEC = 0x80002;
@@ -102,6 +103,11 @@ public final class Interfaces {
     /** Whether the network card removes VLAN tags from received frames, so that XDP programs do not see them. */
     public static boolean takesTagsOff(String name) {
         return (offloads(name) & ETH_FLAG_RXVLAN) != 0;
+    }
+
+    /** Whether the network card merges received segments in a way that cannot be undone (LRO). */
+    public static boolean mergesSegments(String name) {
+        return (offloads(name) & ETH_FLAG_LRO) != 0;
     }
 
     /** The enabled offloads, as ETH_FLAG_* of linux/ethtool.h; 0 if the driver reports none. */

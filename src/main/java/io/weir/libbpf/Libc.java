@@ -108,4 +108,8 @@ final class Libc {
             return error < 0 ? error : result.get(JAVA_LONG, 0);
         }
     }
+
+    static Descriptor socket(String operation, int family, int type, int protocol) {
+        return new Descriptor((int) SOCKET.checkErrno(operation, family, type, protocol));
+    }
 }

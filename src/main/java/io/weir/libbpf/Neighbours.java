@@ -1,5 +1,6 @@
 package io.weir.libbpf;
 
+import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalInt;
 
@@ -27,9 +28,11 @@ public final class Neighbours implements AutoCloseable {
     private static final int NTF_EXT_LEARNED = 1 << 4;
     private static final int NTF_EXT_MANAGED = 1;
 
+    private static final int NUD_INCOMPLETE = 0x01;
     private static final int NUD_REACHABLE = 0x02;
     private static final int NUD_STALE = 0x04;
     private static final int NUD_PROBE = 0x10;
+    private static final int NUD_FAILED = 0x20;
     private static final int NUD_NOARP = 0x40;
     private static final int NUD_PERMANENT = 0x80;
 
@@ -66,6 +69,13 @@ public final class Neighbours implements AutoCloseable {
                 .map(Neighbours::entry)
                 .filter(entry -> entry.address().length > 0)
                 .toList();
+    }
+
+    /** Whether the kernel has asked for a neighbour's MAC address, and has got none. */
+    public boolean isUnresolved(byte[] address) {
+        return socket.list("neighbours", RTM_GETNEIGH, new byte[HEADER]).stream()
+                .filter(message -> Arrays.equals(message.attributes(HEADER).bytes(NDA_DST), address))
+                .anyMatch(message -> (message.body().getShort(8) & (NUD_INCOMPLETE | NUD_FAILED)) != 0);
     }
 
     private static Entry entry(NetlinkMessage message) {

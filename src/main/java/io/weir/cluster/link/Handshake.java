@@ -6,6 +6,7 @@ import java.io.OutputStream;
 import java.security.SecureRandom;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /**
  * The handshake of two nodes:
@@ -62,6 +63,13 @@ final class Handshake {
      *     none of our keys
      */
     Session call(LinkKind kind, AnswerCheck check, InputStream in, OutputStream out) throws IOException {
+        return call(kind, check, _ -> self, in, out);
+    }
+
+    /** @param introduction makes the caller's identity from that of the node that has answered */
+    Session call(
+            LinkKind kind, AnswerCheck check, UnaryOperator<Identity> introduction, InputStream in, OutputStream out)
+            throws IOException {
         Hello hello = Hello.of(kind, keyring, random);
         out.write(hello.bytes());
         out.flush();
@@ -83,7 +91,8 @@ final class Handshake {
         SealedFrameWriter writer = new SealedFrameWriter(out, keys.byCaller());
         Identity peer = identity(reader.next(IDENTITY_BYTES));
         check.require(peer);
-        writer.write(new SealedFrame(SealedFrame.Type.IDENTITY, self.bytes()));
+        writer.write(new SealedFrame(
+                SealedFrame.Type.IDENTITY, introduction.apply(peer).bytes()));
         writer.flush();
         return new Session(kind, peer, reply.key(), keys.forwardSecret(), reader, writer);
     }

@@ -1,0 +1,112 @@
+package io.weir.doctor;
+
+import static io.weir.cli.Finding.good;
+import static io.weir.cli.Finding.problem;
+import static io.weir.cli.Finding.warning;
+
+import io.weir.cli.Finding;
+import io.weir.dataplane.PinnedDataplane;
+import io.weir.dataplane.Reason;
+import io.weir.host.PinLock;
+import io.weir.libbpf.Interfaces;
+import io.weir.libbpf.NetworkLink;
+import io.weir.model.Desired;
+import io.weir.model.Settings.XdpMode;
+import io.weir.stats.DataPathCounts.Table;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+
+/** The pinned data path: where it is attached, to which drivers, and what it has run into. */
+public final class DataPathChecks {
+
+    /** The reasons that a change of this host can cure. */
+    private static final Map<Reason, String> REMEDIES = Map.of(
+            Reason.TABLE_FULL, "raise :max-connections",
+            Reason.NO_ROOM, "raise :max-connections",
+            Reason.NO_ROUTE, "add a route to each backend",
+            Reason.REPLY_UNPROVEN, "let backends answer by the interface that leads to them",
+            Reason.REDIRECT_LOST, "give the cards more or longer queues (ethtool -L, -G)");
+
+    private DataPathChecks() {}
+
+    /** @param obstacles the settings of this host that stop the traffic of a data path on these interfaces */
+    public static List<Finding> examine(Desired desired, Function<Set<String>, List<String>> obstacles) {
+        Path pinPath = desired.settings().pinPath();
+        try (PinnedDataplane pinned = PinnedDataplane.open(pinPath).orElse(null)) {
+            Map<String, XdpMode> modes = new LinkedHashMap<>();
+            if (pinned != null) {
+                pinned.read().hooks().forEach((name, hook) -> modes.put(name, hook.mode()));
+            }
+            if (pinned == null || modes.isEmpty()) {
+                return List.of(
+                        problem(
+                                "no data path is attached: start weir (systemctl start weir); if it ends again, 'journalctl -u weir' says why"));
+            }
+            List<Finding> findings = new ArrayList<>(interfaces(desired, modes));
+            obstacles.apply(modes.keySet()).forEach(line -> findings.add(problem(line)));
+            findings.addAll(counts(
+                    Objects.requireNonNull(pinned.counters().tables().get("flows")),
+                    pinned.counters().verdicts()));
+            if (PinLock.holder(pinPath).isEmpty()) {
+                findings.add(warning("no weir runs, so backends are not checked: systemctl start weir"));
+            }
+            return findings;
+        }
+    }
+
+    private static List<Finding> interfaces(Desired desired, Map<String, XdpMode> modes) {
+        List<Finding> findings = new ArrayList<>();
+        desired.proxies().stream()
+                .flatMap(proxy -> proxy.listen().interfaces().stream())
+                .filter(name -> !modes.containsKey(name))
+                .forEach(name -> findings.add(problem("the data path is not attached to " + name
+                        + ": 'weir status' says why, or 'weir reload' takes up a changed configuration")));
+        for (NetworkLink link : NetworkLink.all()) {
+            XdpMode mode = modes.get(link.name());
+            if (mode != null) {
+                findings.add(card(link, mode, Interfaces.driver(link.name()), Interfaces.mergesSegments(link.name())));
+            }
+        }
+        return findings;
+    }
+
+    static Finding card(NetworkLink link, XdpMode mode, Optional<String> driver, boolean mergesSegments) {
+        String card = link.name() + driver.map(name -> " (" + name + ")").orElse("");
+        if (!link.isUp()) {
+            return problem(
+                    card + " is down or has no carrier: ip link set " + link.name() + " up, or look at its cable");
+        }
+        if (mergesSegments) {
+            return warning(card + " merges segments by LRO, which the kernel does not forward: ethtool -K "
+                    + link.name() + " lro off");
+        }
+        return good(
+                "the data path is attached to " + card + " as " + mode.name().toLowerCase(Locale.ROOT)
+                        + (mode != XdpMode.NATIVE && link.bus().isPresent()
+                                ? "; 'weir status' says why not as native, which is faster"
+                                : ""));
+    }
+
+    /** @param flows with two entries for each connection */
+    static List<Finding> counts(Table flows, Map<Reason, Long> verdicts) {
+        List<Finding> findings = new ArrayList<>();
+        findings.add(
+                new Limit("places for connections", flows.entries() / 2, flows.capacity() / 2, "raise :max-connections")
+                        .finding());
+        verdicts.forEach((reason, packets) -> {
+            if (REMEDIES.containsKey(reason)) {
+                findings.add(warning(packets + " packets were counted as " + reason.text()
+                        + ": if that still rises in 'weir status', " + REMEDIES.get(reason)));
+            }
+        });
+        return findings;
+    }
+}

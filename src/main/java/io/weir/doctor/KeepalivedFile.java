@@ -1,0 +1,160 @@
+package io.weir.doctor;
+
+import io.weir.model.IpAddress;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** What keepalived.conf(5) says of addresses and of the FIFO, with the files that it includes. */
+final class KeepalivedFile {
+
+    private static final Path USUAL = Path.of("/etc/keepalived/keepalived.conf");
+    private static final Pattern WORD = Pattern.compile("\"([^\"]*)\"|([#!].*)|[{}]|[^\\s{}\"#!]+");
+    private static final Pattern GLOB = Pattern.compile("[*?\\[]");
+
+    private final Path path;
+    private final Map<IpAddress, String> instances = new LinkedHashMap<>();
+    private final Map<String, String> interfaces = new LinkedHashMap<>();
+    private final Set<Path> fifos = new HashSet<>();
+    private boolean isUnderstood = true;
+
+    private final Set<Path> reading = new HashSet<>();
+
+    /** The statements that opened the blocks around the present one, the outermost first. */
+    private final List<List<String>> blocks = new ArrayList<>();
+
+    private List<String> last = List.of("");
+
+    /** @throws UncheckedIOException if it cannot be read */
+    KeepalivedFile(Path path) {
+        this.path = path;
+        try {
+            read(path);
+        } catch (IOException unreadable) {
+            throw new UncheckedIOException("cannot read " + unreadable.getMessage(), unreadable);
+        }
+    }
+
+    /** The file that a keepalived with these arguments reads. */
+    static Path namedBy(List<String> arguments) {
+        Matcher option =
+                Pattern.compile("(?m)^(?:--use-file[=\n]|-[nlDdPRG]*f\n?)(.+)").matcher(String.join("\n", arguments));
+        return option.find() ? Path.of(option.group(1)) : USUAL;
+    }
+
+    Path path() {
+        return path;
+    }
+
+    /** The VRRP instance of each address that moves. */
+    Map<IpAddress, String> instances() {
+        return instances;
+    }
+
+    /** Where each instance hears adverts. */
+    Map<String, String> interfaces() {
+        return interfaces;
+    }
+
+    Set<Path> fifos() {
+        return fifos;
+    }
+
+    /** False if it has parameters, conditions or loops: what seems missing may then be there. */
+    boolean isUnderstood() {
+        return isUnderstood;
+    }
+
+    private void read(Path file) throws IOException {
+        Path real = file.toRealPath();
+        if (!reading.add(real)) {
+            throw new IOException(file + ", which includes itself");
+        }
+        for (String line : Files.readAllLines(file, StandardCharsets.ISO_8859_1)) {
+            List<String> words = WORD.matcher(line)
+                    .results()
+                    .filter(word -> word.group(2) == null)
+                    .map(word -> Objects.requireNonNullElse(word.group(1), word.group()))
+                    .toList();
+            isUnderstood &= words.stream().noneMatch(word -> word.matches("[@~].*|.*\\$.*"));
+            if (words.size() > 1 && words.getFirst().matches("include[rmwba]?")) {
+                isUnderstood &= words.size() == 2;
+                for (Path included : matching(file.toAbsolutePath().resolveSibling(words.get(1)))) {
+                    if (Files.isRegularFile(included)) {
+                        read(included);
+                    }
+                }
+            } else {
+                line(words);
+            }
+        }
+        reading.remove(real);
+    }
+
+    private static List<Path> matching(Path pattern) throws IOException {
+        Path parent = pattern.getParent();
+        if (parent == null || !GLOB.matcher(pattern.toString()).find()) {
+            return List.of(pattern);
+        }
+        List<Path> found = new ArrayList<>();
+        for (Path directory : matching(parent)) {
+            if (Files.isDirectory(directory)) {
+                try (DirectoryStream<Path> entries =
+                        Files.newDirectoryStream(directory, String.valueOf(pattern.getFileName()))) {
+                    entries.forEach(found::add);
+                }
+            }
+        }
+        return found.stream().sorted().toList();
+    }
+
+    private void line(List<String> words) {
+        int start = 0;
+        for (int at = 0; at < words.size(); at++) {
+            if (words.get(at).matches("[{}]")) {
+                statement(words.subList(start, at));
+                start = at + 1;
+                if (words.get(at).equals("{")) {
+                    blocks.add(last);
+                } else if (!blocks.isEmpty()) {
+                    blocks.removeLast();
+                }
+            }
+        }
+        statement(words.subList(start, words.size()));
+    }
+
+    private void statement(List<String> words) {
+        if (words.isEmpty()) {
+            return;
+        }
+        last = words;
+        String place = blocks.stream().map(List::getFirst).collect(Collectors.joining(" "));
+        if (place.equals("global_defs") && words.getFirst().matches("(vrrp_)?notify_fifo") && words.size() > 1) {
+            fifos.add(Path.of(words.get(1)));
+        } else if (place.equals("vrrp_instance") && words.getFirst().equals("interface")) {
+            interfaces.put(blocks.getFirst().getLast(), words.getLast());
+        } else if (place.matches("vrrp_instance virtual_ipaddress(_excluded)?")) {
+            try {
+                instances.put(
+                        IpAddress.parse(words.getFirst().replaceFirst("/.*", "")),
+                        blocks.getFirst().getLast());
+            } catch (IllegalArgumentException noAddress) {
+                isUnderstood = false;
+            }
+        }
+    }
+}

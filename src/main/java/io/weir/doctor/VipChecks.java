@@ -1,0 +1,159 @@
+package io.weir.doctor;
+
+import static io.weir.cli.Finding.good;
+import static io.weir.cli.Finding.problem;
+import static io.weir.cli.Finding.warning;
+
+import io.weir.cli.Finding;
+import io.weir.host.HeldVips;
+import io.weir.host.Obstacles;
+import io.weir.model.Desired;
+import io.weir.model.IpAddress;
+import io.weir.model.Proxy;
+import io.weir.policy.VipRole;
+import io.weir.setup.Network.Held;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Whether the VIPs are where they belong: on this host alone, or where keepalived puts them. */
+public final class VipChecks {
+
+    private final Desired desired;
+    private final List<Held> addresses;
+
+    public VipChecks(Desired desired, List<Held> addresses) {
+        this.desired = desired;
+        this.addresses = addresses;
+    }
+
+    /** @param seesProcesses whether this user would see a keepalived */
+    public List<Finding> addresses(boolean seesProcesses) {
+        boolean mayBeGiven = fifo().isPresent() || !seesProcesses || HeldVips.keepalivedRuns();
+        List<Finding> findings = new ArrayList<>();
+        vips().forEach((vip, proxy) -> {
+            Optional<Held> held = held(vip);
+            if (held.isPresent()) {
+                findings.add(good("this host has " + vip + " of " + proxy.name() + " on "
+                        + held.get().interfaceName()));
+            } else if (!mayBeGiven) {
+                findings.add(warning(vip + " of " + proxy.name()
+                        + " is no address of this host: unless routers lead it here, ip address add " + vip + "/"
+                        + vip.family().bits() + " dev "
+                        + proxy.listen().interfaces().getFirst()));
+            }
+        });
+        return findings;
+    }
+
+    public List<Finding> keepalived(Vrrp vrrp) {
+        if (!vrrp.isUsed()) {
+            return List.of();
+        }
+        Optional<ProcessHandle> process = HeldVips.keepalived();
+        if (process.isEmpty()) {
+            return List.of(
+                    problem("keepalived does not run, so this host gets no VIP: systemctl enable --now keepalived"
+                            + (Files.exists(Path.of("/usr/sbin/keepalived")) ? "" : ", after apt install keepalived")));
+        }
+        Path named = KeepalivedFile.namedBy(
+                process.get().info().arguments().map(List::of).orElse(List.of()));
+        KeepalivedFile file = new KeepalivedFile(
+                Path.of("/proc/" + process.get().pid() + "/cwd").resolve(named));
+        List<Finding> findings = Stream.concat(compare(file, vrrp.roles()).stream(), adverts(file))
+                .toList();
+        return findings.isEmpty() ? List.of(good("keepalived runs, and " + file.path() + " has all VIPs")) : findings;
+    }
+
+    /** What does not agree between the configuration, keepalived's file, its roles and the host's addresses. */
+    List<Finding> compare(KeepalivedFile file, Map<String, VipRole> roles) {
+        List<Finding> findings = new ArrayList<>();
+        vips().forEach((vip, proxy) -> {
+            if (!file.instances().containsKey(vip)) {
+                findings.add(missing(vip, proxy, file));
+            }
+        });
+        fifo().filter(fifo -> file.isUnderstood() && !file.fifos().contains(fifo))
+                .ifPresent(fifo ->
+                        findings.add(warning("keepalived does not tell weir who has the VIPs: add 'vrrp_notify_fifo "
+                                + fifo + "' to global_defs in " + file.path() + ", and restart keepalived")));
+        file.instances().forEach((address, instance) -> {
+            VipRole role = roles.get(instance);
+            if (role == null) {
+                findings.add(
+                        warning(
+                                "weir knows no role of the VRRP instance " + instance
+                                        + ", so an address that was added by hand is not seen: start weir, or if it runs, restart keepalived"));
+                return;
+            }
+            misplaced(address, instance, role).ifPresent(findings::add);
+            if (role instanceof VipRole.Fault) {
+                findings.add(
+                        problem(
+                                "the VRRP instance " + instance
+                                        + " has a fault, so this host takes no VIP: 'weir ready' or 'journalctl -u keepalived' says why"));
+            }
+        });
+        return findings.stream().distinct().toList();
+    }
+
+    private Finding missing(IpAddress vip, Proxy proxy, KeepalivedFile file) {
+        String what = "the VIP " + vip + " of " + proxy.name();
+        if (!file.isUnderstood()) {
+            return warning(what + " is not found in " + file.path()
+                    + ", whose parameters and conditions are not followed here: see that a virtual_ipaddress has it");
+        }
+        String text = what + " is missing in " + file.path()
+                + ", so it does not move: add it to virtual_ipaddress on each node, and restart keepalived";
+        boolean isOnLink = addresses.stream()
+                .anyMatch(held -> held.hasNeighbours() && held.network().contains(vip));
+        return isOnLink ? problem(text) : warning(text + ", unless routers lead it to an address that moves");
+    }
+
+    private Optional<Finding> misplaced(IpAddress address, String instance, VipRole role) {
+        String state = " although its VRRP instance " + instance + " is " + role.word();
+        if (role instanceof VipRole.Master) {
+            return held(address).isPresent()
+                    ? Optional.empty()
+                    : Optional.of(problem("this host lacks " + address + state + ": systemctl restart keepalived"));
+        }
+        return held(address)
+                .map(held ->
+                        problem("this host has " + address + state + ", so two hosts answer for it: ip address del "
+                                + address + "/" + held.network().prefixLength() + " dev " + held.interfaceName()
+                                + ", and take it out of the network configuration"));
+    }
+
+    /** An instance speaks the family of its first address. */
+    private static Stream<Finding> adverts(KeepalivedFile file) {
+        Obstacles obstacles = Obstacles.ofThisHost();
+        return file.interfaces().entrySet().stream()
+                .flatMap(heard -> file.instances().entrySet().stream()
+                        .filter(address -> address.getValue().equals(heard.getKey()))
+                        .limit(1)
+                        .flatMap(address -> obstacles
+                                .ofAdverts(heard.getValue(), address.getKey().family())
+                                .stream()))
+                .map(Finding::problem);
+    }
+
+    /** Each with the first proxy that uses it. */
+    private Map<IpAddress, Proxy> vips() {
+        Map<IpAddress, Proxy> vips = new LinkedHashMap<>();
+        desired.proxies().forEach(proxy -> proxy.listen().address().ifPresent(vip -> vips.putIfAbsent(vip, proxy)));
+        return vips;
+    }
+
+    private Optional<Held> held(IpAddress address) {
+        return addresses.stream().filter(held -> held.address().equals(address)).findFirst();
+    }
+
+    private Optional<Path> fifo() {
+        return desired.settings().control().vrrpNotifyFifo();
+    }
+}

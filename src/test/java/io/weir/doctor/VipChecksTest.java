@@ -1,0 +1,100 @@
+package io.weir.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.config.ConfigFile;
+import io.weir.model.Cidr;
+import io.weir.model.Desired;
+import io.weir.model.IpAddress;
+import io.weir.policy.VipRole;
+import io.weir.setup.Network.Held;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class VipChecksTest {
+
+    private static final String FILE = """
+            global_defs { vrrp_notify_fifo "/run/weir/vrrp" }
+            static_ipaddress {
+                192.0.2.80
+            }
+            vrrp_instance clients
+            {
+                virtual_ipaddress_excluded { ! a comment }
+                    LINE
+                }
+            }
+            """;
+
+    @TempDir
+    private Path directory;
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            192.0.2.80/32 dev eth0 | MASTER | 192.0.2.80 | ''
+            192.0.2.80             | BACKUP | 192.0.2.1  | ''
+            include */*.vips       | BACKUP | 192.0.2.1  | ''
+            192.0.2.80             | BACKUP | 192.0.2.80 | PROBLEM .* ip address del 192.0.2.80/24 dev eth0.*
+            192.0.2.80             | MASTER | 192.0.2.1  | PROBLEM this host lacks 192.0.2.80 .*
+            192.0.2.80             | FAULT  | 192.0.2.1  | PROBLEM .* has a fault.*
+            192.0.2.80             | none   | 192.0.2.80 | WARNING weir knows no role .*
+            ! 192.0.2.80           | BACKUP | 192.0.2.1  | PROBLEM the VIP 192.0.2.80 of web is missing .*
+            192.0.2.8              | BACKUP | 10.0.0.1   | WARNING .* unless routers lead it .*
+            ${VIP}                 | BACKUP | 192.0.2.1  | WARNING .* not followed here.*
+            """)
+    void file_role_and_addresses_must_agree(String line, String role, String held, String expected) throws IOException {
+        Files.writeString(Files.createDirectory(directory.resolve("more")).resolve("web.vips"), "192.0.2.80");
+        assertThat(findings(FILE.replace("LINE", line), role, held)).matches(expected);
+    }
+
+    @Test
+    void another_fifo_is_noticed() throws IOException {
+        assertThat(findings(FILE.replace("LINE", "192.0.2.80").replace("/weir/", "/"), "MASTER", "192.0.2.80"))
+                .contains("add 'vrrp_notify_fifo /run/weir/vrrp'");
+    }
+
+    @Test
+    void a_file_that_includes_itself_is_refused() {
+        assertThatThrownBy(() -> findings("include *.conf", "MASTER", "192.0.2.80"))
+                .hasMessageContaining("includes itself");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "--dont-fork, /etc/keepalived/keepalived.conf",
+        "-n -f /a, /a",
+        "-nf/a, /a",
+        "--use-file=/a -n, /a",
+        "--use-file /a, /a"
+    })
+    void the_file_is_that_of_the_command_line(String arguments, Path file) {
+        assertThat(KeepalivedFile.namedBy(List.of(arguments.split(" ")))).isEqualTo(file);
+    }
+
+    private String findings(String keepalived, String role, String held) throws IOException {
+        Desired desired = ConfigFile.read(Files.writeString(directory.resolve("weir.edn"), """
+                {:proxies [{:name "web" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 80}
+                            :default-target {:ip "10.0.0.1" :port 80}}]
+                 :settings {:vrrp-notify-fifo "/run/weir/vrrp"}}"""))
+                .desired();
+        IpAddress own = IpAddress.parse(held);
+        return new VipChecks(desired, List.of(new Held("eth0", own, new Cidr(own, 24))))
+                        .compare(
+                                new KeepalivedFile(Files.writeString(directory.resolve("keepalived.conf"), keepalived)),
+                                VipRole.Told.of(role)
+                                        .map(told -> Map.of("clients", VipRole.first(told, 0)))
+                                        .orElse(Map.of()))
+                        .stream()
+                        .map(finding -> finding.level() + " " + finding.text())
+                        .collect(Collectors.joining("\n"));
+    }
+}

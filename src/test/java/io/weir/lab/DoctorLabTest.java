@@ -1,0 +1,121 @@
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.host.HeldVips;
+import io.weir.policy.VipRole;
+import io.weir.testing.LabTest;
+import io.weir.vip.VipWatch;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** {@code weir doctor} on the backup of a pair, beside a real node and a real keepalived. */
+@LabTest
+class DoctorLabTest {
+
+    private static final String KEY = "01".repeat(32);
+    private static final String OTHER_KEY = "02".repeat(32);
+
+    @Test
+    void it_leaves_no_trace_in_a_sound_node_and_finds_what_is_then_done_wrong() {
+        try (Lab lab = new Lab()) {
+            Host lb = lab.host("lb");
+            Host web = lab.host("web");
+            lab.link(lb, "eth0", web, "eth0");
+            lb.address("eth0", "10.0.0.251/24");
+            web.address("eth0", "10.0.0.1/24");
+            lab.closes(Backend.start(web, "web", 80));
+            lb.run("chmod 600 " + lab.write("keyring", KEY));
+            Weir weir = new Weir(lb, "lb");
+            weir.begin(configuration(lab, weir, "10.0.0.80", "")).await(line -> line.contains(" ready: "));
+            startBackup(lb);
+            Await.until(
+                    "it is the backup",
+                    () -> VipWatch.lastKnown(HeldVips.record(weir.pins())).get("clients") instanceof VipRole.Backup);
+
+            // The node stands in for its peer, too.
+            String seeds = "\"10.0.0.251:7946\"";
+            String file = lab.write("asked.edn", configuration(lab, weir, "10.0.0.80", seeds))
+                    .toString();
+            assertThat(String.join("\n", weir.start(List.of(), "doctor", file).finish()))
+                    .contains(
+                            "answers as lb, and has our key",
+                            "has all VIPs",
+                            "eth0 (veth) as tc",
+                            "the clock is",
+                            "open files of weir")
+                    .doesNotContain("cannot look");
+            assertThat(lb.run("curl -sS --noproxy '*' http://127.0.0.1:9090/metrics")
+                            .lines()
+                            .filter(line -> line.startsWith("lb_cluster_refused_total")))
+                    .isNotEmpty()
+                    .allMatch(line -> line.endsWith(" 0"));
+
+            lab.write("keyring", OTHER_KEY + "\n" + KEY);
+            assertThat(String.join("\n", weir.start(List.of(), "doctor", file).finish()))
+                    .contains("! the peer 10.0.0.251:7946 lacks the first key");
+
+            lab.write("keyring", OTHER_KEY);
+            lab.write("asked.edn", configuration(lab, weir, "10.0.0.81", seeds + " \"10.0.0.1:7946\""));
+            lb.run("""
+                    ip address add 10.0.0.80/32 dev eth0
+                    sysctl -qw net.ipv4.conf.eth0.forwarding=0
+                    nft 'add table inet f; add chain inet f in { type filter hook input priority 0; policy drop; }'
+                    nft 'add rule inet f in iifname lo accept; add rule inet f in ct state established accept'
+                    """);
+            lb.defaultRoute("10.0.0.1");
+            web.defaultRoute("10.0.0.251");
+            Program.End end = weir.start(List.of(), "doctor", file).end();
+            assertThat(end.status()).isEqualTo(1);
+            assertThat(String.join("\n", end.output()))
+                    .contains(
+                            "the peer 10.0.0.251:7946 has another keyring",
+                            "the peer 10.0.0.1:7946 does not answer",
+                            "runs with other keys than its keyring has now",
+                            "ip address del 10.0.0.80/32 dev eth0",
+                            "the VIP 10.0.0.81 of web is missing in " + lab.file("keepalived.conf"),
+                            "through this host, which is the backup",
+                            "switched forwarding off",
+                            "drops VRRP adverts",
+                            "drops the calls of peers");
+        }
+    }
+
+    private static String configuration(Lab lab, Weir weir, String vip, String seeds) {
+        return """
+                {:proxies [{:name "web" :listen {:interfaces ["eth0"] :address "%s" :port 80}
+                            :default-target {:ip "10.0.0.1" :port 80}}]
+                 :settings {:pin-path "%s" :max-connections 1000 :vrrp-notify-fifo "%s" :protect-targets true
+                            :metrics {:enabled true :port 9090}
+                            :cluster {:enabled true :node-id "lb" :seeds [%s] :keyring-file "%s"}}}
+                """.formatted(vip, weir.pins(), lab.file("vrrp"), seeds, lab.file("keyring"));
+    }
+
+    /** It waits for three adverts of a master, which is longer than the test takes. */
+    private static void startBackup(Host host) {
+        Lab lab = host.lab();
+        Path file = lab.write("keepalived.conf", """
+                global_defs {
+                    vrrp_notify_fifo %s
+                }
+                vrrp_instance clients {
+                    state BACKUP
+                    interface eth0
+                    virtual_router_id 80
+                    advert_int 200
+                    virtual_ipaddress {
+                        10.0.0.80/32
+                    }
+                }
+                """.formatted(lab.file("vrrp")));
+        host.start(
+                "keepalived",
+                "--dont-fork",
+                "--no-syslog",
+                "--vrrp",
+                "--use-file=" + file,
+                "--pid=" + lab.file("keepalived.pid"),
+                "--vrrp_pid=" + lab.file("vrrp.pid"));
+    }
+}
