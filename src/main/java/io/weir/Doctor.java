@@ -131,8 +131,9 @@ final class Doctor {
         List<String> missing = HostRequirements.missing(desired).stream()
                 .filter(line -> seesAll || !line.contains("by this user")) // keys are for the service alone
                 .toList();
-        missing.forEach(line -> findings.add(problem(line)));
-        if (missing.isEmpty() && seesAll) {
+        List<String> exposures = HostObstacles.exposures(desired);
+        missing.forEach(line -> findings.add(exposures.contains(line) ? warning(line) : problem(line)));
+        if (exposures.containsAll(missing) && seesAll) {
             findings.add(good("interfaces and key files are there, and the firewall lets the services work"));
         }
     }

@@ -70,6 +70,11 @@ final class HostObstacles {
         return and(look.obstacles(catchesReplies), look.exposed(desired.settings()));
     }
 
+    /** The lines of {@link #before} that stop no traffic. */
+    static List<String> exposures(Desired desired) {
+        return Look.at(fixed(desired)).exposed(desired.settings());
+    }
+
     /** Of a pinned data path. Host names are not looked up. */
     static List<String> of(Desired desired, Set<String> attached) {
         return Look.at(fixed(desired)).obstacles(attached);

@@ -23,6 +23,7 @@ class DoctorLabTest {
             Host lb = lab.host("lb");
             Host web = lab.host("web");
             lab.link(lb, "eth0", web, "eth0");
+            lab.link(lb, "eth1", lab.host("client"), "eth0");
             lb.address("eth0", "10.0.0.251/24");
             web.address("eth0", "10.0.0.1/24");
             lab.closes(Backend.start(web, "web", 80));
@@ -42,6 +43,7 @@ class DoctorLabTest {
                     .contains(
                             "answers as lb, and has our key",
                             "has all VIPs",
+                            "! hosts on eth1 reach every port",
                             "eth0 (veth) as tc",
                             "the clock is",
                             "open files of weir")
@@ -84,9 +86,9 @@ class DoctorLabTest {
 
     private static String configuration(Lab lab, Weir weir, String vip, String seeds) {
         return """
-                {:proxies [{:name "web" :listen {:interfaces ["eth0"] :address "%s" :port 80}
+                {:proxies [{:name "web" :listen {:interfaces ["eth0" "eth1"] :address "%s" :port 80}
                             :default-target {:ip "10.0.0.1" :port 80}}]
-                 :settings {:pin-path "%s" :max-connections 1000 :vrrp-notify-fifo "%s" :protect-targets true
+                 :settings {:pin-path "%s" :max-connections 1000 :vrrp-notify-fifo "%s"
                             :metrics {:enabled true :port 9090}
                             :cluster {:enabled true :node-id "lb" :seeds [%s] :keyring-file "%s"}}}
                 """.formatted(vip, weir.pins(), lab.file("vrrp"), seeds, lab.file("keyring"));
