@@ -38,17 +38,25 @@ static __always_inline void entry_of(struct entry *entry, const struct flow_orde
 	__builtin_memcpy(entry->flow.proxy, order->proxy, sizeof(order->proxy));
 }
 
-/* Whether the record at a place goes to the target of an entry. */
-static __always_inline bool is_at_target(__u32 place, const struct flow *flow, const struct entry *entry)
+/* Whether both are plain, or spliced alike. An offset never changes, so another one means another connection. */
+static __always_inline bool has_same_splice(const struct flow *flow, const struct entry *entry)
 {
-	return has_end(flow, addresses_at(place), entry, BY_TARGET);
+	return flow->scales == entry->flow.scales &&
+	       (!flow->scales || flow->acknowledgment == entry->flow.acknowledgment);
+}
+
+/* Whether a record is of an entry's connection, and not of an earlier or later one of the same client's port. */
+static __always_inline bool is_same_connection(const struct flow *flow, const struct flow_addresses *addresses,
+					       const struct entry *entry)
+{
+	return has_end(flow, addresses, entry, BY_TARGET) && has_same_splice(flow, entry);
 }
 
 #define STANDING (1u << FLOW_ESTABLISHED | 1u << FLOW_SILENT)
 
 /*
  * A flow that a peer carries may be this node's own as well. It stays that, if it has had a packet since its peer had the last one,
- * or a moment ago (last-seen is kept at one second's grain). If the two go to different targets, they are two connections of the
+ * or a moment ago (last-seen is kept at one second's grain). If the two differ in target or offset, they are two connections of the
  * same client's port, and the later one is right. Else the flow is given up, without an end: it has none. One that closes is left to
  * end here. act: not only asked.
  */
@@ -71,8 +79,8 @@ __noinline int order_give_up(__u32 number, __u32 act, __u32 now)
 		return ORDER_DONE;
 	word = flow_word(flow);
 	idle = elapsed(flow->seen, now);
-	if (is_at_target(place, flow, &new->entry) ? idle < order->idle || idle < 2 * settings->hz :
-						     elapsed(flow->created, now) < order->age)
+	if (is_same_connection(flow, addresses_at(place), &new->entry) ? idle < order->idle || idle < 2 * settings->hz :
+									 elapsed(flow->created, now) < order->age)
 		return ORDER_KEPT;
 	if (!act)
 		return ORDER_DONE;
@@ -85,7 +93,7 @@ __noinline int order_give_up(__u32 number, __u32 act, __u32 now)
 }
 
 /*
- * Whether the connection that another peer carries to another target began after this one: who was parted from the others, or
+ * Whether the connection that another peer carries for the same port began after this one: who was parted from the others, or
  * claimed what a dead node had left, tells of one that has ended meanwhile.
  */
 static __always_inline bool is_outdated(const struct entry *standing, const struct flow_order *order, __u32 now)
@@ -111,7 +119,7 @@ static __always_inline int order_put(const struct flow_order *order, __u32 index
 	if (!state)
 		return ORDER_REFUSED;
 	if (record_read(standing, BY_VIP, SHADOWED, now)) {
-		if (has_end(&standing->flow, &standing->addresses, &new->entry, BY_TARGET))
+		if (is_same_connection(&standing->flow, &standing->addresses, &new->entry))
 			/* Kept: a packet has just made it this node's own. */
 			return record_write(&new->entry, SHADOWED, now) < 0 ? ORDER_KEPT : ORDER_DONE;
 		if (is_outdated(standing, order, now))
@@ -143,7 +151,7 @@ static __always_inline int order_take(const struct flow_order *order, const stru
 	if (!order->owner || !record_read(entry, BY_VIP, SHADOWED, now) || entry->flow.owner != order->owner)
 		return ORDER_ABSENT;
 	if (order->work == ORDER_TURN) {
-		if (!order->heir || !has_end(&entry->flow, &entry->addresses, &new->entry, BY_TARGET))
+		if (!order->heir || !is_same_connection(&entry->flow, &entry->addresses, &new->entry))
 			return ORDER_ABSENT;
 		entry->flow.owner = order->heir;
 	} else if (order->work == ORDER_CLAIM) {
@@ -200,7 +208,7 @@ static __always_inline void order_merge(const struct flow_order *order, struct f
 	totals_remove(place);
 }
 
-/* Whether a flow of an earlier data path stands here already, and has ended since. Two that began at once are one. */
+/* Whether a flow of an earlier data path stands here already, and has ended since. Two alike that began at once are one. */
 static __always_inline bool has_ended_here(const struct flow_order *order, struct entry *entry,
 					   const struct settings *settings, __u32 now)
 {
@@ -208,7 +216,7 @@ static __always_inline bool has_ended_here(const struct flow_order *order, struc
 	const struct flow *flow = place < 0 ? NULL : flow_at(place);
 	__u32 apart = flow ? elapsed(flow->created, now) - order->age : 0;
 
-	return flow && apart + settings->hz / 16 <= settings->hz / 8;
+	return flow && has_same_splice(flow, entry) && apart + settings->hz / 16 <= settings->hz / 8;
 }
 
 static __always_inline void adopt_totals(const struct flow_order *order, int place)
@@ -235,7 +243,11 @@ static __always_inline int order_adopt(const struct flow_order *order, const str
 		age = elapsed(flow->created, now);
 		if (is_in(HALF_OPEN, order->state) || age + settings->hz < order->age)
 			return ORDER_KEPT;
-		if (age <= order->age + settings->hz) {
+		if (!has_same_splice(flow, entry)) {
+			/* Of two that began in the same tick, one that has ended is the earlier. */
+			if (age < order->age || (age == order->age && order->state != FLOW_ESTABLISHED))
+				return ORDER_KEPT;
+		} else if (age <= order->age + settings->hz) {
 			order_merge(order, flow, place, now);
 			return ORDER_KEPT;
 		}

@@ -160,6 +160,9 @@ final class Sync implements Part {
         }
 
         @Override
+public boolean holdsSplices() { return true; }
+
+@Override
         public boolean offer(byte[] frame) {
             return frames.offer(frame);
         }

@@ -40,6 +40,7 @@ final class ConnectionRoutes {
     /**
      * @param proxy null if it was removed
      * @param target null if it was removed
+     * @param helloRead whether it came through a listener with SNI routes; the server name is not kept
      * @param packetsForward from client to target; null without statistics
      * @param packetsReverse from target to client
      */
@@ -52,6 +53,7 @@ final class ConnectionRoutes {
             Flow.State state,
             long ageSec,
             long idleSec,
+            boolean helloRead,
             Optional<Long> packetsForward,
             Optional<Long> bytesForward,
             Optional<Long> packetsReverse,
@@ -163,6 +165,7 @@ final class ConnectionRoutes {
                 flow.state(),
                 flow.age().toSeconds(),
                 flow.idle().toSeconds(),
+                flow.splice().isPresent(),
                 flow.totals().map(Flow.Totals::packetsToTarget),
                 flow.totals().map(Flow.Totals::bytesToTarget),
                 flow.totals().map(Flow.Totals::packetsToClient),

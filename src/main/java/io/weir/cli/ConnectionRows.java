@@ -49,7 +49,8 @@ final class ConnectionRows {
                 .put("target", flow.target().toString())
                 .put("state", ConnectionOptions.word(flow.state()))
                 .put("age-sec", flow.age().toSeconds())
-                .put("idle-sec", flow.idle().toSeconds());
+                .put("idle-sec", flow.idle().toSeconds())
+                .put("hello-read", flow.splice().isPresent());
         flow.totals()
                 .ifPresentOrElse(
                         totals -> row.put("packets-forward", totals.packetsToTarget())
@@ -65,12 +66,13 @@ final class ConnectionRows {
 
     /**
      * A table of the rows. It shows the proxy if a node returned them, else the VIP. It shows bytes if they are
-     * counted.
+     * counted, and whose hello was read if any was.
      */
     static Table table(ArrayNode rows) {
         boolean named = rows.valueStream().anyMatch(row -> row.path("proxy").isTextual());
         boolean counted =
                 rows.valueStream().anyMatch(row -> row.path("bytes-forward").isNumber());
+        boolean read = rows.valueStream().anyMatch(row -> row.path("hello-read").asBoolean());
         Table table = new Table(
                 "PROTO",
                 "CLIENT",
@@ -80,7 +82,8 @@ final class ConnectionRows {
                 "AGE s",
                 "IDLE s",
                 counted ? "TO" : "",
-                counted ? "FROM" : "");
+                counted ? "FROM" : "",
+                read ? "HELLO" : "");
         rows.forEach(row -> table.row(
                 row.path("protocol").asText(),
                 row.path("client").asText(),
@@ -90,7 +93,8 @@ final class ConnectionRows {
                 row.path("age-sec").asLong(),
                 row.path("idle-sec").asLong(),
                 bytes(row.path("bytes-forward")),
-                bytes(row.path("bytes-reverse"))));
+                bytes(row.path("bytes-reverse")),
+                row.path("hello-read").asBoolean() ? "read" : ""));
         return table;
     }
 

@@ -71,7 +71,7 @@ final class FlowLinks implements AutoCloseable {
     private synchronized void isUp(NodeId node, Route route, Identity peer) {
         if (!route.over && peer.node().equals(node)) {
             route.up = true;
-            replication.ifPresent(listener -> listener.up(new Link(node, route)));
+            replication.ifPresent(listener -> listener.up(new Link(node, route, peer.holdsSplices())));
         }
     }
 
@@ -114,15 +114,22 @@ final class FlowLinks implements AutoCloseable {
     private final class Link implements PeerLink {
         private final NodeId peer;
         private final Route route;
+        private final boolean holdsSplices;
 
-        Link(NodeId peer, Route route) {
+        Link(NodeId peer, Route route, boolean holdsSplices) {
             this.peer = peer;
             this.route = route;
+            this.holdsSplices = holdsSplices;
         }
 
         @Override
         public NodeId peer() {
             return peer;
+        }
+
+        @Override
+        public boolean holdsSplices() {
+            return holdsSplices;
         }
 
         @Override

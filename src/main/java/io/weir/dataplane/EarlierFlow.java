@@ -12,6 +12,7 @@ import java.lang.foreign.MemorySegment;
  * @param proxy number of the listener
  * @param index of the target
  * @param acknowledgment as in {@code struct flow}
+ * @param scales as in {@code struct flow}: not 0 if the flow is spliced
  * @param seen when the last packet came, in jiffies
  * @param created when it was confirmed, or began, in jiffies
  */
@@ -26,6 +27,7 @@ record EarlierFlow(
         int proxy,
         int index,
         long acknowledgment,
+        int scales,
         long seen,
         long created,
         Flow.Totals totals) {
@@ -49,6 +51,7 @@ record EarlierFlow(
         OrderAbi.FlowOrder.ANSWERED.set(order, answered);
         OrderAbi.FlowOrder.INDEX.set(order, index);
         OrderAbi.FlowOrder.ACKNOWLEDGMENT.set(order, acknowledgment);
+        OrderAbi.FlowOrder.SCALES.set(order, scales);
         OrderAbi.FlowOrder.PACKETS.set(order, FlowAbi.DIRECTION_FORWARD, totals.packetsToTarget());
         OrderAbi.FlowOrder.PACKETS.set(order, FlowAbi.DIRECTION_REPLY, totals.packetsToClient());
         OrderAbi.FlowOrder.BYTES.set(order, FlowAbi.DIRECTION_FORWARD, totals.bytesToTarget());

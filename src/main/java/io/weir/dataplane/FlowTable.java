@@ -148,7 +148,8 @@ final class FlowTable {
                     state == FlowState.CLOSING ? Flow.State.CLOSING : Flow.State.ESTABLISHED,
                     jiffies.since(FlowAbi.Flow.SEEN.get(memory), now),
                     jiffies.since(FlowAbi.Flow.CREATED.get(memory), now),
-                    totals.flatMap(kept -> kept.of(stored)));
+                    totals.flatMap(kept -> kept.of(stored)),
+                    stored.splice());
             return Optional.of(new TrackedFlow(
                     flow, stored.proxy(), FlowAbi.Flow.TARGET.getInt(memory), state == FlowState.SILENT));
         }

@@ -120,6 +120,8 @@ public final class NodeAbi {
         public static final Field PROTOCOL = LAYOUT.field("protocol");
         public static final Field FAMILY = LAYOUT.field("family");
         public static final Field FLAGS = LAYOUT.field("flags");
+        public static final Field OFFSET = LAYOUT.field("offset");
+        public static final Field SCALES = LAYOUT.field("scales");
 
         private Event() {}
     }

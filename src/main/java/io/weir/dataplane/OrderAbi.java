@@ -60,6 +60,7 @@ public final class OrderAbi {
         public static final Field WORK = LAYOUT.field("work");
         public static final Field RESULT = LAYOUT.field("result");
         public static final Field HEIR = LAYOUT.field("heir");
+        public static final Field SCALES = LAYOUT.field("scales");
         public static final Field STATE = LAYOUT.field("state");
         public static final Field FLAGS = LAYOUT.field("flags");
         public static final Field ANSWERED = LAYOUT.field("answered");

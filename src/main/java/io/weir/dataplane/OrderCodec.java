@@ -42,6 +42,10 @@ final class OrderCodec {
         OrderAbi.FlowOrder.OWNER.set(order, owner);
         OrderAbi.FlowOrder.proxy(order, proxies.number(flow.proxy()));
         OrderAbi.FlowOrder.WORK.set(order, work);
+        flow.splice().ifPresent(splice -> {
+            OrderAbi.FlowOrder.ACKNOWLEDGMENT.set(order, Integer.toUnsignedLong(splice.offset()));
+            OrderAbi.FlowOrder.SCALES.set(order, splice.scales());
+        });
     }
 
     /** Whether this node has no such proxy. */
@@ -68,6 +72,7 @@ final class OrderCodec {
                 new Endpoint(target.address(), Optional.empty(), target.port()),
                 proxies.name(stored.proxy()),
                 jiffies.since(FlowAbi.Flow.CREATED.get(memory), now),
-                jiffies.since(FlowAbi.Flow.SEEN.get(memory), now));
+                jiffies.since(FlowAbi.Flow.SEEN.get(memory), now),
+                stored.splice());
     }
 }

@@ -102,7 +102,8 @@ public final class OwnFlowTable implements OwnFlows {
                         flow.target().address(), Optional.empty(), flow.target().port()),
                 proxies.name(tracked.proxy()),
                 flow.age(),
-                flow.idle());
+                flow.idle(),
+                flow.splice());
     }
 
     private final class Slices implements Walk {

@@ -129,6 +129,7 @@ final class PairedFlows implements EarlierFlows {
                     (int) number(entry, "proxy"),
                     values.field("target").getInt(entry),
                     replied ? number(value, "proxy") : 0, // that entry has its low bytes there
+                    0,
                     (int) (answered - seen) > 0 ? answered : seen,
                     values.field("created").get(entry),
                     counts));
@@ -208,6 +209,7 @@ final class PairedFlows implements EarlierFlows {
                 layout.field("proxy").getInt(entry),
                 layout.field("target").getInt(entry),
                 layout.field("acknowledgment").get(entry),
+                0,
                 seen,
                 layout.field("created").get(entry),
                 EarlierFlow.UNCOUNTED);

@@ -6,6 +6,7 @@ import io.weir.model.Flow;
 import io.weir.model.Protocol;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -23,12 +24,22 @@ final class RecordedFlows implements EarlierFlows {
     static void requireKnownForm(Map<String, BpfMap> maps) {
         BpfMap table = Objects.requireNonNull(maps.get(MapShape.FLOWS));
         Layout there = EarlierTypes.named(table, FlowAbi.Flow.LAYOUT.name());
-        if (!there.equals(FlowAbi.Flow.LAYOUT) || table.valueSize() != FlowAbi.FlowBucket.LAYOUT.size()) {
+        if (!isKnown(there) || table.valueSize() != FlowAbi.FlowBucket.LAYOUT.size()) {
             throw new DataplaneException(
                     "the flows under the pin path belong to a later version, whose records this one does not know:"
                             + " start that version, or end all connections (weir detach)",
                     0);
         }
+    }
+
+    /** Before flows could be spliced, the byte of the scales was padding and always 0. So those records are read as plain flows. */
+    static boolean isKnown(Layout record) {
+        Field scales = FlowAbi.Flow.SCALES;
+        Field padding = new Field("pad", scales.offset(), scales.width(), scales.count(), scales.bigEndian());
+        List<Field> fields = record.fields().stream()
+                .map(field -> field.equals(padding) ? scales : field)
+                .toList();
+        return new Layout(record.name(), record.size(), fields).equals(FlowAbi.Flow.LAYOUT);
     }
 
     private BpfMap map(String name) {
@@ -61,6 +72,7 @@ final class RecordedFlows implements EarlierFlows {
                 stored.proxy(),
                 FlowAbi.Flow.TARGET.getInt(memory),
                 FlowAbi.Flow.ACKNOWLEDGMENT.get(memory),
+                FlowAbi.Flow.SCALES.getInt(memory),
                 FlowAbi.Flow.SEEN.get(memory),
                 FlowAbi.Flow.CREATED.get(memory),
                 totals);

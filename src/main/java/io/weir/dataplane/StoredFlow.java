@@ -3,6 +3,7 @@ package io.weir.dataplane;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import java.lang.foreign.MemorySegment;
+import java.util.Optional;
 import java.util.function.Predicate;
 
 /** A record of the flow table, read in place. One object serves all records of a walk, and each only during the call. */
@@ -76,6 +77,16 @@ final class StoredFlow {
 
     int proxy() {
         return FlowAbi.Flow.proxy(flow);
+    }
+
+    Optional<Flow.Splice> splice() {
+        return splice(flow, FlowAbi.Flow.ACKNOWLEDGMENT, FlowAbi.Flow.SCALES);
+    }
+
+    /** The splice in two fields of a struct. Without scales there is none, whatever the other field holds. */
+    static Optional<Flow.Splice> splice(MemorySegment struct, Field offset, Field scales) {
+        int bits = scales.getInt(struct);
+        return bits == 0 ? Optional.empty() : Optional.of(new Flow.Splice((int) offset.get(struct), bits));
     }
 
     /** The record itself. */

@@ -62,13 +62,13 @@ final class ChangesReader {
     }
 
     private static FlowFrame.Change change(ByteBuffer frame, List<Listener> listeners, List<Endpoint> targets) {
-        boolean open = bits(frame, ChangesWriter.CLOSED) == 0;
+        int bits = bits(frame, ChangesWriter.CLOSED | ChangesWriter.SPLICED);
         Listener listener = place(listeners, frame);
         Endpoint target = place(targets, frame);
         IpAddress client = address(frame, listener.vip().address().family() == IpAddress.Family.V6);
         Flow.Peer peer = new Flow.Peer(client, unsigned(frame.getShort()));
         return new FlowFrame.Change(
-                open,
+                (bits & ChangesWriter.CLOSED) == 0,
                 new FlowRecord(
                         listener.protocol(),
                         peer,
@@ -76,7 +76,17 @@ final class ChangesReader {
                         target,
                         listener.proxy(),
                         millis(frame),
-                        millis(frame)));
+                        millis(frame),
+                        (bits & ChangesWriter.SPLICED) == 0 ? Optional.empty() : Optional.of(splice(frame, listener))));
+    }
+
+    private static Flow.Splice splice(ByteBuffer frame, Listener listener) {
+        int offset = frame.getInt();
+        int scales = frame.get() & 0xff;
+        if (scales == 0 || listener.protocol() != Protocol.TCP) {
+            throw new MalformedFlowFrameException("a spliced flow has no scales, or is not TCP");
+        }
+        return new Flow.Splice(offset, scales);
     }
 
     private static <T> T place(List<T> things, ByteBuffer frame) {

@@ -18,8 +18,8 @@ import java.util.function.Consumer;
  * <pre>
  * listeners (2), then each: bits (1; 1: UDP, 2: IPv6), address (4 or 16), port (2), length of the proxy's name (1), the name
  * targets (2), then each: bits (1; 2: IPv6), address (4 or 16), port (2), length of the zone's name (1), the name
- * flows (2), then each: bits (1; 1: carried no more), listener (2), target (2), client's address (4 or 16), port (2),
- *         age (4) and idle time (4) in milliseconds
+ * flows (2), then each: bits (1; 1: carried no more, 2: spliced), listener (2), target (2), client's address (4 or 16), port (2),
+ *         age (4) and idle time (4) in milliseconds; if spliced, offset (4) and scales (1)
  * </pre>
  */
 final class ChangesWriter {
@@ -27,6 +27,7 @@ final class ChangesWriter {
     static final int UDP = 1;
     static final int V6 = 2;
     static final int CLOSED = 1;
+    static final int SPLICED = 2;
 
     /** Bytes of a body. A peer applies a frame of this size in a few milliseconds. */
     static final int LIMIT = 32_768;
@@ -39,6 +40,7 @@ final class ChangesWriter {
     private final ByteBuffer targetBytes = ByteBuffer.allocate(LIMIT);
     private final ByteBuffer flowBytes = ByteBuffer.allocate(LIMIT);
     private int flows;
+    private boolean hasSplices;
 
     /** The fields that all flows of a listener share. */
     record Listener(Protocol protocol, Flow.Peer vip, String proxy) {}
@@ -60,13 +62,14 @@ final class ChangesWriter {
         int listener = place(listeners, new Listener(flow.protocol(), flow.vip(), flow.proxy()), this::write);
         int target = place(targets, flow.target(), this::write);
         flowBytes
-                .put((byte) (open ? 0 : CLOSED))
+                .put((byte) ((open ? 0 : CLOSED) | (flow.splice().isPresent() ? SPLICED : 0)))
                 .putShort((short) listener)
                 .putShort((short) target)
                 .put(flow.client().address().bytes())
                 .putShort((short) flow.client().port())
                 .putInt(millis(flow.age()))
                 .putInt(millis(flow.idle()));
+        flow.splice().ifPresent(this::write);
         flows++;
         return true;
     }
@@ -77,6 +80,9 @@ final class ChangesWriter {
         frame.putShort((short) listeners.size()).put(listenerBytes.flip());
         frame.putShort((short) targets.size()).put(targetBytes.flip());
         frame.putShort((short) flows).put(flowBytes.flip());
+        if (hasSplices) {
+            frame.put(0, FlowFrameWriter.SPLICED_VERSION);
+        }
         clear();
         return frame.array();
     }
@@ -88,6 +94,7 @@ final class ChangesWriter {
         targetBytes.clear();
         flowBytes.clear();
         flows = 0;
+        hasSplices = false;
     }
 
     private static <K> int place(Map<K, Integer> known, K thing, Consumer<K> write) {
@@ -115,6 +122,11 @@ final class ChangesWriter {
                 .put(target.address().bytes())
                 .putShort((short) target.port());
         name(targetBytes, target.zone().orElse(""));
+    }
+
+    private void write(Flow.Splice splice) {
+        flowBytes.putInt(splice.offset()).put((byte) splice.scales());
+        hasSplices = true;
     }
 
     private static int family(IpAddress address) {

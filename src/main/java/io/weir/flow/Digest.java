@@ -6,4 +6,16 @@ package io.weir.flow;
  * @param flows number of flows
  * @param root hash over the sums of all buckets
  */
-record Digest(int flows, long root) {}
+record Digest(int flows, long root) {
+
+    /** Of the count and the sum of each bucket. */
+    static Digest of(int[] counts, long[] sums) {
+        int flows = 0;
+        long root = 0;
+        for (int bucket = 0; bucket < sums.length; bucket++) {
+            flows += counts[bucket];
+            root = Fingerprint.mix(root + sums[bucket] + counts[bucket]);
+        }
+        return new Digest(flows, root);
+    }
+}

@@ -9,7 +9,7 @@ import io.weir.model.IpAddress;
  * choose ports and addresses that make different flows look the same.
  *
  * <p>From the top: 45 bits identity (protocol, client, VIP), of which the first ten are the bucket; 18 bits for the
- * target's address and port, hashed together with the identity, so that two flows that swap their targets do not cancel
+ * target's address and port and the splice, hashed together with the identity, so that two flows that swap their targets do not cancel
  * out in a sum; one bit for the user of the fingerprint, zero here.
  *
  * <p>Among a million flows, two have the same identity once in 64 times. The two are then replicated as one.
@@ -32,9 +32,16 @@ final class Fingerprint {
                 | flow.vip().port();
         long identity = add(add(mix(secret + small), flow.client()), flow.vip()) & ~REST;
         Endpoint target = flow.target();
-        long way = mix(add(secret ^ identity, target.address()) + target.port()) & REST & ~1;
+        long way = mix(add(secret ^ identity, target.address()) + target.port() + splice(flow)) & REST & ~1;
         long both = identity | way;
         return both == 0 ? REST + 1 : both; // zero means "no flow"
+    }
+
+    /** Above the bits of a port. Zero for a plain flow, whose fingerprint must be the same in versions without splices. */
+    private static long splice(FlowRecord flow) {
+        return flow.splice()
+                .map(splice -> (long) splice.offset() << 24 | (long) splice.scales() << 16)
+                .orElse(0L);
     }
 
     static int bucket(long fingerprint) {

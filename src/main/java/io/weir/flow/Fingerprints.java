@@ -51,7 +51,7 @@ final class Fingerprints {
         return slots[slot(fingerprint)] != 0;
     }
 
-    /** Whether the set has this flow with this target. */
+    /** Whether the set has this flow with this target and splice. */
     boolean containsAsIs(long fingerprint) {
         return (slots[slot(fingerprint)] & ~GENERATION) == fingerprint;
     }
@@ -59,7 +59,7 @@ final class Fingerprints {
     /**
      * Puts a flow. It replaces one of the same identity.
      *
-     * @return whether the flow is new or has another target than before
+     * @return whether the flow is new or has another target or splice than before
      */
     boolean put(long fingerprint) {
         int slot = slot(fingerprint);
@@ -128,11 +128,7 @@ final class Fingerprints {
     }
 
     Digest digest() {
-        long root = 0;
-        for (int bucket = 0; bucket < sums.length; bucket++) {
-            root = Fingerprint.mix(root + sums[bucket] + counts[bucket]);
-        }
-        return new Digest(size, root);
+        return Digest.of(counts, sums);
     }
 
     int[] counts() {

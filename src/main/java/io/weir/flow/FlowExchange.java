@@ -71,7 +71,8 @@ final class FlowExchange {
         this.lostSeen = own.lost();
         this.syncEnded = now - SYNC_PAUSE_NANOS;
         this.clock = now;
-        this.orphans = new OrphanedFlows(self, shadows, owner -> incoming(owner).dead(clock));
+        this.orphans = new OrphanedFlows(
+                self, shadows, owners::mayHoldSplices, owner -> incoming(owner).dead(clock));
         for (NodeId owner : shadows.owners()) {
             incoming(owner);
             orphans.absent(owner, now);
@@ -83,6 +84,7 @@ final class FlowExchange {
         if (outgoing.isEmpty()) {
             return;
         }
+        endDisplaced(flow, at, now);
         carried.opened(flow);
         for (OutgoingStream peer : outgoing.values()) {
             peer.change(true, flow, at, now);
@@ -93,9 +95,19 @@ final class FlowExchange {
         if (outgoing.isEmpty()) {
             return;
         }
+        endDisplaced(flow, at, now);
         carried.closed(flow);
         for (OutgoingStream peer : outgoing.values()) {
             peer.change(false, flow, at, now);
+        }
+    }
+
+    /** Peers that hear nothing of a spliced flow must still hear that a plain one between the same ports is over. */
+    private void endDisplaced(FlowRecord flow, long at, long now) {
+        if (flow.splice().isPresent() && carried.contains(flow) && !carried.containsSpliced(flow)) {
+            outgoing.values().stream()
+                    .filter(peer -> !peer.holdsSplices())
+                    .forEach(peer -> peer.change(false, flow.withSplice(Optional.empty()), at, now));
         }
     }
 

@@ -11,7 +11,11 @@ final class FlowFrameReader {
 
     /** Whether a node of another version wrote the frame. Such frames are counted apart from malformed ones. */
     static boolean isOfAnotherVersion(byte[] frame) {
-        return frame.length > 0 && frame[0] != FlowFrameWriter.VERSION;
+        return frame.length > 0 && !isKnown(frame[0]);
+    }
+
+    private static boolean isKnown(int version) {
+        return version == FlowFrameWriter.VERSION || version == FlowFrameWriter.SPLICED_VERSION;
     }
 
     /** @throws MalformedFlowFrameException if no writer of this version can have written it */
@@ -19,17 +23,26 @@ final class FlowFrameReader {
         ByteBuffer frame = ByteBuffer.wrap(bytes);
         try {
             int version = frame.get();
-            if (version != FlowFrameWriter.VERSION) {
+            if (!isKnown(version)) {
                 throw new MalformedFlowFrameException("version " + version + " is not known here");
             }
             FlowFrame read = body(FlowFrameType.ofNumber(frame.get()), frame);
             if (frame.hasRemaining()) {
                 throw new MalformedFlowFrameException(frame.remaining() + " bytes are too many");
             }
+            if (hasSplices(read) != (version == FlowFrameWriter.SPLICED_VERSION)) {
+                throw new MalformedFlowFrameException("its content is not of version " + version);
+            }
             return read;
         } catch (BufferUnderflowException tooShort) {
             throw new MalformedFlowFrameException("it ends too early, after " + bytes.length + " bytes");
         }
+    }
+
+    private static boolean hasSplices(FlowFrame frame) {
+        return frame instanceof FlowFrame.Changes changes
+                && changes.changes().stream()
+                        .anyMatch(change -> change.flow().splice().isPresent());
     }
 
     private static FlowFrame body(FlowFrameType type, ByteBuffer frame) {

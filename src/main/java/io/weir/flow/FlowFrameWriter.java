@@ -23,6 +23,9 @@ final class FlowFrameWriter {
     /** Version 1 computed fingerprints differently. */
     static final byte VERSION = 2;
 
+    /** The version of CHANGES with a spliced flow, and of no other frame. See {@link PeerLink#holdsSplices}. */
+    static final byte SPLICED_VERSION = 3;
+
     static final int HEAD = 14;
     static final int BITMAP = Fingerprint.BUCKETS / 8;
     static final int BUCKET = 12;

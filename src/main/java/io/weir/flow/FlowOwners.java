@@ -48,6 +48,17 @@ final class FlowOwners {
         return carried.contains(flow);
     }
 
+    /** False for a linked peer whose version knows no spliced flows. */
+    boolean mayHoldSplices(NodeId peer) {
+        OutgoingStream stream = outgoing.get(peer);
+        return stream == null || stream.holdsSplices();
+    }
+
+    /** Whether the peer can be told of the flow that this node carries between the same ports. */
+    boolean canTell(NodeId peer, FlowRecord flow) {
+        return mayHoldSplices(peer) || !carried.containsSpliced(flow);
+    }
+
     /** The flow's bucket among this node's own flows. */
     int ownBucket(FlowRecord flow) {
         return Fingerprint.bucket(carried.flows().of(flow));
@@ -74,7 +85,7 @@ final class FlowOwners {
         Optional.ofNullable(outgoing.get(peer)).ifPresent(stream -> stream.resend(buckets));
     }
 
-    /** Another node that reported this flow with the same target. */
+    /** Another node that reported this flow with the same target and splice. */
     Optional<NodeId> otherOwner(NodeId owner, FlowRecord flow) {
         return incoming.entrySet().stream()
                 .filter(other -> !other.getKey().equals(owner)

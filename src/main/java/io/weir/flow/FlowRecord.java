@@ -4,6 +4,7 @@ import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.Protocol;
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * A confirmed flow as nodes send it to each other. It has ages and no timestamps, because the clocks of hosts differ.
@@ -14,6 +15,7 @@ import java.time.Duration;
  * @param proxy name of the proxy that accepted it; empty if it is no longer configured
  * @param age since it was confirmed
  * @param idle time since its last packet, in whole seconds
+ * @param splice without which no node can carry a spliced flow on
  */
 public record FlowRecord(
         Protocol protocol,
@@ -22,4 +24,22 @@ public record FlowRecord(
         Endpoint target,
         String proxy,
         Duration age,
-        Duration idle) {}
+        Duration idle,
+        Optional<Flow.Splice> splice) {
+
+    /** A flow that is not spliced. */
+    public FlowRecord(
+            Protocol protocol,
+            Flow.Peer client,
+            Flow.Peer vip,
+            Endpoint target,
+            String proxy,
+            Duration age,
+            Duration idle) {
+        this(protocol, client, vip, target, proxy, age, idle, Optional.empty());
+    }
+
+    public FlowRecord withSplice(Optional<Flow.Splice> other) {
+        return new FlowRecord(protocol, client, vip, target, proxy, age, idle, other);
+    }
+}

@@ -35,6 +35,7 @@ final class OrphanedFlows {
 
     private final NodeId self;
     private final Shadows shadows;
+    private final Predicate<NodeId> holdsSplices;
     private final Consumer<NodeId> gone;
     private final Map<NodeId, Absentee> absentees = new TreeMap<>();
 
@@ -44,10 +45,14 @@ final class OrphanedFlows {
      */
     private record Absentee(boolean shared, int tries, long due) {}
 
-    /** @param gone called with an owner before any of its flows is claimed */
-    OrphanedFlows(NodeId self, Shadows shadows, Consumer<NodeId> gone) {
+    /**
+     * @param holdsSplices the peers that get a share of spliced flows
+     * @param gone called with an owner before any of its flows is claimed
+     */
+    OrphanedFlows(NodeId self, Shadows shadows, Predicate<NodeId> holdsSplices, Consumer<NodeId> gone) {
         this.self = self;
         this.shadows = shadows;
+        this.holdsSplices = holdsSplices;
         this.gone = gone;
     }
 
@@ -103,7 +108,8 @@ final class OrphanedFlows {
     }
 
     private void claim(NodeId owner, Collection<NodeId> survivors) {
-        claim(owner, flow -> Rendezvous.isOwner(flow, self, survivors));
+        List<NodeId> splicing = survivors.stream().filter(holdsSplices).toList();
+        claim(owner, flow -> Rendezvous.isOwner(flow, self, flow.splice().isPresent() ? splicing : survivors));
     }
 
     private void claim(NodeId owner, Predicate<FlowRecord> mine) {

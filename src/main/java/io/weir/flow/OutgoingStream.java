@@ -36,7 +36,7 @@ final class OutgoingStream {
     }
 
     private final PeerLink link;
-    private final OwnFlowIndex own;
+    private final OwnFlowIndex.View own;
     private final long table;
     private final LagHistogram lags;
     private final long sumNanos;
@@ -85,7 +85,7 @@ final class OutgoingStream {
     OutgoingStream(
             PeerLink link, OwnFlowIndex own, long table, LagHistogram lags, int stream, long sumNanos, long now) {
         this.link = link;
-        this.own = own;
+        this.own = own.viewOf(link);
         this.table = table;
         this.lags = lags;
         this.stream = stream;
@@ -97,6 +97,10 @@ final class OutgoingStream {
         return counts;
     }
 
+    boolean holdsSplices() {
+        return link.holdsSplices();
+    }
+
     int underwayBytes() {
         return underwayBytes;
     }
@@ -106,14 +110,14 @@ final class OutgoingStream {
         return state == State.LIVE || state == State.REPAIRING;
     }
 
-    /** Flows opened since the start that this peer has not acknowledged. */
+    /** Flows opened since the start that this peer has not acknowledged, and those that it cannot hold. */
     long unacknowledged() {
-        return underway.isEmpty() && batch.isEmpty() ? 0 : own.openings() - openingsAcknowledged;
+        return own.hidden() + (underway.isEmpty() && batch.isEmpty() ? 0 : own.openings() - openingsAcknowledged);
     }
 
     /** @param at time of the event */
     void change(boolean open, FlowRecord flow, long at, long now) {
-        if (state == State.HELLO_SENT || state == State.WAITING) {
+        if (state == State.HELLO_SENT || state == State.WAITING || !own.shows(flow)) {
             return;
         }
         if (add(open, flow, now)) {
@@ -172,7 +176,7 @@ final class OutgoingStream {
     }
 
     void walked(FlowRecord flow, long fingerprint, long now) {
-        if (isSyncing() && walkedBuckets.get(Fingerprint.bucket(fingerprint))) {
+        if (isSyncing() && own.shows(flow) && walkedBuckets.get(Fingerprint.bucket(fingerprint))) {
             add(true, flow, now);
         }
     }
@@ -180,7 +184,7 @@ final class OutgoingStream {
     /** Called at the end of the walk. */
     void end(long now) {
         flush(now);
-        enqueue(FlowFrameWriter.write(new FlowFrame.End(head(now), own.flows().digest())), 0, 0, now);
+        enqueue(FlowFrameWriter.write(new FlowFrame.End(head(now), own.digest())), 0, 0, now);
         if (isSyncing()) {
             state = State.LIVE;
             lastSum = now;
@@ -207,12 +211,7 @@ final class OutgoingStream {
         if (state == State.LIVE) {
             lastSum = now;
             flush(now);
-            enqueue(
-                    FlowFrameWriter.write(
-                            new FlowFrame.Sum(head(now), own.flows().digest())),
-                    0,
-                    0,
-                    now);
+            enqueue(FlowFrameWriter.write(new FlowFrame.Sum(head(now), own.digest())), 0, 0, now);
         }
     }
 
@@ -237,9 +236,8 @@ final class OutgoingStream {
             case FlowFrame.Differ _ -> {
                 if (state == State.LIVE) {
                     flush(now);
-                    Fingerprints flows = own.flows();
                     enqueue(
-                            FlowFrameWriter.write(new FlowFrame.BucketSums(head(now), flows.counts(), flows.sums())),
+                            FlowFrameWriter.write(new FlowFrame.BucketSums(head(now), own.counts(), own.sums())),
                             0,
                             0,
                             now);
@@ -286,12 +284,7 @@ final class OutgoingStream {
         close();
         stream++;
         lastHello = now;
-        enqueue(
-                FlowFrameWriter.write(
-                        new FlowFrame.Hello(head(now), table, own.flows().secret())),
-                0,
-                0,
-                now);
+        enqueue(FlowFrameWriter.write(new FlowFrame.Hello(head(now), table, own.secret())), 0, 0, now);
     }
 
     private FlowFrame.Head head(long now) {

@@ -12,11 +12,17 @@ final class OwnFlowIndex {
     static final BitSet ALL = BitSet.valueOf(allOnes());
 
     private final Fingerprints flows;
+
+    /** Those of {@link #flows} that are spliced. They are subtracted for peers that cannot hold them. */
+    private final Fingerprints spliced;
+
     private long opened;
+    private long openedSpliced;
 
     /** @param secret see {@link Fingerprint} */
     OwnFlowIndex(long secret) {
         this.flows = new Fingerprints(secret);
+        this.spliced = new Fingerprints(secret);
     }
 
     private static long[] allOnes() {
@@ -26,35 +32,45 @@ final class OwnFlowIndex {
     }
 
     void opened(FlowRecord flow) {
-        flows.put(flows.of(flow));
+        put(flow, flows.of(flow));
         opened++;
+        openedSpliced += flow.splice().isPresent() ? 1 : 0;
     }
 
     /** @return whether it was known */
     boolean closed(FlowRecord flow) {
-        return flows.remove(flows.of(flow));
+        long fingerprint = flows.of(flow);
+        spliced.remove(fingerprint);
+        return flows.remove(fingerprint);
     }
 
     boolean contains(FlowRecord flow) {
         return flows.contains(flows.of(flow));
     }
 
-    int size() {
-        return flows.size();
+    /** Whether the flow that this node has between the same ports is a spliced one. */
+    boolean containsSpliced(FlowRecord flow) {
+        return spliced.contains(flows.of(flow));
     }
 
-    /** Flows opened since the start. */
-    long openings() {
-        return opened;
+    int size() {
+        return flows.size();
     }
 
     /** Starts a walk over all flows. */
     void begin() {
         flows.begin();
+        spliced.begin();
     }
 
-    void walked(long fingerprint) {
+    /** Notes a flow in place of any other between the same ports. */
+    void put(FlowRecord flow, long fingerprint) {
         flows.put(fingerprint);
+        if (flow.splice().isPresent()) {
+            spliced.put(fingerprint);
+        } else {
+            spliced.remove(fingerprint);
+        }
     }
 
     /**
@@ -63,6 +79,7 @@ final class OwnFlowIndex {
      * @return number of flows that neither the walk nor an event since its start has shown: their close event was lost
      */
     int end() {
+        spliced.sweep(ALL);
         return flows.sweep(ALL);
     }
 
@@ -73,5 +90,59 @@ final class OwnFlowIndex {
     /** Called when the last peer is gone. */
     void clear() {
         flows.clear();
+        spliced.clear();
+    }
+
+    View viewOf(PeerLink peer) {
+        return new View(peer.holdsSplices());
+    }
+
+    /** The flows that one peer is told of: all, or all but the spliced ones. */
+    final class View {
+        private final boolean whole;
+
+        private View(boolean whole) {
+            this.whole = whole;
+        }
+
+        boolean shows(FlowRecord flow) {
+            return whole || flow.splice().isEmpty();
+        }
+
+        /** Number of flows that the peer is not told of. */
+        int hidden() {
+            return whole ? 0 : spliced.size();
+        }
+
+        /** Flows opened since the start. */
+        long openings() {
+            return whole ? opened : opened - openedSpliced;
+        }
+
+        long secret() {
+            return flows.secret();
+        }
+
+        Digest digest() {
+            return Digest.of(counts(), sums());
+        }
+
+        int[] counts() {
+            int[] counts = flows.counts();
+            if (!whole) {
+                int[] hidden = spliced.counts();
+                Arrays.setAll(counts, bucket -> counts[bucket] - hidden[bucket]);
+            }
+            return counts;
+        }
+
+        long[] sums() {
+            long[] sums = flows.sums();
+            if (!whole) {
+                long[] hidden = spliced.sums();
+                Arrays.setAll(sums, bucket -> sums[bucket] ^ hidden[bucket]);
+            }
+            return sums;
+        }
     }
 }

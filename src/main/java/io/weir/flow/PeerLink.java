@@ -13,6 +13,9 @@ public interface PeerLink {
 
     NodeId peer();
 
+    /** Whether the peer's version knows spliced flows. If not, it is told of the others alone. */
+    boolean holdsSplices();
+
     /**
      * Queues a frame; never blocks.
      *

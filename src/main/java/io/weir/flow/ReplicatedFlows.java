@@ -107,7 +107,7 @@ final class ReplicatedFlows {
         return capacity > Long.MAX_VALUE / LARGER ? capacity : LARGER * capacity;
     }
 
-    /** Whether the owner reported this flow with this target. */
+    /** Whether the owner reported this flow with this target and splice. */
     boolean containsAsIs(FlowRecord flow) {
         return flows.containsAsIs(flows.of(flow));
     }
@@ -309,7 +309,8 @@ final class ReplicatedFlows {
                 flow.target(),
                 flow.proxy(),
                 flow.age().plusMillis(late),
-                here ? idle.plus(MARGIN) : idle);
+                here ? idle.plus(MARGIN) : idle,
+                flow.splice());
     }
 
     private void close(List<FlowRecord> closed) {
@@ -347,7 +348,10 @@ final class ReplicatedFlows {
         counts.unknown += result.unknown().size();
         result.refused().forEach(flow -> requests.refused(flows.of(flow), now));
         result.unknown().forEach(flow -> requests.unknown(flows.of(flow)));
-        result.kept().forEach(flow -> requests.contested(flows.of(flow), owners.ownBucket(flow), now));
+        // An owner that cannot learn of this node's flow never gives its own up, however often it is asked.
+        result.kept().stream()
+                .filter(flow -> owners.canTell(owner, flow))
+                .forEach(flow -> requests.contested(flows.of(flow), owners.ownBucket(flow), now));
         if (!both.isEmpty()) {
             Set<FlowRecord> still = new HashSet<>(result.kept());
             still.addAll(result.refused());

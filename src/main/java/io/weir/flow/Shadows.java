@@ -13,7 +13,7 @@ import java.util.function.Predicate;
 public interface Shadows {
 
     /**
-     * Puts flows of a peer. Two flows with the same client port and different targets are different connections; the
+     * Puts flows of a peer. Two flows with the same client port and different targets or splices are different connections; the
      * one that was confirmed later wins.
      *
      * <p>An existing shadow is replaced, even if another peer owns it, unless it is such a later connection. A flow
@@ -28,7 +28,7 @@ public interface Shadows {
 
     /**
      * Changes the owner of shadows to another node that carries the same flows. Ignores flows that {@code from} does
-     * not own here or that have another target.
+     * not own here or that have another target or splice.
      */
     void handOver(NodeId from, NodeId to, List<FlowRecord> flows);
 

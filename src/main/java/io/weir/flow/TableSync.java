@@ -47,7 +47,7 @@ final class TableSync implements AutoCloseable {
         lastSlice = now;
         boolean more = walk.next(flow -> {
             long fingerprint = carried.flows().of(flow);
-            carried.walked(fingerprint);
+            carried.put(flow, fingerprint);
             for (OutgoingStream peer : peers) {
                 peer.walked(flow, fingerprint, now);
             }

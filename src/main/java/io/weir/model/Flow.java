@@ -14,6 +14,7 @@ import java.util.Optional;
  * @param idle the time since the last packet, in whole seconds
  * @param age the time since it was confirmed
  * @param totals packets and bytes; zeros unless statistics are kept
+ * @param splice present if it came through a listener with SNI routes, which read its hello
  */
 public record Flow(
         Peer client,
@@ -23,7 +24,21 @@ public record Flow(
         State state,
         Duration idle,
         Duration age,
-        Optional<Totals> totals) {
+        Optional<Totals> totals,
+        Optional<Splice> splice) {
+
+    /** A connection that is not spliced. */
+    public Flow(
+            Peer client,
+            Peer vip,
+            Peer target,
+            Protocol protocol,
+            State state,
+            Duration idle,
+            Duration age,
+            Optional<Totals> totals) {
+        this(client, vip, target, protocol, state, idle, age, totals, Optional.empty());
+    }
 
     public enum State {
         ESTABLISHED,
@@ -46,4 +61,20 @@ public record Flow(
 
     /** The traffic in each direction. */
     public record Totals(long packetsToTarget, long bytesToTarget, long packetsToClient, long bytesToClient) {}
+
+    /**
+     * What differs between the two sides of a connection whose SYN the data path answered itself, to read the TLS hello. It never
+     * changes: the same ports with another splice are another connection.
+     *
+     * @param offset between the sequence numbers that the target sends and those that the client sees, modulo 2^32
+     * @param scales how windows are converted, 1 to 255; only the data path interprets it
+     */
+    public record Splice(int offset, int scales) {
+
+        public Splice {
+            if (scales < 1 || scales > 255) {
+                throw new IllegalArgumentException("the scales of a splice are 1 to 255, not " + scales);
+            }
+        }
+    }
 }

@@ -36,6 +36,7 @@ public record FlowEventAdapter(FlowListener listener) implements FlowStream.Obse
                         new Endpoint(target.address(), Optional.empty(), target.port()),
                         connection.proxy().orElse(""),
                         age,
-                        Duration.ZERO));
+                        Duration.ZERO,
+                        connection.splice()));
     }
 }

@@ -20,9 +20,21 @@ public sealed interface FlowEvent {
      *
      * @param proxy empty if the proxy was removed before the event was read
      * @param target empty if the target was removed before the event was read
+     * @param splice present if it came through a listener with SNI routes, which read its hello
      */
     record Connection(
-            Protocol protocol, Flow.Peer client, Flow.Peer vip, Optional<String> proxy, Optional<Endpoint> target) {
+            Protocol protocol,
+            Flow.Peer client,
+            Flow.Peer vip,
+            Optional<String> proxy,
+            Optional<Endpoint> target,
+            Optional<Flow.Splice> splice) {
+
+        /** A connection that is not spliced. */
+        public Connection(
+                Protocol protocol, Flow.Peer client, Flow.Peer vip, Optional<String> proxy, Optional<Endpoint> target) {
+            this(protocol, client, vip, proxy, target, Optional.empty());
+        }
 
         /** Where the connection goes: the target, on the port that the client asked for unless it has its own. */
         public Optional<Endpoint> place() {

@@ -130,7 +130,8 @@ public final class FlowStream implements AutoCloseable {
                 event.client(),
                 event.vip(),
                 names.proxy(event.proxy()),
-                names.target(event.target()));
+                names.target(event.target()),
+                event.splice());
         return switch (event.what()) {
             case RawEvent.Opening opening ->
                 new FlowEvent.Opened(written, connection, opening.handshake(), opening.promoted(), opening.age());

@@ -14,7 +14,14 @@ import java.util.Optional;
  * @param what the change of the connection
  */
 public record RawEvent(
-        long nanos, Protocol protocol, Flow.Peer client, Flow.Peer vip, int proxy, int target, Change what) {
+        long nanos,
+        Protocol protocol,
+        Flow.Peer client,
+        Flow.Peer vip,
+        int proxy,
+        int target,
+        Optional<Flow.Splice> splice,
+        Change what) {
 
     public sealed interface Change {}
 

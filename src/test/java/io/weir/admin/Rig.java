@@ -275,7 +275,8 @@ public final class Rig implements AutoCloseable {
                         Flow.State.ESTABLISHED,
                         Duration.ofSeconds(1),
                         Duration.ofSeconds(2),
-                        Optional.of(new Flow.Totals(1, 100, 2, 200)));
+                        Optional.of(new Flow.Totals(1, 100, 2, 200)),
+                        i == 3 ? Optional.of(new Flow.Splice(7, 8)) : Optional.empty());
                 table.add(new TrackedFlow(flow, 1, 1 + i % 2));
             }
         }

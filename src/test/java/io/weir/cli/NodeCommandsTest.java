@@ -335,6 +335,16 @@ class NodeCommandsTest {
     }
 
     @Test
+    void connections_whose_hello_was_read_are_marked() throws IOException {
+        rig.flows.add(3);
+
+        assertThat(json("connections", "--json").findValuesAsText("hello-read"))
+                .containsExactly("false", "false", "true");
+        assertThat(run("connections")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString()).containsPattern("FROM +HELLO\\n(.* 200\\n){2}.* 200 +read\\n");
+    }
+
+    @Test
     void connections_are_ended_after_a_question_that_says_how_many_and_which() {
         rig.flows.add(30);
         services.answer = Optional.of("y");

@@ -27,6 +27,7 @@ final class AdoptedFlows {
                 0,
                 index,
                 0,
+                0,
                 -jiffies,
                 -jiffies,
                 EarlierFlow.UNCOUNTED);

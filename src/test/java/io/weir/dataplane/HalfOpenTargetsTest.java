@@ -56,6 +56,7 @@ class HalfOpenTargetsTest {
                 0,
                 0,
                 0,
+                0,
                 EarlierFlow.UNCOUNTED);
     }
 }

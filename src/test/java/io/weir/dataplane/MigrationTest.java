@@ -50,6 +50,19 @@ class MigrationTest {
     }
 
     @Test
+    void records_that_end_in_padding_are_known_and_those_that_end_in_something_new_are_not() {
+        assertThat(RecordedFlows.isKnown(endingIn("scales"))).isTrue();
+        assertThat(RecordedFlows.isKnown(endingIn("pad"))).isTrue();
+        assertThat(RecordedFlows.isKnown(endingIn("colour"))).isFalse();
+    }
+
+    private static Layout endingIn(String name) {
+        List<Field> fields = new ArrayList<>(FlowAbi.Flow.LAYOUT.fields());
+        fields.set(fields.size() - 1, new Field(name, 63, 1, 1, false));
+        return new Layout("flow", 64, fields);
+    }
+
+    @Test
     void a_table_that_stays_in_use_is_not_copied_into_itself() {
         try (BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1), Map.of());
                 FlowOrders orders = new FlowOrders(objects)) {
@@ -90,6 +103,7 @@ class MigrationTest {
                 vip,
                 Protocol.TCP.number(),
                 FlowState.SYN_SENT,
+                0,
                 0,
                 0,
                 0,

@@ -2,6 +2,7 @@ package io.weir.dataplane;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.engine.image.Image;
 import io.weir.engine.image.Write;
 import io.weir.flow.FlowRecord;
 import io.weir.flow.OwnFlows;
@@ -15,6 +16,8 @@ import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
 import io.weir.model.Protocol;
 import io.weir.model.Settings;
+import io.weir.stats.EventSource;
+import io.weir.stats.RawEvent;
 import io.weir.testing.KernelTest;
 import java.lang.foreign.Arena;
 import java.lang.foreign.ValueLayout;
@@ -82,6 +85,29 @@ class PeerFlowsTest {
                             flow -> assertThat(ageless(own.find(flow).stream().toList()))
                                     .isEqualTo(ageless(List.of(flow))));
             assertThat(own.find(flow(FLOWS))).isEmpty();
+        }
+    }
+
+    @Test
+    void a_splice_outlives_a_restart_a_claim_and_a_resize_and_is_in_the_event_for_peers() {
+        Optional<Flow.Splice> splice = Optional.of(new Flow.Splice(0xfedcba98, 0xc8));
+        try (KernelDataplane first = open(100);
+                ShadowTable shadows = first.shadows(() -> PROXIES)) {
+            shadows.put(PEER, List.of(flow(1).withSplice(splice)));
+        }
+        try (KernelDataplane second = open(100);
+                ShadowTable shadows = second.shadows(() -> PROXIES);
+                EventSource source = second.events()) {
+            second.apply(new Write.PutParameters(new Image.Parameters(Settings.Timeouts.DEFAULT, true, false, 0)));
+            assertThat(shadows.claim(PEER, flow -> flow.splice().equals(splice)))
+                    .isEqualTo(1);
+            List<RawEvent> events = new ArrayList<>();
+            source.read(events::add, 10);
+            assertThat(events).extracting(RawEvent::splice).containsExactly(splice);
+        }
+        try (KernelDataplane larger = open(10 * FLOWS)) {
+            assertThat(larger.ownFlows(() -> PROXIES).find(flow(1)).flatMap(FlowRecord::splice))
+                    .isEqualTo(splice);
         }
     }
 

@@ -12,10 +12,20 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class FlowFrameTest {
 
     private static final Path RECORDED = Path.of("src/test/resources/io/weir/flow/frames-0.1.0.txt");
+
+    /** Head, listeners, targets, and the flows: one spliced and open, one plain and closed. */
+    private static final String VERSION_3 = "0303" + "00000007" + "00000003" + "0001e240"
+            + "000100c000025001bb03776562"
+            + "0001000a0100011f9000"
+            + "0002"
+            + "02000000000a000000000200001388000003e8fedcba9808"
+            + "01000000000a000000000300001388000003e8";
 
     @Test
     void what_is_written_is_read() {
@@ -69,6 +79,30 @@ class FlowFrameTest {
                 assertThat(refused.getMessage()).isNotBlank();
             }
         });
+    }
+
+    @Test
+    void spliced_flows_are_written_and_read_as_version_3_has_them() {
+        FlowFrame frame = new FlowFrame.Changes(
+                new FlowFrame.Head(7, 3, 123_456),
+                List.of(
+                        new FlowFrame.Change(true, Flows.spliced(1, 0xfedcba98)),
+                        new FlowFrame.Change(false, Flows.numbered(2))));
+
+        assertThat(HexFormat.of().formatHex(FlowFrameWriter.write(frame))).isEqualTo(VERSION_3);
+        assertThat(FlowFrameReader.read(HexFormat.of().parseHex(VERSION_3))).isEqualTo(frame);
+        assertThat(Fingerprint.of(Flows.spliced(1, 0xfedcba98), RecordedFrames.SECRET))
+                .isEqualTo(1360560863525800702L);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"^03, 02, is not of version 2", "ba9808, ba9800, has no scales", "00c00002, 01c00002, is not TCP"})
+    void a_splice_that_cannot_be_is_refused(String right, String wrong, String why) {
+        byte[] bytes = HexFormat.of().parseHex(VERSION_3.replaceFirst(right, wrong));
+
+        assertThatThrownBy(() -> FlowFrameReader.read(bytes))
+                .isInstanceOf(MalformedFlowFrameException.class)
+                .hasMessageContaining(why);
     }
 
     @Test

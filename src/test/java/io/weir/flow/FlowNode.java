@@ -18,6 +18,7 @@ final class FlowNode implements Process {
 
     private final Host host;
     private final Machine machine;
+    private final Set<NodeId> earlier;
     private final FlowExchange exchange;
 
     /** The part of a node that survives its process. */
@@ -39,7 +40,9 @@ final class FlowNode implements Process {
         }
     }
 
-    FlowNode(Host host, Machine machine) {
+    /** @param earlier the nodes whose version knows no splices */
+    FlowNode(Host host, Machine machine, Set<NodeId> earlier) {
+        this.earlier = earlier;
         this.host = host;
         this.machine = machine;
         this.exchange = new FlowExchange(host.id(), machine.tables, machine.tables, host.random(), SUM_NANOS, now());
@@ -71,7 +74,7 @@ final class FlowNode implements Process {
 
     @Override
     public void up(NodeId peer) {
-        exchange.up(new TestLink(peer, frame -> host.offer(peer, Lane.FLOWS, frame)), now());
+        exchange.up(new TestLink(peer, !earlier.contains(peer), frame -> host.offer(peer, Lane.FLOWS, frame)), now());
     }
 
     @Override

@@ -32,6 +32,11 @@ class FlowSimulationTest {
     }
 
     @Test
+    void that_holds_beside_a_node_that_knows_no_splices_for_all_flows_that_it_can_hold() {
+        Seed.times(CASES / 2, FlowSimulationTest::mixedStorm);
+    }
+
+    @Test
     void established_flows_survive_deaths_that_follow_each_other() {
         Seed.times(CASES, FlowSimulationTest::deaths);
     }
@@ -63,6 +68,7 @@ class FlowSimulationTest {
     @Tag("slow")
     void all_of_that_holds_in_ten_thousand_cases_too() {
         Seed.times(10_000, FlowSimulationTest::storm);
+        Seed.times(10_000, FlowSimulationTest::mixedStorm);
         Seed.times(10_000, FlowSimulationTest::deaths);
         Seed.times(10_000, FlowSimulationTest::goodbyes);
         Seed.times(10_000, FlowSimulationTest::departure);
@@ -169,8 +175,16 @@ class FlowSimulationTest {
     }
 
     private static void storm(Random random) {
+        storm(random, Set.of());
+    }
+
+    private static void mixedStorm(Random random) {
+        storm(random, Set.of(new NodeId("lb-" + (1 + random.nextInt(2)))));
+    }
+
+    private static void storm(Random random, Set<NodeId> earlier) {
         World world = world(random, 100);
-        Site site = new Site(world, 2 + random.nextInt(2), Duration.ofSeconds(15), 1_000);
+        Site site = new Site(world, 2 + random.nextInt(2), Duration.ofSeconds(15), 1_000, earlier);
         site.clients(20, 10_000);
         Chaos.unleash(world, 8, 12_000);
         for (int i = 0; i < 4; i++) {
@@ -217,7 +231,9 @@ class FlowSimulationTest {
         own.own.forEach((key, carried) -> {
             Shadow shadow = there.shadows.get(key);
             boolean carries = there.own.containsKey(key);
-            if (!carries && (shadow == null || !shadow.way().equals(carried.way()))) {
+            if (!carries
+                    && site.canHold(peer, carried.way())
+                    && (shadow == null || !shadow.way().equals(carried.way()))) {
                 wrong.add(key.client() + " of " + owner + " is not held by " + peer + " but " + shadow);
             }
         });

@@ -29,6 +29,10 @@ final class Flows {
                 Duration.ofSeconds(1));
     }
 
+    static FlowRecord spliced(int number, int offset) {
+        return numbered(number).withSplice(Optional.of(new Flow.Splice(offset, 8)));
+    }
+
     static FlowRecord to(FlowRecord flow, String target) {
         return new FlowRecord(
                 flow.protocol(),
@@ -42,14 +46,20 @@ final class Flows {
 
     static FlowRecord random(Random random) {
         IpAddress.Family family = IpAddress.Family.values()[random.nextInt(2)];
+        Protocol protocol = Protocol.values()[random.nextInt(2)];
         return new FlowRecord(
-                Protocol.values()[random.nextInt(2)],
+                protocol,
                 new Flow.Peer(address(family, random), random.nextInt(65_536)),
                 new Flow.Peer(address(family, random), random.nextInt(65_536)),
                 target(random),
                 random.nextBoolean() ? "" : "proxy-" + random.nextInt(100),
                 Duration.ofMillis(random.nextLong(0x1_0000_0000L)),
-                Duration.ofMillis(random.nextLong(0x1_0000_0000L)));
+                Duration.ofMillis(random.nextLong(0x1_0000_0000L)),
+                protocol == Protocol.TCP && random.nextInt(8) == 0 ? Optional.of(splice(random)) : Optional.empty());
+    }
+
+    static Flow.Splice splice(Random random) {
+        return new Flow.Splice(random.nextInt(), 1 + random.nextInt(255));
     }
 
     private static Endpoint target(Random random) {

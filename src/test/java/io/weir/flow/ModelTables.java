@@ -48,7 +48,19 @@ final class ModelTables implements OwnFlows, Shadows {
         }
     }
 
-    record Way(Endpoint target, String proxy) {}
+    record Way(Endpoint target, String proxy, Optional<Flow.Splice> splice) {
+        Way(Endpoint target, String proxy) {
+            this(target, proxy, Optional.empty());
+        }
+
+        static Way of(FlowRecord flow) {
+            return new Way(flow.target(), flow.proxy(), flow.splice());
+        }
+
+        boolean isOf(FlowRecord flow) {
+            return target.equals(flow.target()) && splice.equals(flow.splice());
+        }
+    }
 
     /** @param seen time of the last packet, as exact as in the data path */
     record Own(Way way, long created, long seen) {}
@@ -143,7 +155,8 @@ final class ModelTables implements OwnFlows, Shadows {
                 way.target(),
                 way.proxy(),
                 Duration.ofNanos(age),
-                Duration.ofNanos(idle).truncatedTo(ChronoUnit.SECONDS));
+                Duration.ofNanos(idle).truncatedTo(ChronoUnit.SECONDS),
+                way.splice());
     }
 
     @Override
@@ -214,7 +227,7 @@ final class ModelTables implements OwnFlows, Shadows {
                         key,
                         new Shadow(
                                 owner,
-                                new Way(flow.target(), flow.proxy()),
+                                Way.of(flow),
                                 clock.getAsLong() - flow.age().toNanos(),
                                 clock.getAsLong()));
             }
@@ -223,19 +236,19 @@ final class ModelTables implements OwnFlows, Shadows {
     }
 
     private boolean staysHere(Own carried, FlowRecord flow) {
-        if (!carried.way().target().equals(flow.target())) {
+        if (!carried.way().isOf(flow)) {
             return clock.getAsLong() - carried.created() < flow.age().toNanos();
         }
         Duration idle = Duration.ofNanos(clock.getAsLong() - carried.seen());
         return idle.compareTo(flow.idle()) < 0 || idle.compareTo(Duration.ofSeconds(2)) < 0;
     }
 
-    /** Whether another peer holds a later connection of the same port, to another target. */
+    /** Whether another peer holds a later connection of the same port. */
     private boolean isOutdated(NodeId owner, FlowRecord flow) {
         Shadow shadow = shadows.get(Key.of(flow));
         return shadow != null
                 && !shadow.owner().equals(owner)
-                && !shadow.way().target().equals(flow.target())
+                && !shadow.way().isOf(flow)
                 && clock.getAsLong() - shadow.created() < flow.age().toNanos();
     }
 
@@ -257,10 +270,9 @@ final class ModelTables implements OwnFlows, Shadows {
             trace.accept(() -> line(key, "of " + from + " to " + flow.target() + " handed over to " + to));
             shadows.computeIfPresent(
                     key,
-                    (_, shadow) ->
-                            shadow.owner().equals(from) && shadow.way().target().equals(flow.target())
-                                    ? new Shadow(to, shadow.way(), shadow.created(), shadow.heard())
-                                    : shadow);
+                    (_, shadow) -> shadow.owner().equals(from) && shadow.way().isOf(flow)
+                            ? new Shadow(to, shadow.way(), shadow.created(), shadow.heard())
+                            : shadow);
         }
     }
 

@@ -75,7 +75,7 @@ class ReplicationThreadTest {
 
     /** Without threads of its own: who tells waits for who is told, as little as a pipe of this length does. */
     private static PeerLink link(NodeId from, NodeId to, ReplicationThread there) {
-        return new TestLink(to, frame -> {
+        return new TestLink(to, true, frame -> {
             there.frame(from, frame);
             return true;
         });

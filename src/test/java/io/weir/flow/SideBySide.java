@@ -33,6 +33,9 @@ final class SideBySide {
     /** The largest number of frames under way. */
     int room = 1_000;
 
+    /** The nodes whose version knows no splices, when links to them come up. */
+    final Set<NodeId> earlier = new TreeSet<>();
+
     final class Node {
         final NodeId id;
         ModelTables tables;
@@ -66,6 +69,10 @@ final class SideBySide {
             tables.open(key(number), new Way(Endpoint.parse(target), "web"));
         }
 
+        void splice(int number, int offset) {
+            tables.open(key(number), Way.of(Flows.spliced(number, offset)));
+        }
+
         void packet(int number) {
             tables.packet(key(number));
         }
@@ -87,7 +94,7 @@ final class SideBySide {
     }
 
     private PeerLink way(NodeId to, Consumer<byte[]> arrival) {
-        return new TestLink(to, frame -> {
+        return new TestLink(to, !earlier.contains(to), frame -> {
             if (underway.size() >= room) {
                 return false;
             }

@@ -34,6 +34,7 @@ final class Site {
     private final Set<NodeId> hostDies = new TreeSet<>();
     private final Set<NodeId> unready = new TreeSet<>();
     private final List<Conversation> conversations = new ArrayList<>();
+    private final Set<NodeId> earlier;
     private long tables;
     private long lives;
 
@@ -67,6 +68,12 @@ final class Site {
      * @param lagMs time within which each reachable peer knows a new flow
      */
     Site(World world, int nodes, Duration timeout, int lagMs) {
+        this(world, nodes, timeout, lagMs, Set.of());
+    }
+
+    /** @param earlier the nodes whose version knows no splices */
+    Site(World world, int nodes, Duration timeout, int lagMs, Set<NodeId> earlier) {
+        this.earlier = earlier;
         this.world = world;
         this.lagMs = lagMs;
         this.timeout = timeout;
@@ -85,7 +92,7 @@ final class Site {
                 } else {
                     hostDies.remove(id);
                 }
-                return new FlowNode(host, machines.get(id));
+                return new FlowNode(host, machines.get(id), earlier);
             });
         }
         expire();
@@ -198,15 +205,28 @@ final class Site {
 
     Optional<Conversation> open(Key key) {
         return route(key).map(node -> {
-            Endpoint target = Endpoint.of("10.1.0." + (1 + lives++ % 250), 8080);
-            Conversation conversation = new Conversation(key, new Way(target, "web"), world.time());
+            Conversation conversation = new Conversation(key, way(node, key), world.time());
             conversations.add(conversation);
             tables(node).open(key, conversation.way);
-            world.note(() -> key.client() + " opens by " + node + " to " + target);
+            world.note(() -> key.client() + " opens by " + node + " to " + conversation.way);
             noteTold(conversation);
             next(conversation);
             return conversation;
         });
+    }
+
+    /** Spliced connections all have one target, so that only their offsets tell those of one port apart. */
+    private Way way(NodeId node, Key key) {
+        if (key.protocol() == Protocol.TCP
+                && !earlier.contains(node)
+                && world.random().nextBoolean()) {
+            return new Way(Endpoint.of("10.1.0.1", 8080), "web", Optional.of(Flows.splice(world.random())));
+        }
+        return new Way(Endpoint.of("10.1.0." + (1 + lives++ % 250), 8080), "web");
+    }
+
+    boolean canHold(NodeId node, Way way) {
+        return way.splice().isEmpty() || !earlier.contains(node);
     }
 
     private void next(Conversation conversation) {
@@ -227,14 +247,15 @@ final class Site {
                 world.note(() -> conversation.key.client() + " is not known by " + node);
                 conversation.reset = world.time() - conversation.opened > lagMs
                         && world.process(node).isPresent()
+                        && canHold(node, conversation.way)
                         && knowsAll(node);
                 conversation.over = true;
             } else if (!way.get().equals(conversation.way)) {
                 conversation.over = true;
                 if (conversation.told.contains(machines.get(node))) {
                     throw new AssertionError(conversation.key.client() + " talked to "
-                            + conversation.way.target() + ", and " + node + " sends it to "
-                            + way.get().target() + world.history());
+                            + conversation.way + ", and " + node + " sends it to "
+                            + way.get() + world.history());
                 }
             } else if (world.random().nextInt(30) == 0) {
                 world.note(() -> conversation.key.client() + " ends by " + node);

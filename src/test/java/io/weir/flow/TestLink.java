@@ -8,10 +8,13 @@ import java.util.function.Predicate;
  *
  * @param road accepts a frame, or returns false if it is full
  */
-record TestLink(NodeId peer, Predicate<byte[]> road) implements PeerLink {
+record TestLink(NodeId peer, boolean holdsSplices, Predicate<byte[]> road) implements PeerLink {
 
     @Override
     public boolean offer(byte[] frame) {
+        if (!holdsSplices && frame[0] != 2) {
+            throw new AssertionError(peer + " reads only version 2, and got " + frame[0]);
+        }
         return road.test(frame);
     }
 }

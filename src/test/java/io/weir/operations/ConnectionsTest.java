@@ -186,6 +186,7 @@ class ConnectionsTest {
                     VIP,
                     1,
                     1,
+                    Optional.empty(),
                     new RawEvent.Opening(Optional.of(Duration.ofMillis(3)), false, Duration.ZERO)));
             FlowEvent event = events.next(DEADLINE).orElseThrow();
             assertThat(event.connection().client()).isEqualTo(client(7));

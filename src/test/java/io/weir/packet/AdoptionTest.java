@@ -22,6 +22,7 @@ import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -79,6 +80,33 @@ class AdoptionTest extends SurroundedTest {
             }
             assertThat(micros).containsExactly(0L);
         });
+    }
+
+    @Test
+    void of_two_spliced_connections_of_one_port_the_later_one_stays_however_close_they_began() {
+        tell(Family.V4, story -> {
+            assertThat(adopt(story, TCP, State.ESTABLISHED, spliced(1, Setup.HZ / 4)))
+                    .isEqualTo(OrderAbi.ORDER_DONE);
+            assertThat(adopt(story, TCP, State.ESTABLISHED, spliced(2, 0))).isEqualTo(OrderAbi.ORDER_DONE);
+            assertThat(adopt(story, TCP, State.REPLACED, spliced(1, Setup.HZ))).isEqualTo(OrderAbi.ORDER_KEPT);
+            assertThat(story.path().tables().count(State.ESTABLISHED)).isEqualTo(1);
+        });
+    }
+
+    @Test
+    void a_spliced_connection_is_not_taken_for_one_that_began_with_it_and_has_ended() {
+        tell(Family.V4, story -> {
+            assertThat(adopt(story, TCP, State.REPLACED, spliced(1, 0))).isEqualTo(OrderAbi.ORDER_DONE);
+            assertThat(adopt(story, TCP, State.ESTABLISHED, spliced(2, 0))).isEqualTo(OrderAbi.ORDER_DONE);
+        });
+    }
+
+    private static Consumer<MemorySegment> spliced(int offset, long age) {
+        return order -> {
+            OrderAbi.FlowOrder.SCALES.set(order, 8);
+            OrderAbi.FlowOrder.ACKNOWLEDGMENT.set(order, offset);
+            OrderAbi.FlowOrder.AGE.set(order, age);
+        };
     }
 
     /** Adopts a flow between CLIENT and TARGET that began just now. */

@@ -53,12 +53,26 @@ public final class PeerFlows {
     /** The same flow, whose last packet was this long ago. */
     public static FlowRecord idle(FlowRecord flow, Duration idle) {
         return new FlowRecord(
-                flow.protocol(), flow.client(), flow.vip(), flow.target(), flow.proxy(), flow.age(), idle);
+                flow.protocol(),
+                flow.client(),
+                flow.vip(),
+                flow.target(),
+                flow.proxy(),
+                flow.age(),
+                idle,
+                flow.splice());
     }
 
     /** The same flow, confirmed this long ago. */
     public static FlowRecord aged(FlowRecord flow, Duration age) {
         return new FlowRecord(
-                flow.protocol(), flow.client(), flow.vip(), flow.target(), flow.proxy(), age, flow.idle());
+                flow.protocol(),
+                flow.client(),
+                flow.vip(),
+                flow.target(),
+                flow.proxy(),
+                age,
+                flow.idle(),
+                flow.splice());
     }
 }

@@ -23,6 +23,7 @@ import io.weir.dataplane.ShadowTable;
 import io.weir.flow.FlowRecord;
 import io.weir.flow.Shadows;
 import io.weir.libbpf.RingBuffer;
+import io.weir.model.Flow;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.NodeId;
 import io.weir.packet.Counters.Count;
@@ -32,6 +33,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -107,6 +109,29 @@ class ShadowsTest extends SurroundedTest {
             story.client(data).promoting(TARGET).sent(story.forwarded(data));
             shadows.handOver(OTHER_PEER, PEER, List.of(flow)); // it has become a flow of this node
             assertThat(shadows.size()).isZero();
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource(Family.class)
+    void the_same_ports_and_target_with_another_offset_are_another_connection(Family family) {
+        tell(family, Row.ROOMY, (story, shadows) -> {
+            FlowRecord plain = flow(story, CLIENT, VIP, TARGET);
+            FlowRecord first = plain.withSplice(Optional.of(new Flow.Splice(0, 8)));
+            FlowRecord second =
+                    PeerFlows.aged(plain, Duration.ofSeconds(50)).withSplice(Optional.of(new Flow.Splice(-2, 8)));
+            FlowRecord third =
+                    PeerFlows.aged(plain, Duration.ofSeconds(9)).withSplice(Optional.of(new Flow.Splice(3, 8)));
+            shadows.put(PEER, List.of(first, second));
+            assertThat(shadows.put(OTHER_PEER, List.of(plain, first)).stored()).isZero();
+            shadows.handOver(PEER, OTHER_PEER, List.of(plain, first));
+            assertThat(found(shadows, PEER)).extracting(FlowRecord::splice).containsExactly(second.splice());
+
+            shadows.handOver(PEER, OTHER_PEER, List.of(second));
+            assertThat(shadows.claim(OTHER_PEER, _ -> true)).isEqualTo(1);
+            assertThat(shadows.put(PEER, List.of(first, second, third)).kept()).containsExactly(first, second);
+            assertThat(found(shadows, PEER)).extracting(FlowRecord::splice).containsExactly(third.splice());
+            assertThat(active(story, TARGET)).isZero();
         });
     }
 

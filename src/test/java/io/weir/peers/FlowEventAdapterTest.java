@@ -84,4 +84,13 @@ class FlowEventAdapterTest {
         adapter.seen(new FlowEvent.Opened(Instant.EPOCH, to(Optional.empty()), Optional.empty()), 1);
         assertThat(opened).isEmpty();
     }
+
+    @Test
+    void a_spliced_flow_is_told_with_its_splice() {
+        Optional<Flow.Splice> splice = Optional.of(new Flow.Splice(-7, 8));
+        Connection connection = new Connection(
+                Protocol.TCP, CLIENT, VIP, Optional.of("web"), Optional.of(Endpoint.of("fe80::2", 8080)), splice);
+        adapter.seen(new FlowEvent.Opened(Instant.EPOCH, connection, Optional.empty()), 1);
+        assertThat(opened).extracting(FlowRecord::splice).containsExactly(splice);
+    }
 }

@@ -48,6 +48,13 @@ public final class Events {
 
     private static RawEvent raw(int port, RawEvent.Change what) {
         return new RawEvent(
-                System.nanoTime(), Protocol.TCP, peer("192.0.2.9", port), peer("192.0.2.80", 80), 3, 4, what);
+                System.nanoTime(),
+                Protocol.TCP,
+                peer("192.0.2.9", port),
+                peer("192.0.2.80", 80),
+                3,
+                4,
+                Optional.empty(),
+                what);
     }
 }

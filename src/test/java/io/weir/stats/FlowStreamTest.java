@@ -3,6 +3,7 @@ package io.weir.stats;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.model.Endpoint;
+import io.weir.model.Flow;
 import io.weir.model.Subscription;
 import io.weir.stats.FlowEvent.Closed;
 import java.time.Duration;
@@ -68,6 +69,18 @@ class FlowStreamTest {
             assertThat(stream.lost()).isEqualTo(17);
         }
         assertThat(closed).hasValue(1);
+    }
+
+    @Test
+    void a_connection_keeps_its_splice() throws Exception {
+        try (FlowStream stream = new FlowStream(source, NAMES, event -> {}).start()) {
+            Subscription<FlowEvent> all = stream.subscribe(10);
+            RawEvent plain = Events.raw(4711);
+            Optional<Flow.Splice> splice = Optional.of(new Flow.Splice(-7, 8));
+            ring.add(new RawEvent(
+                    plain.nanos(), plain.protocol(), plain.client(), plain.vip(), 3, 4, splice, plain.what()));
+            assertThat(all.next(DEADLINE).orElseThrow().connection().splice()).isEqualTo(splice);
+        }
     }
 
     @Test

@@ -18,8 +18,16 @@ import java.util.UUID;
  * @param boot a new id for each start of the process
  * @param address address where peers reach it
  * @param age time since its start; an age and no timestamp, because the clocks of hosts differ
+ * @param holdsSplices whether it reads frames with spliced flows. Sent as the lowest bit of a byte that earlier versions lack
  */
-public record Identity(NodeId node, UUID boot, PeerAddress address, Duration age) {
+public record Identity(NodeId node, UUID boot, PeerAddress address, Duration age, boolean holdsSplices) {
+
+    private static final int SPLICES = 1;
+
+    /** A node of this version. */
+    public Identity(NodeId node, UUID boot, PeerAddress address, Duration age) {
+        this(node, boot, address, age, true);
+    }
 
     byte[] bytes() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -30,6 +38,9 @@ public record Identity(NodeId node, UUID boot, PeerAddress address, Duration age
             out.writeUTF(address.host());
             out.writeShort(address.port());
             out.writeLong(age.toMillis());
+            if (holdsSplices) {
+                out.writeByte(SPLICES);
+            }
         } catch (IOException impossible) {
             throw new UncheckedIOException(impossible);
         }
@@ -41,7 +52,9 @@ public record Identity(NodeId node, UUID boot, PeerAddress address, Duration age
             UUID boot = new UUID(in.readLong(), in.readLong());
             NodeId node = new NodeId(in.readUTF());
             PeerAddress address = new PeerAddress(in.readUTF(), in.readUnsignedShort());
-            return new Identity(node, boot, address, Duration.ofMillis(Math.max(0, in.readLong())));
+            Duration age = Duration.ofMillis(Math.max(0, in.readLong()));
+            int abilities = in.available() > 0 ? in.readUnsignedByte() : 0;
+            return new Identity(node, boot, address, age, (abilities & SPLICES) != 0);
         } catch (IOException | IllegalArgumentException malformed) {
             throw new RefusedLinkException(LinkRefusal.MALFORMED);
         }

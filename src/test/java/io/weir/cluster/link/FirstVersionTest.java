@@ -51,7 +51,21 @@ class FirstVersionTest {
                 new NodeId(name),
                 new UUID(number, number),
                 new PeerAddress("127.0.0.1", 7946),
-                Duration.ofSeconds(number));
+                Duration.ofSeconds(number),
+                false);
+    }
+
+    @Test
+    void that_a_node_holds_splices_is_said_after_all_that_the_first_version_reads() throws IOException {
+        Identity first = identity("caller", 3);
+        Identity present = new Identity(first.node(), first.boot(), first.address(), first.age());
+
+        assertThat(present.bytes())
+                .startsWith(first.bytes())
+                .hasSize(first.bytes().length + 1)
+                .endsWith(1);
+        assertThat(Identity.of(present.bytes()).holdsSplices()).isTrue();
+        assertThat(Identity.of(first.bytes()).holdsSplices()).isFalse();
     }
 
     private static FirstVersion first(Identity self, int random, InputStream in, OutputStream out) {
