@@ -48,7 +48,7 @@ __noinline int mss_tell(hook_context *context, struct packet *packet, struct hel
 	if (!packet || !hello || !work)
 		return drop_unwritten();
 	work->out = (struct segment){
-		.sequence = hello->first + hello->spans[0].to, /* which nobody can have acknowledged yet */
+		.sequence = hello->first + hello->owed, /* a client believes none that was acknowledged */
 		.acknowledgment = hello->cookie + 1,
 		.flags = TCP_ACK,
 	};

@@ -99,7 +99,7 @@ class SniFaultTest {
         try {
             for (int i = 0; i < 2; i++) {
                 try (Visit visit = sni.open(Site.VIP_V6)) {
-                    assertThat(visit.greet(HELLO)).isEqualTo("exact");
+                    assertThat(visit.greet(hello("exact.a.test", 0))).isEqualTo("exact");
                     visit.exchange(1);
                     assertThat(sni.client.run("ss -Hti sport = :" + visit.socket().getLocalPort())).as(i == 0 ? "told by ICMP" : "offered no more").contains(" mss:1300 ");
                     sni.client.run("ip -6 route flush cache");
