@@ -125,7 +125,7 @@ class SniFaultTest {
             }
             long answered = sni.weir.verdict("syn_answered") - handshakes;
             assertThat(answered).as("SYNs of the flood that have arrived").isGreaterThan(10_000);
-            Proof.say("%d SYNs in 2 s, %d answered; all %d handshakes beside them succeeded", flood.get().syns(), answered, handshakes);
+            Proof.say("a flood of %d SYNs, %d answered; all %d handshakes beside them succeeded", flood.get().syns(), answered, handshakes);
         }
     }
 
