@@ -22,6 +22,14 @@ static __always_inline void contest(struct entry *entry, __u32 now)
 	}
 }
 
+__noinline int source_is_limited(enum limit_ask ask)
+{
+	const struct settings *settings = settings_find();
+	const struct scratch *new = scratch_find();
+
+	return settings && new && settings->flags & SETTINGS_LIMIT_SOURCES && !limit_source(&new->entry, settings, ask);
+}
+
 /* Answers a SYN, with the options that can be kept whatever the target says: no timestamps, no ECN, no Fast Open. */
 __noinline int bind_greet(hook_context *context, struct packet *packet, __u32 now)
 {
@@ -31,7 +39,7 @@ __noinline int bind_greet(hook_context *context, struct packet *packet, __u32 no
 
 	if (!packet || !settings || !work || !new || !may_answer(context, packet))
 		return refuse(REASON_HELLO_DROPPED);
-	if (settings->flags & SETTINGS_LIMIT_SOURCES && !limit_source(&new->entry, settings, LIMIT_LOOK))
+	if (source_is_limited(LIMIT_LOOK))
 		return refuse(REASON_SOURCE_LIMITED);
 	contest(&new->entry, now);
 	work->out = (struct segment){
@@ -234,6 +242,8 @@ static __always_inline int bind_client(hook_context *context, struct packet *pac
 					       (hello && (hello->stage == STAGE_READING || hello->stage == STAGE_CALLING)) ?
 				       refuse(REASON_HELLO_DROPPED) :
 				       BIND_ON;
+		if (source_is_limited(LIMIT_TAKE))
+			return refuse(REASON_SOURCE_LIMITED);
 		hello = hello_at(work->hash, bind_begin(context, packet, way, now));
 	}
 	return hello ? bind_hear(context, packet, hello, now) : refuse(REASON_HELLO_DROPPED);

@@ -7,7 +7,8 @@
  *
  * Asked for a flow that begins, not for one that is half open already or was picked up, and only with a limit in the settings.
  * Anyone can forge that, and use up the bucket of another. So the settings may have only completed handshakes count: then what begins
- * is refused if the bucket is empty, and takes nothing from it.
+ * is refused if the bucket is empty, and takes nothing from it. At a listener with SNI routes, a client always pays with its
+ * completed handshake, before it gets a place for its hello.
  */
 #ifndef WEIR_LIMIT_H
 #define WEIR_LIMIT_H
@@ -99,7 +100,7 @@ __noinline int limit_refuses(struct entry *entry, __u32 now)
 
 	if (!entry || !settings || flow_find(entry, BY_VIP, HALF_OPEN, now) >= 0)
 		return REASON_NONE;
-	if (settings->flags & SETTINGS_LIMIT_SOURCES && !limit_allows_new(true, entry, settings))
+	if (settings->flags & SETTINGS_LIMIT_SOURCES && !hook_calls() && !limit_allows_new(true, entry, settings))
 		return REASON_SOURCE_LIMITED;
 	if (settings->flags & SETTINGS_LIMIT_TARGETS && !limit_allows_new(false, entry, settings))
 		return REASON_TARGET_LIMITED;
@@ -116,7 +117,7 @@ __noinline int limit_refuses_handshake(struct entry *entry)
 
 	if (!entry || !settings)
 		return REASON_NONE;
-	if (settings->flags & SETTINGS_LIMIT_SOURCES && settings->flags & SETTINGS_PROVEN_SOURCES &&
+	if (settings->flags & SETTINGS_LIMIT_SOURCES && settings->flags & SETTINGS_PROVEN_SOURCES && !entry->flow.scales &&
 	    !limit_source(entry, settings, LIMIT_TAKE))
 		return REASON_SOURCE_LIMITED;
 	if (settings->flags & SETTINGS_LIMIT_TARGETS && settings->flags & SETTINGS_PROVEN_TARGETS &&

@@ -40,6 +40,12 @@ final class Traffic {
     private static final int DATAGRAM_TRIES = 3;
     private static final int PATIENCE_MS = 3000;
 
+    private static final byte TLS_HANDSHAKE = 22;
+    private static final int HELLO_BYTES = 1800;
+
+    /** With a server name, each TCP connection begins with a hello. */
+    private static final String NAME = System.getProperty("name", "");
+
     private Traffic() {}
 
     public static void main(String[] words) throws IOException {
@@ -99,7 +105,21 @@ final class Traffic {
         Socket socket = new Socket();
         socket.connect(server, PATIENCE_MS);
         socket.setSoTimeout(PATIENCE_MS);
+        if (!NAME.isEmpty()) {
+            socket.getOutputStream().write(hello());
+        }
         return socket;
+    }
+
+    /** A ClientHello of two segments, with the name at its end. */
+    private static byte[] hello() {
+        int padding = HELLO_BYTES - 65 - NAME.length();
+        ByteBuffer hello = ByteBuffer.allocate(HELLO_BYTES).put(new byte[] {TLS_HANDSHAKE, 3, 1});
+        hello.putShort((short) (HELLO_BYTES - 5)).putInt(1 << 24 | HELLO_BYTES - 9).put(new byte[35]);
+        hello.put(new byte[] {0, 2, 0x13, 1, 1, 0}).putShort((short) (hello.remaining() - 2));
+        hello.putInt(21 << 16 | padding).put(bytes(padding)).putInt(NAME.length() + 5);
+        hello.putShort((short) (NAME.length() + 3)).put((byte) 0).putShort((short) NAME.length());
+        return hello.put(NAME.getBytes()).array();
     }
 
     private static void ask(Socket socket, char what, int count) throws IOException {
@@ -248,6 +268,10 @@ final class Traffic {
         try (socket) {
             DataInputStream from = new DataInputStream(socket.getInputStream());
             long asked = from.readLong();
+            if (asked >> 56 == TLS_HANDSHAKE) {
+                from.skipNBytes(HELLO_BYTES - Long.BYTES);
+                asked = from.readLong();
+            }
             byte[] bytes = bytes((int) asked);
             if (asked >> 32 == 'd') {
                 socket.getOutputStream().write(bytes);

@@ -67,6 +67,11 @@ arrangement jumbo 'an MTU of 9000 on both sides' clients=virtio1 backends=virtio
 arrangement jumbo-clients 'an MTU of 9000 on the side of the clients' clients=virtio1 backends=virtio2 clients-mtu=9000
 arrangement jumbo-backends 'an MTU of 9000 on the side of the backends' clients=virtio1 backends=virtio2 backends-mtu=9000
 
+arrangement sni 'listeners with SNI routes' clients=virtio1 backends=virtio2 name=a.test
+arrangement sni-unfinished '... whose clients are guests of the same host' clients=virtio1 backends=virtio2 wire=unfinished name=a.test
+arrangement sni-bond-vlan '... on a bond, with VLANs on both sides' clients=vlan:bond:vmxnet1+vmxnet2 listen=bond0 backends=vlan:virtio2 \
+    name=a.test
+
 arrangement firewall 'a firewall that forwards nothing' clients=virtio1 backends=virtio2 forward=drop
 arrangement any-bond 'a listener without an address on a bond' clients=bond:virtio1+virtio3 backends=virtio2 address=any
 arrangement any-vlan 'a listener without an address, and others in a VLAN on its card' clients=vlan:virtio1 listen=virtio1 backends=virtio2 \

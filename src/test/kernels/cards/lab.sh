@@ -90,7 +90,7 @@ in_guest() { # WORD...
 read_options() {
     local option side
     O=([listen]='' [beside]='' [return]='' [wire]=finished [clients-mtu]=1500 [backends-mtu]=1500 [address]=vip [target]=global
-        [forward]=accept [expect]=answers)
+        [forward]=accept [expect]=answers [name]='')
     for option in ${OPTIONS[$1]}; do
         O[${option%%=*}]=${option#*=}
     done
@@ -129,7 +129,7 @@ ask() { # FAMILY backend|vip: whom
     client clients-far "$far" "$far_port" 500000 small down up | tr '\t' '\n' | awk '$0 != "right" { print; wrong = 1; exit } END { if (!wrong) print "right" }'
 }
 
-client() { on "$1" "$JAVA_HOME/bin/java" -cp "$LAB/classes" Traffic ask "${@:2}"; }
+client() { on "$1" "$JAVA_HOME/bin/java" -Dname="${O[name]}" -cp "$LAB/classes" Traffic ask "${@:2}"; }
 
 row() { (IFS=$'\t' && echo "$*"); }
 
