@@ -14,6 +14,7 @@
 #   address=any                      the listener has no :address
 #   target=link-local                IPv6 only
 #   forward=drop                     the load balancer's firewall forwards nothing
+#   name=NAME                        the listeners have an SNI route, and clients begin with a hello for it
 #   expect=silence                   the clients' frames are for another host, and flooded to a promiscuous card: no answer is right
 #         =routing                   the clients ask the backend itself, on the listener's port: weir must leave them alone
 
