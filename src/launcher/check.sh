@@ -137,7 +137,7 @@ run_format() {
     find_java
     # shellcheck disable=SC2034 # maven reads it: a build may run meanwhile
     local sources=() MAVEN_LOG=format.log
-    mapfile -t sources < <(find "$ROOT/bpf" "$ROOT/src/bench/bpf" "$ROOT/src/test/kernels" -name '*.[ch]' 2>/dev/null)
+    mapfile -t sources < <(find "$ROOT/bpf" "$ROOT/src/bench" "$ROOT/src/test/kernels" -name '*.[ch]' 2>/dev/null)
     if [[ ${1:-} == --check ]]; then
         "$(llvm_tool clang-format)" --dry-run --Werror "${sources[@]}" || die "C files are not formatted: run ./weir format"
         maven spotless:check

@@ -13,6 +13,7 @@ TEST_PACKAGES=(
     openssl=openssl keepalived=keepalived conntrackd=conntrackd conntrack=conntrack
     chromium=chromium chromedriver=chromium-driver
     qemu-system-x86_64=qemu-system-x86 busybox-static cpio=cpio depmod=kmod xz=xz-utils)
+BENCH_PACKAGES=(libssl-dev libnginx-mod-stream)
 FORMAT_PACKAGES=(clang-format)
 LINT_PACKAGES=(git=git shellcheck=shellcheck npm=npm)
 

@@ -1,8 +1,6 @@
 package io.weir.bench;
 
 import io.weir.dataplane.Reason;
-import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -60,13 +58,8 @@ final class Contenders implements AutoCloseable {
 
     /** Fails if packets took another path through the program, because the result would then be wrong. */
     void requireOnly(Reason... allowed) {
-        for (WeirTables weir : List.of(v4, v6)) {
-            Map<Reason, Long> reasons = weir.reasons();
-            reasons.keySet().removeAll(List.of(allowed));
-            if (!reasons.isEmpty()) {
-                throw new IllegalStateException("packets took another way than the one to be measured: " + reasons);
-            }
-        }
+        v4.requireOnly(allowed);
+        v6.requireOnly(allowed);
     }
 
     @Override

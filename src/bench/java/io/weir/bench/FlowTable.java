@@ -88,9 +88,9 @@ final class FlowTable implements AutoCloseable {
      *
      * @param target of all of them, or of the first if there are several
      * @param targets to which they go in turn; 0: to one
-     * @param hop writes the way to the client
+     * @param rest completes the record, as with the way to the client
      */
-    void add(Addresses net, int protocol, int count, int target, int targets, long jiffies, Consumer<MemorySegment> hop) {
+    void add(Addresses net, int protocol, int count, int target, int targets, long jiffies, Consumer<MemorySegment> rest) {
         MemorySegment flow = describe(net, protocol);
         FlowAbi.Flow.STATE.set(flow, FlowState.ESTABLISHED.ordinal());
         FlowAbi.Flow.TARGET.set(flow, target);
@@ -98,7 +98,7 @@ final class FlowTable implements AutoCloseable {
         FlowAbi.Flow.CREATED.set(flow, jiffies);
         FlowAbi.Flow.ACKNOWLEDGMENT.set(flow, jiffies);
         FlowAbi.Flow.ASKED.set(flow, jiffies >>> 5);
-        hop.accept(FlowAbi.Flow.HOP.slice(flow, 0));
+        rest.accept(flow);
         walk.set("next", 0);
         walk.set("targets", targets);
         walk.set("missed", 0);

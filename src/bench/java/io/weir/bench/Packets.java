@@ -1,6 +1,7 @@
 package io.weir.bench;
 
 import io.weir.dataplane.Reason;
+import io.weir.model.Flow;
 import io.weir.model.Settings;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -17,6 +18,9 @@ final class Packets implements Part {
 
     /** New connections in a burst: few enough that the tables have room for all rounds. */
     private static final int OPENINGS = 10_000;
+
+    /** To a target whose window scale is 7, as is usual for Linux: its windows are converted. */
+    private static final Flow.Splice SPLICE = new Flow.Splice(0x5eed_1e55, 8);
 
     private static final int XDP_PASS = 2;
     private static final int XDP_REDIRECT = 4;
@@ -62,6 +66,8 @@ final class Packets implements Part {
                 lookups(rows, effort, v4, v6);
                 flood(rows, turns, CONNECTIONS);
             }
+            spliced(rows, turns, driver, wire, Addresses.V4);
+            spliced(rows, turns, driver, wire, Addresses.V6);
             int usual = Settings.DEFAULT.maxConnections();
             try (Contenders contenders = new Contenders(driver, wire, usual)) {
                 contenders.installFlows();
@@ -182,6 +188,34 @@ final class Packets implements Part {
             }
         }
         contenders.requireOnly(Reason.NONE);
+    }
+
+    /** Connections by server name beside plain ones, in two data paths that are alike in all else. */
+    private void spliced(Consumer<Row> rows, Turns turns, Driver driver, WeirTables.Wire wire, Addresses net) {
+        int most = 1 << 17;
+        int plainProgram = 1;
+        int splicedProgram = 2;
+        try (WeirTables plain = new WeirTables(most, wire);
+                WeirTables spliced = new WeirTables(most, wire);
+                FlowTable plainFlows = new FlowTable(plain::map, Optional.empty());
+                FlowTable splicedFlows = new FlowTable(spliced::map, Optional.empty())) {
+            driver.install(plainProgram, plain.xdp());
+            driver.install(splicedProgram, spliced.xdp());
+            plain.installFlows(net, most, driver.jiffies());
+            spliced.installFlows(net, most, driver.jiffies(), Optional.of(SPLICE));
+            for (Way way : List.of(Way.TO_TARGET, Way.TO_CLIENT)) {
+                for (int flows : List.of(1 << 10, most)) {
+                    Map<String, Turns.Turn> turn = Map.of(
+                            "plain", segment(net, plainProgram, way, flows, () -> plainFlows.age(net)),
+                            "spliced", segment(net, splicedProgram, way, flows, () -> splicedFlows.age(net)));
+                    String name = "by server name, " + (net.v4() ? "v4, " : "v6, ") + way.text + ", " + flows + " flows";
+                    Row row = turns.take(name, turn, XDP_REDIRECT);
+                    rows.accept(row.with(Goal.atMost("spliced / plain", row.ratio("spliced", "plain"), 1.15)));
+                }
+            }
+            plain.requireOnly(Reason.NONE);
+            spliced.requireOnly(Reason.NONE);
+        }
     }
 
     private static Turns.Turn segment(Addresses net, int program, Way way, int flows, Runnable age) {

@@ -19,6 +19,7 @@ import io.weir.flow.OwnFlows;
 import io.weir.libbpf.BpfMap;
 import io.weir.libbpf.BpfProgram;
 import io.weir.libbpf.MappedArray;
+import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -118,13 +119,25 @@ final class WeirTables implements AutoCloseable {
 
     /** Adds established flows, last seen now. */
     void installFlows(Addresses net, int count, long jiffies) {
+        installFlows(net, count, jiffies, Optional.empty());
+    }
+
+    /** @param splice of each of them */
+    void installFlows(Addresses net, int count, long jiffies, Optional<Flow.Splice> splice) {
         try (FlowTable table = new FlowTable(this::map, Optional.empty())) {
-            table.add(net, protocol, count, net.v4() ? 0 : 1, 0, jiffies, this::writeHop);
+            table.add(net, protocol, count, net.v4() ? 0 : 1, 0, jiffies, flow -> {
+                writeHop(flow);
+                splice.ifPresent(given -> {
+                    FlowAbi.Flow.ACKNOWLEDGMENT.set(flow, given.offset());
+                    FlowAbi.Flow.SCALES.set(flow, given.scales());
+                });
+            });
         }
     }
 
-    /** Writes the way to the clients. */
-    void writeHop(MemorySegment hop) {
+    /** Writes the way to the clients into a record. */
+    void writeHop(MemorySegment flow) {
+        MemorySegment hop = FlowAbi.Flow.HOP.slice(flow, 0);
         FlowAbi.Hop.INTERFACE.set(hop, wire.clientSide());
         put(FlowAbi.Hop.DESTINATION_MAC.offset(), hop, wire.clientMac());
         put(FlowAbi.Hop.SOURCE_MAC.offset(), hop, wire.clientSideMac());
@@ -149,6 +162,15 @@ final class WeirTables implements AutoCloseable {
             }
         }
         return counts;
+    }
+
+    /** Fails if packets took another path through the program, because the result would then be wrong. */
+    void requireOnly(Reason... allowed) {
+        Map<Reason, Long> reasons = reasons();
+        Stream.of(allowed).forEach(reasons::remove);
+        if (!reasons.isEmpty()) {
+            throw new IllegalStateException("packets took another way than the one to be measured: " + reasons);
+        }
     }
 
     private void writeSettings() {

@@ -60,7 +60,8 @@ public final class Clang {
         }
     }
 
-    private static String compiler() {
+    /** The command. */
+    public static String compiler() {
         return Run.status("sh", "-c", "command -v clang-19") == 0 ? "clang-19" : "clang";
     }
 }

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+/* server KIND PORT...: answers handshakes in one thread, until it is ended. */
+#define _GNU_SOURCE
+#include "talk.h"
+#include <errno.h>
+#include <signal.h>
+#include <sys/epoll.h>
+#include <unistd.h>
+
+/* A listener is watched as a talk that is no server's. */
+static void listen_on(const char *port, int poll)
+{
+	struct sockaddr_in address = address_of("0.0.0.0", port);
+	int listener = socket_new(), on = 1;
+
+	require(!setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) &&
+			!bind(listener, (struct sockaddr *)&address, sizeof(address)) && !listen(listener, 4096),
+		"listen");
+	talk_new(listener, poll, NULL, false);
+}
+
+static void accept_all(int listener, int poll, SSL_CTX *context)
+{
+	int accepted;
+
+	while ((accepted = accept4(listener, NULL, NULL, SOCK_NONBLOCK)) >= 0)
+		talk_new(accepted, poll, context, true);
+	require(errno == EAGAIN, "accept");
+}
+
+static enum progress serve(struct talk *talk, enum kind kind)
+{
+	static char zeros[CHUNK];
+	enum progress progress = talk_shake(talk);
+
+	if (progress != DONE)
+		return progress;
+	while (write(talk->socket, zeros, kind == BULK ? CHUNK : 1) > 0)
+		if (kind != BULK)
+			return DONE;
+	return errno == EAGAIN ? WAITS : BROKEN;
+}
+
+int main(int count, char **arguments)
+{
+	struct epoll_event events[EVENTS];
+	int poll = epoll_create1(0);
+	SSL_CTX *context;
+	enum kind kind;
+
+	require(count >= 3, "run without KIND PORT...");
+	signal(SIGPIPE, SIG_IGN);
+	kind = kind_named(arguments[1]);
+	context = kind < RECORDED ? context_new(kind, true) : NULL;
+	flights_load();
+	for (int i = 2; i < count; i++)
+		listen_on(arguments[i], poll);
+	fputs("listening\n", stderr);
+	for (;;) {
+		int ready = epoll_wait(poll, events, EVENTS, -1);
+
+		for (int i = 0; i < ready; i++) {
+			struct talk *talk = events[i].data.ptr;
+
+			if (!talk->is_server)
+				accept_all(talk->socket, poll, context);
+			else if (serve(talk, kind) != WAITS)
+				talk_end(talk);
+		}
+	}
+}

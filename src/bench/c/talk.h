@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * One connection of the benchmark's TLS client or server, which never blocks. After the handshake the server sends one byte and
+ * closes, or sends without end. Keys and recorded flights are files in the working directory.
+ */
+#ifndef WEIR_BENCH_TALK_H
+#define WEIR_BENCH_TALK_H
+
+#include <netinet/in.h>
+#include <openssl/ssl.h>
+#include <stdbool.h>
+
+#define FLIGHTS 3 /* of a TLS 1.3 handshake: the client's, the server's, the client's */
+#define FLIGHT_ROOM 8192
+#define CHUNK (128 * 1024)
+#define EVENTS 128
+
+enum kind { FULL, RESUMED, RECORDED, BULK, KINDS };
+
+enum progress { WAITS, DONE, BROKEN };
+
+struct talk {
+	int socket;
+	bool is_server;
+	bool has_shaken;
+	SSL *tls;   /* NULL: the flights are recorded ones */
+	int flight; /* the one under way */
+	size_t at;  /* bytes of it that have passed */
+	double began;
+	long received; /* after the handshake */
+};
+
+void require(bool holds, const char *what);
+enum kind kind_named(const char *name);
+struct sockaddr_in address_of(const char *address, const char *port);
+int socket_new(void);
+SSL_CTX *context_new(enum kind kind, bool is_server);
+FILE *flight_open(int flight, const char *mode);
+void flights_load(void);
+
+/* context: NULL for recorded flights. */
+struct talk *talk_new(int socket, int poll, SSL_CTX *context, bool is_server);
+enum progress talk_shake(struct talk *talk);
+void talk_end(struct talk *talk);
+
+#endif

@@ -1,0 +1,101 @@
+package io.weir.bench;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.weir.testing.BackgroundProcess;
+import io.weir.testing.Clang;
+import io.weir.testing.Run;
+import java.nio.file.Path;
+import java.util.List;
+
+/** The TLS client and server of {@code src/bench/c}. They do nothing but handshakes, so that the load balancer's work shows. */
+final class TlsEnds {
+
+    static final String NAME = "tenant-0.example.com";
+
+    /** The server's ports: one for connections by name, one for the others. */
+    static final int NAMED_PORT = 8443;
+
+    static final int PLAIN_PORT = 8444;
+
+    private static final Path SOURCES = WeirProcess.LAUNCHER.resolveSibling("src/bench/c");
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    private final Site site;
+    private final Path files;
+
+    /** What the ends do on a connection; named as in {@code talk.h}. */
+    enum Kind {
+        FULL("TLS 1.3, ECDSA"),
+        RESUMED("TLS 1.2, resumed"),
+        RECORDED("recorded flights, no cryptography"),
+        BULK("one stream, not encrypted");
+
+        final String text;
+
+        Kind(String text) {
+            this.text = text;
+        }
+    }
+
+    /**
+     * What the client measured.
+     *
+     * @param machineSeconds for which all processors together were at work
+     * @param slowMillis what 99 of 100 handshakes took at most
+     */
+    record Result(
+            double seconds, double machineSeconds, long handshakes, long bytes, long broken, double medianMillis, double slowMillis) {
+
+        double perSecond() {
+            return handshakes / seconds;
+        }
+
+        double cpuMicros() {
+            return 1e6 * machineSeconds / handshakes;
+        }
+
+        double gigabits() {
+            return 8 * bytes / seconds / 1e9;
+        }
+    }
+
+    /** Builds the programs, makes a certificate and records a handshake, all in this directory. */
+    TlsEnds(Site site, Path files) {
+        this.site = site;
+        this.files = files;
+        for (String program : List.of("record", "server", "client")) {
+            Run.command(
+                    Clang.compiler(), "-O2", "-Wall", "-Wextra", "-Werror", "-o", files + "/" + program,
+                    SOURCES + "/" + program + ".c", SOURCES + "/talk.c", "-lssl", "-lcrypto");
+        }
+        Run.shell("cd " + files + "; openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 1 -subj /CN="
+                + NAME + " -keyout key.pem -out certificate.pem; ./record " + NAME);
+    }
+
+    /** Starts the server, and waits until it listens. */
+    BackgroundProcess serve(Kind kind) {
+        BackgroundProcess server = BackgroundProcess.start(
+                site.path(Site.BACKEND),
+                List.of("env", "-C", files.toString(), "./server", kind.name(), "" + NAMED_PORT, "" + PLAIN_PORT));
+        server.await("listening"::equals);
+        return server;
+    }
+
+    /** Runs the client. Fails if more than one connection of a hundred broke, because the figures would then be of something else. */
+    Result call(Kind kind, SniContenders.Contender contender, int connections, int millis) {
+        String said = site.in(
+                Site.CLIENT,
+                "cd %s; ./client %s %s %s %s %s %s"
+                        .formatted(files, kind, NAME, contender.address(), contender.port(), connections, millis));
+        try {
+            Result result = JSON.readValue(said, Result.class);
+            if (result.handshakes() == 0 || result.broken() * 100 > result.handshakes()) {
+                throw new IllegalStateException("connections through " + contender.name() + " failed (" + kind.text + "): " + result);
+            }
+            return result;
+        } catch (JsonProcessingException malformed) {
+            throw new IllegalStateException("the TLS client said: " + said, malformed);
+        }
+    }
+}
