@@ -151,7 +151,8 @@ public final class ConfigFile {
 
     /** What is good to know of a configuration that needs no change, one line each. */
     public List<String> notes() {
-        return Exposures.note(desired).stream().toList();
+        return Stream.concat(Exposures.note(desired).stream(), Ineffective.quicNotes(desired))
+                .toList();
     }
 
     /** The host names of targets and of source routes, by path. */
@@ -169,6 +170,10 @@ public final class ConfigFile {
                     hosts.put(Paths.key(place, "source"), host.name());
                 }
             }
+            for (int j = 0; j < proxy.sniRoutes().size(); j++) {
+                String place = Paths.item(Paths.key(path, "sni-routes"), j);
+                addHosts(lines.groupOf(place), proxy.sniRoutes().get(j).group(), hosts);
+            }
         }
         return hosts;
     }
@@ -184,7 +189,7 @@ public final class ConfigFile {
     /**
      * The configuration, if a node of this version can run it.
      *
-     * @throws ConfigException with each setting that this version does not support, and each one that is not safe
+     * @throws ConfigException with each setting that is not safe, or for which the data path has no room
      */
     public Desired runnable() {
         List<ConfigError> refusals = RunConditions.violated(desired, lines);

@@ -86,6 +86,11 @@ public final class ConfigParts {
         return read(text, RouteKeys.SOURCE);
     }
 
+    /** The name of an SNI route, normalised. */
+    public static String sniHostname(String text) {
+        return read(text, RouteKeys.HOSTNAME);
+    }
+
     private static <T> T read(Object tree, Reader<T> reader) {
         Findings findings = new Findings();
         Optional<T> read = reader.read(new Value(PlainTree.edn(tree), "", findings));

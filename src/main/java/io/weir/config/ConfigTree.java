@@ -3,6 +3,7 @@ package io.weir.config;
 import io.weir.model.Desired;
 import io.weir.model.Group;
 import io.weir.model.Proxy;
+import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -44,6 +45,11 @@ public final class ConfigTree {
     /** One item of {@code :source-routes}. */
     public static Map<String, Object> of(SourceRoute route) {
         return RouteKeys.SOURCE_ROUTE.write(route);
+    }
+
+    /** One item of {@code :sni-routes}. */
+    public static Map<String, Object> of(SniRoute route) {
+        return RouteKeys.SNI_ROUTE.write(route);
     }
 
     /** The vector of a group's targets. */

@@ -1,7 +1,6 @@
 package io.weir.config;
 
 import io.weir.model.IpAddress;
-import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -56,11 +55,5 @@ final class HostName {
 
     private static boolean isPort(@Nullable String digits) {
         return digits == null || (Integer.parseInt(digits) >= 1 && Integer.parseInt(digits) <= 65_535);
-    }
-
-    /** Checks a server name for SNI routes and returns it in lower case. Its first label can be {@code *}. */
-    static String parsePattern(String text) {
-        String lower = text.toLowerCase(Locale.ROOT);
-        return lower.startsWith("*.") ? "*." + parse(lower.substring(2)) : parse(lower);
     }
 }

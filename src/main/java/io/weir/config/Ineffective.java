@@ -5,12 +5,14 @@ import io.weir.model.Cluster;
 import io.weir.model.Desired;
 import io.weir.model.Group;
 import io.weir.model.HealthCheck;
+import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** Finds what a valid configuration says and what has no effect, or probably another one than was meant. */
 final class Ineffective {
@@ -42,6 +44,17 @@ final class Ineffective {
         found.breakers();
         hosts.forEach(found::name);
         return found.findings.errors();
+    }
+
+    /** A listener takes UDP unless it says otherwise, so HTTP/3 passes its SNI routes without anyone having asked for that. */
+    static Stream<String> quicNotes(Desired desired) {
+        return desired.proxies().stream()
+                .filter(proxy -> !proxy.sniRoutes().isEmpty()
+                        && proxy.listen().protocols().contains(Protocol.UDP))
+                .map(proxy ->
+                        "proxy '" + proxy.name() + "' also takes UDP, where no server name is read: QUIC (HTTP/3) goes"
+                                + " to its source routes and default target. If they do not serve all names, write"
+                                + " :protocols [:tcp] under :listen");
     }
 
     private void tell(String path, String message) {
@@ -80,8 +93,11 @@ final class Ineffective {
             checks(Paths.key(path, "default-target"), proxy.defaultGroup());
             for (int j = 0; j < proxy.sourceRoutes().size(); j++) {
                 String route = Paths.item(Paths.key(path, "source-routes"), j);
-                String key = lines.at(Paths.key(route, "target")) instanceof Edn.Nil ? "targets" : "target";
-                checks(Paths.key(route, key), proxy.sourceRoutes().get(j).group());
+                checks(lines.groupOf(route), proxy.sourceRoutes().get(j).group());
+            }
+            for (int j = 0; j < proxy.sniRoutes().size(); j++) {
+                String route = Paths.item(Paths.key(path, "sni-routes"), j);
+                checks(lines.groupOf(route), proxy.sniRoutes().get(j).group());
             }
         }
     }

@@ -38,6 +38,11 @@ final class Lines {
         return find(path, false);
     }
 
+    /** The path of a route's group, by the key that was written. */
+    String groupOf(String route) {
+        return Paths.key(route, at(Paths.key(route, "target")) instanceof Edn.Nil ? "targets" : "target");
+    }
+
     private Edn find(String path, boolean orNearest) {
         Edn nearest = document;
         Matcher steps = STEP.matcher(path);

@@ -16,6 +16,7 @@ final class RouteKeys {
     private static final String SOME_HOSTNAME = "write a DNS name as a string, *. may be its first label";
 
     static final Kind<Source> SOURCE = Kind.parsed(RouteKeys::source, Source::text, SOME_SOURCE);
+    static final Kind<String> HOSTNAME = Kind.parsed(SniRoute::normalised, SOME_HOSTNAME);
 
     private static final Map<String, Object> TARGETS_ONCE = Map.of("oneOf", JsonSchema.either("target", "targets"));
 
@@ -40,10 +41,7 @@ final class RouteKeys {
     static Structure<SniRoute> ofNames(Kind<Group> group) {
         return Structure.<SniRoute>of("an SNI route is a map with :sni-hostname and :target", keys -> {
                     Optional<String> hostname = keys.key("sni-hostname", "TLS name; `*.example.com` matches one label")
-                            .required(
-                                    Kind.parsed(HostName::parsePattern, SOME_HOSTNAME),
-                                    SOME_HOSTNAME,
-                                    SniRoute::hostname);
+                            .required(HOSTNAME, SOME_HOSTNAME, SniRoute::hostname);
                     Optional<Group> targets = targets(keys, group, SniRoute::group);
                     boolean persistent = persistence(keys, SniRoute::sessionPersistence);
                     return hostname.flatMap(name -> targets.map(to -> new SniRoute(name, to, persistent)));

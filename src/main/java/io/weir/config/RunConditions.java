@@ -2,6 +2,7 @@ package io.weir.config;
 
 import io.weir.model.Cluster;
 import io.weir.model.Desired;
+import io.weir.model.SniRoute;
 import java.util.List;
 
 /** The conditions that a valid configuration must meet before a node runs it. */
@@ -12,7 +13,7 @@ public final class RunConditions {
     /**
      * Returns the configuration if a node can run it. For configurations that were not read from a file.
      *
-     * @throws ConfigException with each setting that is not safe
+     * @throws ConfigException with each setting that is not safe, or for which the data path has no room
      */
     public static Desired require(Desired desired) {
         List<ConfigError> refusals = violated(desired, Lines.NONE);
@@ -25,7 +26,25 @@ public final class RunConditions {
     static List<ConfigError> violated(Desired desired, Lines lines) {
         Findings findings = new Findings();
         sealed(desired.settings().control().cluster(), lines, findings);
+        roomForSniRoutes(desired, lines, findings);
         return findings.errors();
+    }
+
+    /** Names the first route that has no room. */
+    private static void roomForSniRoutes(Desired desired, Lines lines, Findings findings) {
+        int room = SniRoute.MAX_ROUTES;
+        for (int i = 0; i < desired.proxies().size() && room >= 0; i++) {
+            int routes = desired.proxies().get(i).sniRoutes().size();
+            if (routes > room) {
+                String path = Paths.item(Paths.key(Paths.item("proxies", i), "sni-routes"), room);
+                findings.add(
+                        path,
+                        lines.of(path),
+                        "all proxies together can have " + SniRoute.MAX_ROUTES
+                                + " SNI routes; write fewer, such as one wildcard for many names");
+            }
+            room -= routes;
+        }
     }
 
     /** The published examples have neither a keyring nor {@code :insecure}. They are valid, but not safe to run. */

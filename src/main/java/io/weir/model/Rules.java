@@ -86,7 +86,8 @@ public final class Rules {
         }
         int[] positions = Alignment.of(known.map(Proxy::sourceRoutes).orElse(List.of()), proxy.sourceRoutes());
         sourceRoutes(number, proxy.sourceRoutes(), positions, vip(proxy));
-        sniRoutes(number, proxy.sniRoutes(), vip(proxy));
+        int[] named = Alignment.of(known.map(Proxy::sniRoutes).orElse(List.of()), proxy.sniRoutes());
+        sniRoutes(number, proxy.sniRoutes(), named, vip(proxy));
     }
 
     private void name(int proxy, String name) {
@@ -169,7 +170,8 @@ public final class Rules {
         }
     }
 
-    private void sniRoutes(int proxy, List<SniRoute> routes, Optional<Family> vip) {
+    /** @param known -1 where a route is new */
+    private void sniRoutes(int proxy, List<SniRoute> routes, int[] known, Optional<Family> vip) {
         Map<String, Integer> hostnames = new HashMap<>();
         for (int i = 0; i < routes.size(); i++) {
             SniRoute route = routes.get(i);
@@ -177,7 +179,9 @@ public final class Rules {
             if (first != null) {
                 found.accept(new Contradiction.SniNameTaken(proxy, i, first, route.hostname()));
             }
-            group(proxy, new GroupPlace.OfSniRoute(i), route.group(), vip);
+            if (known[i] < 0) {
+                group(proxy, new GroupPlace.OfSniRoute(i), route.group(), vip);
+            }
         }
     }
 

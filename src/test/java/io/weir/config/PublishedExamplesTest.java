@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
 /** The published examples must stay valid, letter by letter. */
@@ -39,6 +40,16 @@ final class PublishedExamplesTest {
                     assertThat(ConfigFile.parse(ConfigText.of(desired), "written.edn"))
                             .isEqualTo(desired);
                 }));
+    }
+
+    @Test
+    void the_published_sni_routes_can_be_run() {
+        assertThat(TestFiles.ednFiles(TestFiles.resourceFolder("published")))
+                .filteredOn(file -> file.toString().endsWith("sni-routes.edn"))
+                .hasSize(2)
+                .map(file -> ConfigFile.read(complete(file), "sni.edn").runnable())
+                .allSatisfy(desired ->
+                        assertThat(desired.proxies().getFirst().sniRoutes()).isNotEmpty());
     }
 
     /** Completes a fragment to the smallest valid configuration. The fragment's folder tells its kind. */

@@ -1,0 +1,66 @@
+package io.weir.model;
+
+import java.text.Normalizer;
+import java.text.Normalizer.Form;
+import java.util.Locale;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * Maps a name as browsers do before they encode it (UTS #46, nontransitional). {@link java.net.IDN} has the rules of 2003, by which
+ * faß.de is fass.de: another domain than the one that clients ask for. ICU has today's, and is as large as all other libraries
+ * together.
+ */
+final class Idna {
+
+    /** Invisible characters that browsers drop: the soft hyphen, spaces without width, fillers, variation selectors. */
+    private static final Pattern IGNORED =
+            Pattern.compile("[\\u00ad\\u034f\\u115f\\u1160\\u17b4\\u17b5\\u180b-\\u180f\\u200b\\u2060-\\u2064\\u3164"
+                    + "\\ufe00-\\ufe0f\\ufeff\\uffa0\\x{e0100}-\\x{e01ef}]");
+
+    private Idna() {}
+
+    /** The name in lower case and normal form, with plain dots. */
+    static String mapped(String name) {
+        String folded = IGNORED.matcher(name)
+                .replaceAll("")
+                .codePoints()
+                .mapToObj(Idna::mapped)
+                .collect(Collectors.joining());
+        return Normalizer.normalize(folded, Form.NFC).replace('。', '.');
+    }
+
+    private static String mapped(int character) {
+        return switch (character) {
+            case 'ß', 'ẞ' -> "ß";
+            case 'ς' -> "ς";
+            default ->
+                Normalizer.normalize(Character.toString(character), Form.NFKD)
+                        .codePoints()
+                        .mapToObj(Idna::folded)
+                        .collect(Collectors.joining());
+        };
+    }
+
+    /** Unicode's case folding, which Java lacks. It is the lower case of the upper case, with two exceptions. */
+    private static String folded(int character) {
+        if (character == 'ı') {
+            return "ı";
+        }
+        String upper = Character.toString(character).toUpperCase(Locale.ROOT);
+        return Character.UnicodeScript.of(character) == Character.UnicodeScript.CHEROKEE
+                ? upper
+                : upper.toLowerCase(Locale.ROOT);
+    }
+
+    /** Whether a label has letters of both directions of writing, which RFC 5893 forbids. */
+    static boolean mixesDirections(String label) {
+        return has(label, Character.DIRECTIONALITY_LEFT_TO_RIGHT)
+                && (has(label, Character.DIRECTIONALITY_RIGHT_TO_LEFT)
+                        || has(label, Character.DIRECTIONALITY_RIGHT_TO_LEFT_ARABIC));
+    }
+
+    private static boolean has(String label, byte direction) {
+        return label.codePoints().anyMatch(character -> Character.getDirectionality(character) == direction);
+    }
+}

@@ -1,0 +1,115 @@
+package io.weir.model;
+
+import java.util.Arrays;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** Turns the name of an SNI route, as a person types it, into the one that clients send (RFC 6066, section 3). */
+final class ServerName {
+
+    private static final int MAX_LENGTH = 253;
+    private static final int MAX_LABEL = 63;
+    private static final int MAX_QUOTED = 60;
+
+    private static final Pattern ADDRESS =
+            Pattern.compile("[0-9]+(\\.[0-9]+){3}([:/][0-9]+)?|\\[?[0-9a-f]*:[0-9a-f]*:.*");
+    private static final Pattern WITH_PORT = Pattern.compile("[^:]+:[0-9]+");
+    private static final Pattern SEVERAL = Pattern.compile("[,;]|\\.\\w+ +[\\w*-]+\\.");
+    private static final Pattern NUMBER = Pattern.compile("[0-9]+");
+
+    /** The underscore is no letter of host names, but clients send it. Dashes and curly quotes come from word processors. */
+    private static final Pattern FORBIDDEN = Pattern.compile(
+            "[\\p{ASCII}\\p{C}\\p{Z}\\u2010-\\u201f\\u2212\\ufffc\\ufffd&&[^a-z0-9_\\-\\u200c\\u200d]]");
+
+    /** Joiners belong behind a virama, which is a mark, or a letter of a cursive script (RFC 5892, appendix A). */
+    private static final Pattern STRAY_JOINER = Pattern.compile(
+            "(?<![\\p{M}\\p{IsArabic}\\p{IsSyriac}\\p{IsNko}\\p{IsMongolian}])\\u200c|(?<!\\p{M})\\u200d");
+
+    private static final Pattern LEADING_MARK = Pattern.compile("^\\p{M}");
+
+    private final String typed;
+
+    private ServerName(String typed) {
+        this.typed = typed;
+    }
+
+    /** @throws IllegalArgumentException if no client can ask for it */
+    static String normalised(String typed) {
+        return new ServerName(typed).name();
+    }
+
+    private String name() {
+        // Keeps the work small. Decomposed letters make a typed name longer than its encoding, but not this much.
+        refuseIf(typed.length() > 4 * MAX_LENGTH, "is too long; write at most " + MAX_LENGTH + " characters");
+        String mapped = (isAscii(typed) ? typed.toLowerCase(Locale.ROOT) : Idna.mapped(typed)).strip();
+        String name = mapped.endsWith(".") ? mapped.substring(0, mapped.length() - 1) : mapped;
+        refuseWhatIsNoName(name);
+        String wildcard = name.startsWith("*.") ? "*." : "";
+        String[] labels = name.substring(wildcard.length()).split("\\.", -1);
+        String encoded = Arrays.stream(labels).map(this::label).collect(Collectors.joining(".", wildcard, ""));
+        refuseIf(NUMBER.matcher(labels[labels.length - 1]).matches(), "ends in a number; write a DNS name");
+        refuseIf(
+                encoded.length() > MAX_LENGTH,
+                "has " + encoded.length() + " characters in ASCII; write at most " + MAX_LENGTH);
+        return encoded;
+    }
+
+    private void refuseWhatIsNoName(String name) {
+        refuseIf(name.isEmpty(), "is no host name; write one such as api.example.com");
+        refuseIf(name.equals("*"), "would match every name; write its targets as the proxy's default target");
+        refuseIf(
+                ADDRESS.matcher(name).matches(),
+                "is an IP address, for which clients send no name; write a DNS name, or use the default target");
+        refuseIf(name.contains("/"), "is a URL; write its host name alone, without scheme, port and path");
+        refuseIf(WITH_PORT.matcher(name).matches(), "has a port; write the name alone: the port is the listener's");
+        refuseIf(SEVERAL.matcher(name).find(), "is not one name; write a route for each");
+        refuseIf(name.startsWith("."), "begins with a dot; write *. in front for the names one label below");
+    }
+
+    private String label(String label) {
+        refuseIf(label.contains("*"), "is no host name; write a DNS name as a string, *. may be its first label");
+        refuseIf(label.isEmpty(), "has an empty label; write one dot between labels");
+        refuseCharacter(FORBIDDEN.matcher(label));
+        refuseIf(
+                label.startsWith("-") || label.endsWith("-"),
+                "has a hyphen at an end of a label; write a letter or a digit there");
+        String encoded = isAscii(label) ? label : international(label);
+        refuseIf(
+                encoded.length() > MAX_LABEL,
+                "has a label of " + encoded.length() + " characters in ASCII; write at most " + MAX_LABEL);
+        return encoded;
+    }
+
+    private String international(String label) {
+        refuseCharacter(STRAY_JOINER.matcher(label));
+        refuseCharacter(LEADING_MARK.matcher(label));
+        refuseIf(label.startsWith("xn--"), "is partly encoded; write each label in Unicode or as xn--…");
+        refuseIf(Idna.mixesDirections(label), "mixes directions of writing; write each label in one");
+        return "xn--" + Punycode.encode(label);
+    }
+
+    private static boolean isAscii(String text) {
+        return text.chars().allMatch(character -> character < 128);
+    }
+
+    private void refuseCharacter(Matcher wrong) {
+        if (wrong.find()) {
+            throw refusal(String.format(
+                    "has the character '%s' (U+%04X); write letters, digits, hyphens and dots",
+                    wrong.group(), wrong.group().codePointAt(0)));
+        }
+    }
+
+    private void refuseIf(boolean isWrong, String why) {
+        if (isWrong) {
+            throw refusal(why);
+        }
+    }
+
+    private IllegalArgumentException refusal(String why) {
+        String quoted = typed.length() > MAX_QUOTED ? typed.substring(0, MAX_QUOTED) + "…" : typed;
+        return new IllegalArgumentException("'" + quoted + "' " + why);
+    }
+}

@@ -1,0 +1,64 @@
+package io.weir.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.model.Change;
+import io.weir.model.Desired;
+import io.weir.model.Proxy;
+import io.weir.model.SniRoute;
+import java.util.Collections;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** What is said of a valid file with SNI routes. Errors are in {@code bad-input.txt}. */
+class SniRoutesInFileTest {
+
+    private static final String FILE = """
+            {:proxies [{:name "https" :listen {:interfaces ["eth0"] :port 443}
+              :default-target {:ip "10.0.0.1" :port 443}
+              :sni-routes [{:sni-hostname "a.example"
+                            :target {:host "app.example" :port 443 :health-check {:type :tcp}}}]}]}
+            """;
+
+    private final ConfigFile file = ConfigFile.read(FILE, "tls.edn");
+
+    @Test
+    void their_targets_are_looked_at_like_all_others() {
+        assertThat(file.hosts()).containsValue("app.example");
+        assertThat(file.warnings())
+                .singleElement()
+                .asString()
+                .startsWith("tls.edn:4: proxies[0].sni-routes[0].target.health-check: this check is never made");
+    }
+
+    @Test
+    void quic_is_mentioned_only_if_the_proxy_takes_udp() {
+        assertThat(file.notes()).anyMatch(note -> note.contains("QUIC"));
+        assertThat(ConfigFile.read(FILE.replace(":listen {", ":listen {:protocols [:tcp] "), "tls.edn")
+                        .notes())
+                .noneMatch(note -> note.contains("QUIC"));
+    }
+
+    @Test
+    void another_spelling_is_no_change_and_another_name_is() {
+        assertThat(changesTo("A.Example.")).isEmpty();
+        assertThat(changesTo("b.example"))
+                .extracting(Change::path)
+                .containsExactly("proxies[https].sni-routes[b.example]", "proxies[https].sni-routes[a.example]");
+    }
+
+    private List<Change> changesTo(String name) {
+        return Changes.between(file.desired(), ConfigFile.parse(FILE.replace("a.example", name), "tls.edn"));
+    }
+
+    @Test
+    void the_first_route_without_room_is_named() {
+        Proxy one = file.runnable().proxies().getFirst();
+        Proxy many = one.withSniRoutes(
+                Collections.nCopies(SniRoute.MAX_ROUTES, one.sniRoutes().getFirst()));
+        assertThat(RunConditions.violated(
+                        new Desired(List.of(many, one, one), file.desired().settings()), Lines.NONE))
+                .extracting(ConfigError::path)
+                .containsExactly("proxies[1].sni-routes[0]");
+    }
+}
