@@ -4,6 +4,7 @@ import io.weir.dataplane.Counters;
 import io.weir.dataplane.Counters.TargetCounts;
 import io.weir.dataplane.Reason;
 import io.weir.stats.DataPathCounts;
+import io.weir.stats.HelloOutcome;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -57,5 +58,10 @@ final class KernelCounts implements DataPathCounts {
     @Override
     public long eventsLost() {
         return counters.eventsLost();
+    }
+
+    @Override
+    public Map<Integer, Map<HelloOutcome, Long>> hellos() {
+        return counters.hellos();
     }
 }

@@ -13,6 +13,7 @@ import io.weir.api.Operations;
 import io.weir.api.Proxies;
 import io.weir.api.RateLimiting;
 import io.weir.api.Routes;
+import io.weir.api.SniRoutes;
 import io.weir.api.Stats;
 import io.weir.checks.TargetProbes;
 import io.weir.cli.Version;
@@ -241,6 +242,11 @@ public final class LoadBalancer implements Operations {
     @Override
     public Routes routes(String proxy) {
         return operations.routes(proxy);
+    }
+
+    @Override
+    public SniRoutes sniRoutes(String proxy) {
+        return operations.sniRoutes(proxy);
     }
 
     @Override

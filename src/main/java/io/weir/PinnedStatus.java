@@ -1,8 +1,10 @@
 package io.weir;
 
 import io.weir.cli.StatusView;
+import io.weir.cli.StatusView.HelloView;
 import io.weir.cli.StatusView.InterfaceView;
 import io.weir.cli.StatusView.ListenerView;
+import io.weir.cli.StatusView.SniRouteView;
 import io.weir.cli.StatusView.TargetView;
 import io.weir.cli.StatusView.VerdictView;
 import io.weir.cli.StatusView.VolumeView;
@@ -18,8 +20,10 @@ import io.weir.model.IpAddress.Family;
 import io.weir.model.PortRange;
 import io.weir.reload.ReloadRecord;
 import io.weir.reload.RunningConfig;
+import io.weir.stats.HelloOutcome;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -27,6 +31,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** Reads the status of a pinned data path from its maps, for {@code weir status}. */
@@ -45,10 +50,13 @@ final class PinnedStatus {
                 .map(of -> new VerdictView(
                         of.getKey().verdict().text(), of.getKey().text(), of.getValue()))
                 .toList();
+        Map<Integer, List<String>> sniListeners = sniListeners(image, elsewhere.isEmpty());
         return new StatusView(
                 interfaces,
                 elsewhere,
                 listeners(image, elsewhere.isEmpty()),
+                sniRoutes(image, sniListeners),
+                hellos(counters, sniListeners),
                 targets(image, counters),
                 verdicts,
                 0,
@@ -74,9 +82,50 @@ final class PinnedStatus {
                 .map(entry -> new ListenerView(
                         place(entry.getKey(), isHere) + ":" + entry.getValue(),
                         entry.getKey().protocol().name().toLowerCase(Locale.ROOT),
-                        shares(image, Objects.requireNonNull(image.services().get(entry.getKey())))))
+                        shares(
+                                image,
+                                Objects.requireNonNull(image.services().get(entry.getKey()))
+                                        .group())))
                 .sorted(Comparator.comparing(ListenerView::address).thenComparing(ListenerView::protocol))
                 .toList();
+    }
+
+    /** The addresses of listeners that read hellos, by the number of their proxy. */
+    private static Map<Integer, List<String>> sniListeners(Image image, boolean isHere) {
+        Map<Integer, List<String>> addresses = new TreeMap<>();
+        ranges(image.services()).forEach((key, ports) -> {
+            Service service = Objects.requireNonNull(image.services().get(key));
+            if (service.flags().contains(Image.ServiceFlag.SNI)) {
+                addresses
+                        .computeIfAbsent(service.proxy(), _ -> new ArrayList<>())
+                        .add(place(key, isHere) + ":" + ports);
+            }
+        });
+        addresses.replaceAll((_, ofProxy) -> ofProxy.stream().sorted().toList());
+        return addresses;
+    }
+
+    private static List<SniRouteView> sniRoutes(Image image, Map<Integer, List<String>> listeners) {
+        Map<Integer, SortedMap<String, Double>> byGroup = new HashMap<>();
+        List<SniRouteView> views = new ArrayList<>();
+        image.routes().forEach((match, route) -> {
+            List<String> addresses = listeners.get(match.proxy());
+            if (addresses != null && match instanceof Image.SniKey key) {
+                views.add(new SniRouteView(
+                        addresses, key.name(), byGroup.computeIfAbsent(route.group(), group -> shares(image, group))));
+            }
+        });
+        views.sort(Comparator.comparing((SniRouteView view) -> view.listeners().getFirst())
+                .thenComparing(SniRouteView::sniHostname));
+        return views;
+    }
+
+    private static List<HelloView> hellos(Counters counters, Map<Integer, List<String>> listeners) {
+        Map<Integer, Map<HelloOutcome, Long>> counted = counters.hellos();
+        List<HelloView> views = new ArrayList<>();
+        listeners.forEach((proxy, addresses) -> counted.getOrDefault(proxy, Map.of())
+                .forEach((outcome, count) -> views.add(new HelloView(addresses, outcome.text(), count))));
+        return views.stream().filter(view -> view.connections() > 0).toList();
     }
 
     /** The ports of each listener, by its first key: a range has several keys. */
@@ -110,10 +159,10 @@ final class PinnedStatus {
     }
 
     /** The share of each target in percent, separately for IPv4 and IPv6 clients. */
-    private static Map<String, Double> shares(Image image, Service service) {
-        Map<String, Double> shares = new TreeMap<>();
+    private static SortedMap<String, Double> shares(Image image, int group) {
+        SortedMap<String, Double> shares = new TreeMap<>();
         for (Family family : Family.values()) {
-            Optional.ofNullable(image.groups().get(new GroupKey(service.group(), family)))
+            Optional.ofNullable(image.groups().get(new GroupKey(group, family)))
                     .flatMap(slice -> Optional.ofNullable(image.slots().get(slice)))
                     .ifPresent(slots -> addShares(image, slots, shares));
         }

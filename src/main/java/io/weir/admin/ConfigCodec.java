@@ -6,6 +6,7 @@ import io.weir.model.HealthCheck;
 import io.weir.model.Listen;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
+import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
 import java.util.Map;
 
@@ -28,12 +29,20 @@ public interface ConfigCodec {
 
     Map<String, Object> tree(SourceRoute route);
 
+    Map<String, Object> tree(SniRoute route);
+
     Proxy proxy(Object tree, Settings settings);
 
     /** @param listen of the proxy that gets the route */
     SourceRoute sourceRoute(Object tree, Settings settings, Listen listen);
 
     SourceRoute.Source source(String text);
+
+    /** @param listen of the proxy that gets the route */
+    SniRoute sniRoute(Object tree, Settings settings, Listen listen);
+
+    /** The name of an SNI route, normalised. */
+    String sniHostname(String text);
 
     /** @param listen of the proxy that gets the targets */
     Group group(Object tree, Settings settings, Listen listen);

@@ -39,6 +39,7 @@ final class Dashboard {
             "confirm.js",
             "dom.js",
             "events.js",
+            "hellos.js",
             "main.js",
             "model.js",
             "path.js",

@@ -1,39 +1,121 @@
 package io.weir.admin;
 
+import io.weir.admin.Views.SniRouteView;
+import io.weir.model.Group;
+import io.weir.model.Listen;
+import io.weir.model.SniRoute;
 import java.util.List;
 
-/** The paths of SNI routes. This version does not support them, and says so instead of answering 404. */
+/** The SNI routes of a proxy. */
 final class SniRoutes {
 
+    private static final String ALL = "proxies/{name}/sni-routes";
+    private static final String ONE = ALL + "/{hostname}";
+
     private final ManagedNode node;
+    private final Views views;
 
     SniRoutes(ManagedNode node) {
         this.node = node;
+        this.views = new Views(node.config());
     }
 
     List<Route> routes() {
+        String hostname = "of the route, in any spelling that the configuration takes";
         return List.of(
-                Route.get("proxies/{name}/sni-routes", "The SNI routes of a proxy: none in this version")
+                Route.get(ALL, "The SNI routes of a proxy")
                         .with("name", "of the proxy")
-                        .answers(new Shape.ListOf(Shape.config("SniRoute")))
-                        .by(request -> {
-                            ProxyRoutes.require(node, request.path("name"));
-                            return Answer.ok(List.of());
-                        }),
-                Route.post("proxies/{name}/sni-routes", "Add an SNI route: refused in this version")
+                        .answers(Shape.listOf(SniRouteView.class))
+                        .by(this::list),
+                Route.post(ALL, "Add an SNI route")
                         .with("name", "of the proxy")
                         .takes(Shape.config("SniRoute"))
-                        .creates(Shape.config("SniRoute"))
-                        .by(this::refuse),
-                Route.delete("proxies/{name}/sni-routes/{hostname}", "Remove an SNI route: refused in this version")
+                        .creates(Shape.of(SniRouteView.class))
+                        .by(this::add),
+                Route.get(ONE, "One SNI route")
                         .with("name", "of the proxy")
-                        .with("hostname", "of the route")
-                        .by(this::refuse));
+                        .with("hostname", hostname)
+                        .answers(Shape.of(SniRouteView.class))
+                        .by(request -> Answer.ok(addressed(request))),
+                Route.put(ONE, "Replace an SNI route in one step")
+                        .with("name", "of the proxy")
+                        .with("hostname", hostname)
+                        .takes(Shape.config("SniRoute"))
+                        .answers(Shape.of(SniRouteView.class))
+                        .by(this::replace),
+                Route.delete(ONE, "Remove an SNI route")
+                        .with("name", "of the proxy")
+                        .with("hostname", hostname)
+                        .by(this::remove),
+                Route.put(ONE + "/targets", "Give an SNI route other targets or weights")
+                        .with("name", "of the proxy")
+                        .with("hostname", hostname)
+                        .takes(Shape.config("Targets"))
+                        .answers(Shape.of(SniRouteView.class))
+                        .by(this::replaceTargets));
     }
 
-    private Answer refuse(Request request) {
-        ProxyRoutes.require(node, request.path("name"));
-        throw new Refusal(
-                422, "unsupported", "this version has no SNI routes; use source routes, or a proxy for each name");
+    private Answer list(Request request) {
+        return Answer.ok(ProxyRoutes.require(node, request.path("name")).sniRoutes().stream()
+                .map(views::of)
+                .toList());
+    }
+
+    private Answer add(Request request) {
+        String proxy = request.path("name");
+        SniRoute route = sent(request);
+        node.operations().sniRoutes(proxy).add(route);
+        return Answer.created(
+                find(proxy, route.hostname()), Route.API + "proxies/" + proxy + "/sni-routes/" + route.hostname());
+    }
+
+    private Answer replace(Request request) {
+        String hostname = addressed(request).sniHostname();
+        SniRoute route = sent(request);
+        if (!route.hostname().equals(hostname)) {
+            throw Refusal.invalid(
+                    "sni-hostname", "the path names " + hostname + "; write that, or add a route for the other name");
+        }
+        node.operations().sniRoutes(request.path("name")).replace(route);
+        return Answer.ok(addressed(request));
+    }
+
+    private Answer replaceTargets(Request request) {
+        String hostname = addressed(request).sniHostname();
+        Group group = node.config().group(request.body(), ProxyRoutes.settings(node), listen(request));
+        node.operations().sniRoutes(request.path("name")).replaceTargets(hostname, group);
+        return Answer.ok(addressed(request));
+    }
+
+    private Answer remove(Request request) {
+        String hostname = addressed(request).sniHostname();
+        node.operations().sniRoutes(request.path("name")).remove(hostname);
+        return Answer.done("the route for " + hostname + " is removed; established connections go on");
+    }
+
+    private Listen listen(Request request) {
+        return ProxyRoutes.require(node, request.path("name")).proxy().listen();
+    }
+
+    /** The route in the body. */
+    private SniRoute sent(Request request) {
+        Listen listen = listen(request);
+        return node.config().sniRoute(request.body(), ProxyRoutes.settings(node), listen);
+    }
+
+    /** The route that the path names. */
+    private SniRouteView addressed(Request request) {
+        String proxy = request.path("name");
+        ProxyRoutes.require(node, proxy);
+        return find(proxy, node.config().sniHostname(request.path("hostname")));
+    }
+
+    private SniRouteView find(String proxy, String hostname) {
+        return ProxyRoutes.require(node, proxy).sniRoutes().stream()
+                .filter(status -> status.route().hostname().equals(hostname))
+                .findFirst()
+                .map(views::of)
+                .orElseThrow(() ->
+                        new Refusal(404, "unknown-route", "proxy '" + proxy + "' has no SNI route for " + hostname));
     }
 }

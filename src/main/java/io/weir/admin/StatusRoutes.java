@@ -3,14 +3,15 @@ package io.weir.admin;
 import io.weir.admin.EventStreams.StreamsView;
 import io.weir.admin.Route.Access;
 import io.weir.admin.Views.InterfaceView;
+import io.weir.api.Stats;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.stats.DataPathCounts.Verdict;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** Liveness, readiness and status of the node. */
 final class StatusRoutes {
@@ -24,6 +25,7 @@ final class StatusRoutes {
     private final ManagedNode node;
     private final EventStreams events;
     private final SharedReading<List<Verdict>> verdicts;
+    private final SharedReading<List<HelloView>> hellos;
     private final SharedReading<List<String>> obstacles;
     private final long started = System.nanoTime();
 
@@ -31,6 +33,7 @@ final class StatusRoutes {
         this.node = node;
         this.events = events;
         this.verdicts = new SharedReading<>(node.stats()::verdicts, OLDEST_VERDICTS, System::nanoTime);
+        this.hellos = new SharedReading<>(() -> hellos(node.stats()), OLDEST_VERDICTS, System::nanoTime);
         this.obstacles = new SharedReading<>(node.obstacles(), OLDEST_OBSTACLES, System::nanoTime);
     }
 
@@ -58,6 +61,7 @@ final class StatusRoutes {
      * @param errors number of errors since the start
      * @param verdicts packets that were not plainly forwarded, by verdict and reason, without zeros; at most a tenth of a second
      *     old
+     * @param hellos what TLS hellos led to, without zeros; as old as the verdicts
      * @param vips VRRP roles of this node, from keepalived
      * @param obstacles settings of the host that stop traffic, and how to correct them; at most half a minute old
      * @param events readers of {@code GET events}
@@ -76,9 +80,13 @@ final class StatusRoutes {
             Optional<String> lastError,
             long errors,
             List<Verdict> verdicts,
+            List<HelloView> hellos,
             List<VipView> vips,
             List<String> obstacles,
             StreamsView events) {}
+
+    /** @param outcome as in {@code lb_tls_hellos_total} */
+    record HelloView(String proxyName, String outcome, long connections) {}
 
     /**
      * @param instance keepalived's name for it
@@ -148,9 +156,18 @@ final class StatusRoutes {
                 snapshot.lastError(),
                 snapshot.errors(),
                 verdicts.get().stream().filter(verdict -> verdict.packets() > 0).toList(),
+                hellos.get(),
                 vips(),
                 obstacles.get(),
                 events.view());
+    }
+
+    private static List<HelloView> hellos(Stats stats) {
+        List<HelloView> views = new ArrayList<>();
+        stats.hellos()
+                .forEach((proxy, outcomes) ->
+                        outcomes.forEach((outcome, count) -> views.add(new HelloView(proxy, outcome.text(), count))));
+        return views.stream().filter(view -> view.connections() > 0).toList();
     }
 
     private List<VipView> vips() {
@@ -164,8 +181,6 @@ final class StatusRoutes {
     }
 
     private static long targets(ProxyStatus proxy) {
-        return Stream.concat(Stream.of(proxy.targets()), proxy.routes().stream().map(route -> route.targets()))
-                .mapToLong(List::size)
-                .sum();
+        return proxy.groups().mapToLong(List::size).sum();
     }
 }

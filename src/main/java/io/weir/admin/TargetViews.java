@@ -5,20 +5,23 @@ import io.weir.api.DrainReport;
 import io.weir.api.TargetHealth;
 import io.weir.engine.CircuitStatus;
 import io.weir.engine.DrainStatus;
+import io.weir.engine.GroupName;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.Snapshot.RouteStatus;
+import io.weir.engine.Snapshot.SniRouteStatus;
 import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.model.Endpoint;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
+import io.weir.model.SourceRoute.Source;
 import io.weir.policy.HealthTrack;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /** Health, drains and circuits of targets as JSON. */
 final class TargetViews {
@@ -28,7 +31,8 @@ final class TargetViews {
     /**
      * @param targetId its address and port; its name and port while the name has no address
      * @param destination as configured
-     * @param source source of its route; null: a default target
+     * @param source of its source route, else null
+     * @param sniHostname of its SNI route, else null
      * @param status result of the checks; unknown counts as healthy
      * @param forced the operator's override; null: none
      * @param lastError of the last failed check
@@ -40,6 +44,7 @@ final class TargetViews {
             String targetId,
             String destination,
             Optional<String> source,
+            Optional<String> sniHostname,
             HealthTrack.Status status,
             Optional<Boolean> forced,
             String lastError,
@@ -95,31 +100,36 @@ final class TargetViews {
         List<TargetStatus> targets = proxy.allTargets().toList();
         return new HealthView(
                 proxy.proxy().name(),
-                Stream.concat(
-                                proxy.targets().stream().map(target -> view(proxy, Optional.empty(), target, health)),
-                                proxy.routes().stream()
-                                        .flatMap(route -> route.targets().stream()
-                                                .map(target ->
-                                                        view(proxy, Optional.of(source(route)), target, health))))
-                        .toList(),
+                views(proxy, health),
                 targets.stream().map(target -> target.target().weight()).toList(),
                 targets.stream().map(TargetStatus::weight).toList());
     }
 
-    private static String source(RouteStatus route) {
-        return route.route().source().text();
+    private static List<TargetHealthView> views(ProxyStatus proxy, Map<ProxyTarget, TargetHealth> health) {
+        String name = proxy.proxy().name();
+        List<TargetHealthView> views = new ArrayList<>();
+        proxy.targets().forEach(target -> views.add(view(new GroupName(name, Optional.empty()), target, health)));
+        for (RouteStatus route : proxy.routes()) {
+            GroupName group = new GroupName(name, Optional.of(route.route().source()));
+            route.targets().forEach(target -> views.add(view(group, target, health)));
+        }
+        for (SniRouteStatus route : proxy.sniRoutes()) {
+            GroupName group = GroupName.of(name, route.route());
+            route.targets().forEach(target -> views.add(view(group, target, health)));
+        }
+        return views;
     }
 
-    private static TargetHealthView view(
-            ProxyStatus proxy, Optional<String> source, TargetStatus status, Map<ProxyTarget, TargetHealth> health) {
-        Optional<TargetHealth> known = status.endpoint()
-                .map(endpoint -> health.get(new ProxyTarget(proxy.proxy().name(), endpoint)));
+    private static TargetHealthView view(GroupName group, TargetStatus status, Map<ProxyTarget, TargetHealth> health) {
+        Optional<TargetHealth> known =
+                status.endpoint().map(endpoint -> health.get(new ProxyTarget(group.proxy(), endpoint)));
         return new TargetHealthView(
                 status.endpoint()
                         .map(Endpoint::toString)
                         .orElse(status.target().destination().text()),
                 status.target().destination().text(),
-                source,
+                group.route().map(Source::text),
+                group.serverName(),
                 known.map(TargetHealth::status).orElse(HealthTrack.Status.UNKNOWN),
                 known.flatMap(TargetHealth::forced),
                 known.map(TargetHealth::error).orElse(""),

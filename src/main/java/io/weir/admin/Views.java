@@ -5,6 +5,7 @@ import io.weir.engine.Snapshot.HookStatus;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.Snapshot.Purpose;
 import io.weir.engine.Snapshot.RouteStatus;
+import io.weir.engine.Snapshot.SniRouteStatus;
 import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.model.Settings.XdpMode;
 import java.util.List;
@@ -39,6 +40,13 @@ final class Views {
             List<TargetView> targets) {}
 
     /**
+     * @param sniHostname as clients send it
+     * @param config in the form that POST takes
+     */
+    record SniRouteView(
+            String sniHostname, @ConfigShape("SniRoute") JsonNode config, List<TargetView> targets) {}
+
+    /**
      * @param config in the form that POST takes
      * @param targets of the default target
      */
@@ -46,7 +54,8 @@ final class Views {
             String name,
             @ConfigShape("Proxy") JsonNode config,
             List<TargetView> targets,
-            List<SourceRouteView> sourceRoutes) {}
+            List<SourceRouteView> sourceRoutes,
+            List<SniRouteView> sniRoutes) {}
 
     /**
      * @param mode the mode of the data path; null: not attached
@@ -59,7 +68,13 @@ final class Views {
                 status.proxy().name(),
                 Json.node(codec.tree(status.proxy())),
                 targets(status.targets()),
-                status.routes().stream().map(this::of).toList());
+                status.routes().stream().map(this::of).toList(),
+                status.sniRoutes().stream().map(this::of).toList());
+    }
+
+    SniRouteView of(SniRouteStatus status) {
+        return new SniRouteView(
+                status.route().hostname(), Json.node(codec.tree(status.route())), targets(status.targets()));
     }
 
     SourceRouteView of(RouteStatus status) {

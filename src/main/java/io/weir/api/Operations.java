@@ -1,7 +1,13 @@
 package io.weir.api;
 
+import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot;
+import io.weir.engine.Snapshot.SniRouteStatus;
 import io.weir.model.Desired;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 
 /**
  * The operations of a running load balancer. Each change blocks until the data path has it. No change disturbs established
@@ -27,6 +33,26 @@ public interface Operations extends AutoCloseable {
 
     /** The source routes of a proxy. Each operation on them checks that the proxy exists. */
     Routes routes(String proxy);
+
+    /**
+     * The SNI routes of a proxy. Each operation on them checks that the proxy exists. The default is for programs that implemented
+     * this interface before it had the method: it refuses with UNSUPPORTED.
+     */
+    default SniRoutes sniRoutes(String proxy) {
+        throw new RefusedException(
+                RefusedException.Reason.UNSUPPORTED, getClass().getName() + " does not implement sniRoutes");
+    }
+
+    /** The SNI routes of all proxies that have some, by the proxy's name, in the order of the configuration. */
+    default Map<String, List<SniRouteStatus>> allSniRoutes() {
+        Map<String, List<SniRouteStatus>> all = new LinkedHashMap<>();
+        for (Snapshot.ProxyStatus status : status().proxies()) {
+            if (!status.sniRoutes().isEmpty()) {
+                all.put(status.proxy().name(), status.sniRoutes());
+            }
+        }
+        return Collections.unmodifiableMap(all);
+    }
 
     /** The interfaces that the data path is attached to. */
     Interfaces interfaces();

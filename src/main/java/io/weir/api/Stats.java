@@ -9,6 +9,7 @@ import io.weir.stats.DataPathCounts.Table;
 import io.weir.stats.DataPathCounts.Traffic;
 import io.weir.stats.DataPathCounts.Verdict;
 import io.weir.stats.FlowEvent;
+import io.weir.stats.HelloOutcome;
 import io.weir.stats.Latencies.TargetLatencies;
 import java.util.List;
 import java.util.Map;
@@ -66,6 +67,14 @@ public interface Stats {
 
     /** Packets that were not plainly forwarded, by reason, since the data path was loaded. */
     List<Verdict> verdicts();
+
+    /**
+     * What TLS hellos led to: each outcome of each proxy with SNI routes, by its name. A count that falls has restarted. The default
+     * is for programs that implemented this interface before it had the method.
+     */
+    default Map<String, Map<HelloOutcome, Long>> hellos() {
+        return Map.of();
+    }
 
     /** Entries and capacity of the data path's tables, by name. */
     Map<String, Table> tables();

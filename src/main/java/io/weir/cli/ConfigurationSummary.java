@@ -27,8 +27,13 @@ final class ConfigurationSummary {
         return desired.proxies().stream()
                 .map(proxy ->
                         proxy.name() + " on " + String.join("+", proxy.listen().interfaces()) + " "
-                                + address(proxy.listen()) + ":" + proxy.listen().portsText())
+                                + address(proxy.listen()) + ":" + proxy.listen().portsText() + sniRoutes(proxy))
                 .collect(Collectors.joining(", "));
+    }
+
+    private static String sniRoutes(Proxy proxy) {
+        int routes = proxy.sniRoutes().size();
+        return routes == 0 ? "" : " with " + routes + (routes == 1 ? " SNI route" : " SNI routes");
     }
 
     /**

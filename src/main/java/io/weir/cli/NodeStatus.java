@@ -38,6 +38,7 @@ record NodeStatus(String url, JsonNode general, JsonNode targets, JsonNode circu
         json.set("circuits", circuits);
         json.set("drains", drains);
         json.set("verdicts", node.remove("verdicts"));
+        json.set("hellos", node.has("hellos") ? node.remove("hellos") : json.arrayNode()); // earlier versions have none
         json.set("obstacles", node.remove("obstacles"));
         json.set("node", node);
         return json;
@@ -59,6 +60,7 @@ record NodeStatus(String url, JsonNode general, JsonNode targets, JsonNode circu
         printTargets(out);
         printCircuits(out);
         printDrains(out);
+        printHellos(out);
         printVerdicts(out);
     }
 
@@ -133,6 +135,19 @@ record NodeStatus(String url, JsonNode general, JsonNode targets, JsonNode circu
         if (!shown.isEmpty()) {
             out.println();
             DrainRows.print(shown, out);
+        }
+    }
+
+    private void printHellos(PrintWriter out) {
+        JsonNode hellos = general.path("hellos");
+        if (!hellos.isEmpty()) {
+            out.println();
+            Table table = new Table("TLS HELLOS OF", "OUTCOME", "CONNECTIONS");
+            hellos.forEach(hello -> table.row(
+                    hello.path("proxy-name").asText(),
+                    hello.path("outcome").asText(),
+                    hello.path("connections").asLong()));
+            table.print(out);
         }
     }
 

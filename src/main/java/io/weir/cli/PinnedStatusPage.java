@@ -2,6 +2,7 @@ package io.weir.cli;
 
 import java.io.PrintWriter;
 import java.util.Locale;
+import java.util.Map;
 import java.util.stream.Collectors;
 
 /** Prints the status of a pinned data path. */
@@ -15,8 +16,10 @@ final class PinnedStatusPage {
         out.println();
         Table listeners = new Table("LISTENER", "PROTOCOL", "TARGETS");
         status.listeners()
-                .forEach(listener -> listeners.row(listener.address(), listener.protocol(), shares(listener)));
+                .forEach(
+                        listener -> listeners.row(listener.address(), listener.protocol(), shares(listener.targets())));
         listeners.printWrapped(out);
+        printSniRoutes(status, out);
         out.println();
         Table targets = new Table("TARGET", "ACTIVE", "CONNECTIONS", "BYTES TO", "BYTES FROM");
         status.targets()
@@ -27,6 +30,7 @@ final class PinnedStatusPage {
                         target.volume().bytesToTarget(),
                         target.volume().bytesToClient()));
         targets.print(out);
+        printHellos(status, out);
         if (!status.verdicts().isEmpty()) {
             out.println();
             Table verdicts = new Table("NOT PLAINLY FORWARDED", "VERDICT", "PACKETS");
@@ -46,8 +50,28 @@ final class PinnedStatusPage {
         interfaces.print(out);
     }
 
-    private static String shares(StatusView.ListenerView listener) {
-        return listener.targets().entrySet().stream()
+    private static void printSniRoutes(StatusView status, PrintWriter out) {
+        if (!status.sniRoutes().isEmpty()) {
+            out.println();
+            Table table = new Table("LISTENER", "SERVER NAME", "TARGETS");
+            for (StatusView.SniRouteView route : status.sniRoutes()) {
+                table.row(String.join(",", route.listeners()), route.sniHostname(), shares(route.targets()));
+            }
+            table.printWrapped(out);
+        }
+    }
+
+    private static void printHellos(StatusView status, PrintWriter out) {
+        if (!status.hellos().isEmpty()) {
+            out.println();
+            Table table = new Table("TLS HELLOS OF", "OUTCOME", "CONNECTIONS");
+            status.hellos().forEach(of -> table.row(String.join(",", of.listeners()), of.outcome(), of.connections()));
+            table.print(out);
+        }
+    }
+
+    private static String shares(Map<String, Double> targets) {
+        return targets.entrySet().stream()
                 .map(share -> String.format(Locale.ROOT, "%s %.1f%%", share.getKey(), share.getValue()))
                 .collect(Collectors.joining(", "));
     }

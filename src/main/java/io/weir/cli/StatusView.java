@@ -14,6 +14,8 @@ import java.util.TreeMap;
  * @param interfaces where the data path is attached
  * @param elsewhere a message if it is attached in another network namespace, with the way to get there
  * @param listeners the addresses that it serves
+ * @param sniRoutes by listener and name
+ * @param hellos what TLS hellos led to; outcomes without connections are left out
  * @param targets the targets that it forwards to
  * @param verdicts packets that were not plainly forwarded; reasons without packets are left out
  * @param lostFlows always 0: expiry cannot lose a connection. Stays for programs that read it
@@ -23,6 +25,8 @@ public record StatusView(
         List<InterfaceView> interfaces,
         @JsonIgnore Optional<String> elsewhere,
         List<ListenerView> listeners,
+        List<SniRouteView> sniRoutes,
+        List<HelloView> hellos,
         List<TargetView> targets,
         List<VerdictView> verdicts,
         long lostFlows,
@@ -31,6 +35,8 @@ public record StatusView(
     public StatusView {
         interfaces = List.copyOf(interfaces);
         listeners = List.copyOf(listeners);
+        sniRoutes = List.copyOf(sniRoutes);
+        hellos = List.copyOf(hellos);
         targets = List.copyOf(targets);
         verdicts = List.copyOf(verdicts);
         obstacles = List.copyOf(obstacles);
@@ -72,4 +78,13 @@ public record StatusView(
 
     /** @param verdict what happened to the packets */
     public record VerdictView(String verdict, String reason, long packets) {}
+
+    /**
+     * @param listeners addresses of its proxy, whose name the maps do not have
+     * @param targets share of new connections in percent, by target
+     */
+    public record SniRouteView(List<String> listeners, String sniHostname, SortedMap<String, Double> targets) {}
+
+    /** @param listeners addresses of the proxy */
+    public record HelloView(List<String> listeners, String outcome, long connections) {}
 }

@@ -91,6 +91,9 @@ final class TargetRows {
 
     private static String group(JsonNode target) {
         String proxy = target.path("proxy-name").asText();
+        if (target.path("sni-hostname").isTextual()) {
+            return proxy + ", server name " + target.path("sni-hostname").asText();
+        }
         return target.path("source").isTextual()
                 ? proxy + ", clients from " + target.path("source").asText()
                 : proxy;

@@ -8,6 +8,7 @@ import io.weir.libbpf.Cpus;
 import io.weir.stats.DataPathCounts.Connections;
 import io.weir.stats.DataPathCounts.Place;
 import io.weir.stats.DataPathCounts.Table;
+import io.weir.stats.HelloOutcome;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -151,6 +152,21 @@ public final class Counters {
                     "flows", new Table(2 * expiry.flows(), 2L * settings.full()),
                     "half_open_flows", new Table(expiry.halfOpen(), places));
         }
+    }
+
+    /** What TLS hellos led to, by the number of the proxy. Proxies that never had one are absent. */
+    public Map<Integer, Map<HelloOutcome, Long>> hellos() {
+        Map<Integer, Map<HelloOutcome, Long>> counts = new HashMap<>();
+        BpfMap map = maps.apply(MapShape.HELLO_COUNTS);
+        HelloOutcome[] outcomes = HelloOutcome.values();
+        map.forEach((key, value) -> {
+            Map<HelloOutcome, Long> ofProxy = new EnumMap<>(HelloOutcome.class);
+            for (int i = 0; i < outcomes.length; i++) {
+                ofProxy.put(outcomes[i], sum(map, value, ServiceAbi.HelloCounts.OUTCOMES, i));
+            }
+            counts.put(key.get(JAVA_INT, 0), ofProxy);
+        });
+        return counts;
     }
 
     public Expiry expiry() {

@@ -44,6 +44,7 @@ public final class Metrics {
     private final HealthMetrics conditions;
     private final TrafficMetrics traffic;
     private final DataPathMetrics dataPath;
+    private final HelloMetrics hellos;
     private final ClusterMetrics cluster;
     private final Supplier<Map<String, Long>> refusedCalls;
 
@@ -73,6 +74,7 @@ public final class Metrics {
         this.conditions = new HealthMetrics(checks);
         this.traffic = new TrafficMetrics(snapshots, counts, answers);
         this.dataPath = new DataPathMetrics(counts);
+        this.hellos = new HelloMetrics(counts);
         this.cluster = new ClusterMetrics(cluster);
         this.refusedCalls = refusedCalls;
     }
@@ -98,6 +100,7 @@ public final class Metrics {
         families.addAll(traffic.of(snapshot, backends));
         families.addAll(conditions.of(snapshot, backends));
         families.addAll(dataPath.all());
+        families.add(hellos.of(snapshot));
         families.addAll(cluster.all());
         families.add(refused());
         return families;

@@ -113,9 +113,8 @@ final class NodeMetrics {
                 "hostname");
         for (ProxyStatus status : snapshot.proxies()) {
             TreeMap<String, Boolean> names = new TreeMap<>();
-            status.targets().forEach(target -> note(target, names));
+            status.allTargets().forEach(target -> note(target, names));
             status.routes().forEach(route -> {
-                route.targets().forEach(target -> note(target, names));
                 if (route.route().source() instanceof Source.Host host) {
                     names.merge(host.name(), !route.prefixes().isEmpty(), Boolean::logicalOr);
                 }

@@ -9,6 +9,7 @@ import io.weir.api.Operations;
 import io.weir.api.Proxies;
 import io.weir.api.RateLimiting;
 import io.weir.api.Routes;
+import io.weir.api.SniRoutes;
 import io.weir.engine.Notice.WeightsNotice;
 import io.weir.engine.RefusedException;
 import io.weir.engine.RefusedException.Reason;
@@ -16,6 +17,7 @@ import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.HookStatus;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.Snapshot.RouteStatus;
+import io.weir.engine.Snapshot.SniRouteStatus;
 import io.weir.engine.facts.Event;
 import io.weir.engine.loop.Engine;
 import io.weir.model.ControlPlane.Rate;
@@ -25,6 +27,7 @@ import io.weir.model.Destination;
 import io.weir.model.Group;
 import io.weir.model.IpAddress;
 import io.weir.model.Proxy;
+import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
 import io.weir.model.SourceRoute.Source;
 import io.weir.model.Subscription;
@@ -68,6 +71,11 @@ public final class EngineOperations implements Operations {
     @Override
     public Routes routes(String proxy) {
         return new EngineRoutes(proxy);
+    }
+
+    @Override
+    public SniRoutes sniRoutes(String proxy) {
+        return new EngineSniRoutes(proxy);
     }
 
     @Override
@@ -212,10 +220,49 @@ public final class EngineOperations implements Operations {
 
         @Override
         public List<RouteStatus> list() {
-            return engine.snapshot()
-                    .proxy(proxy)
-                    .orElseThrow(() -> new RefusedException(Reason.UNKNOWN_PROXY, "there is no proxy '" + proxy + "'"))
-                    .routes();
+            return require(proxy).routes();
+        }
+    }
+
+    private ProxyStatus require(String proxy) {
+        return engine.snapshot()
+                .proxy(proxy)
+                .orElseThrow(() -> new RefusedException(Reason.UNKNOWN_PROXY, "there is no proxy '" + proxy + "'"));
+    }
+
+    private final class EngineSniRoutes implements SniRoutes {
+        private final String proxy;
+
+        EngineSniRoutes(String proxy) {
+            this.proxy = proxy;
+        }
+
+        @Override
+        public void add(SniRoute route) {
+            resolve(names(route.group()));
+            commands.carryOut(new Event.AddSniRoute(proxy, route));
+        }
+
+        @Override
+        public void replace(SniRoute route) {
+            resolve(names(route.group()));
+            commands.carryOut(new Event.ReplaceSniRoute(proxy, route));
+        }
+
+        @Override
+        public void replaceTargets(String hostname, Group group) {
+            resolve(names(group));
+            commands.carryOut(new Event.ReplaceSniTargets(proxy, SniRoute.normalised(hostname), group));
+        }
+
+        @Override
+        public void remove(String hostname) {
+            commands.carryOut(new Event.RemoveSniRoute(proxy, SniRoute.normalised(hostname)));
+        }
+
+        @Override
+        public List<SniRouteStatus> list() {
+            return require(proxy).sniRoutes();
         }
     }
 

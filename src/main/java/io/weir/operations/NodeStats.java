@@ -3,6 +3,7 @@ package io.weir.operations;
 import io.weir.api.Connections;
 import io.weir.api.Operations;
 import io.weir.api.Stats;
+import io.weir.engine.Snapshot;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.Subscription;
@@ -13,7 +14,11 @@ import io.weir.stats.DataPathCounts.Table;
 import io.weir.stats.DataPathCounts.Verdict;
 import io.weir.stats.FlowEvent;
 import io.weir.stats.FlowStatistics;
+import io.weir.stats.HelloOutcome;
 import io.weir.stats.Latencies.TargetLatencies;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -51,6 +56,28 @@ public record NodeStats(Operations operations, FlowStatistics statistics, Connec
     @Override
     public List<Verdict> verdicts() {
         return counts.verdicts();
+    }
+
+    @Override
+    public Map<String, Map<HelloOutcome, Long>> hellos() {
+        return hellos(operations.status(), counts);
+    }
+
+    /** The data path's counts under the names of the proxies, as {@link Stats#hellos} has them. */
+    public static Map<String, Map<HelloOutcome, Long>> hellos(Snapshot snapshot, DataPathCounts counts) {
+        Map<Integer, Map<HelloOutcome, Long>> counted = counts.hellos();
+        Map<String, Map<HelloOutcome, Long>> named = new LinkedHashMap<>();
+        for (Snapshot.ProxyStatus status : snapshot.proxies()) {
+            if (!status.sniRoutes().isEmpty()) {
+                Map<HelloOutcome, Long> outcomes = new EnumMap<>(HelloOutcome.class);
+                for (HelloOutcome outcome : HelloOutcome.values()) {
+                    outcomes.put(outcome, 0L);
+                }
+                outcomes.putAll(counted.getOrDefault(status.number(), Map.of()));
+                named.put(status.proxy().name(), Collections.unmodifiableMap(outcomes));
+            }
+        }
+        return Collections.unmodifiableMap(named);
     }
 
     @Override

@@ -13,6 +13,7 @@ import io.weir.model.HealthCheck;
 import io.weir.model.Listen;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
+import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -44,6 +45,11 @@ public final class FileCodec implements ConfigCodec {
     }
 
     @Override
+    public Map<String, Object> tree(SniRoute route) {
+        return ConfigTree.of(route);
+    }
+
+    @Override
     public Proxy proxy(Object tree, Settings settings) {
         return checked(() -> ConfigParts.proxy(tree, settings));
     }
@@ -56,6 +62,16 @@ public final class FileCodec implements ConfigCodec {
     @Override
     public SourceRoute.Source source(String text) {
         return checked(() -> ConfigParts.source(text));
+    }
+
+    @Override
+    public SniRoute sniRoute(Object tree, Settings settings, Listen listen) {
+        return checked(() -> ConfigParts.sniRoute(tree, settings, listen));
+    }
+
+    @Override
+    public String sniHostname(String text) {
+        return checked(() -> ConfigParts.sniHostname(text));
     }
 
     @Override

@@ -65,4 +65,9 @@ public interface DataPathCounts {
 
     /** The number of events that were lost because the buffer was full. */
     long eventsLost();
+
+    /** What TLS hellos led to, by the number of the proxy. Proxies that never had one are absent. */
+    default Map<Integer, Map<HelloOutcome, Long>> hellos() {
+        return Map.of();
+    }
 }

@@ -159,7 +159,7 @@ class AdminApiTest {
                 "POST | /api/v1/rate-limits/backend | {\"requests-per-sec\": 1} | 422 | invalid",
                 "POST | /api/v1/rate-limits/target | {\"requests-per-sec\": 1, \"burst\": 1} | 404 | unknown-path",
                 "PUT | /api/v1/proxies/web/targets | {\"host\": \"a.example\"} | 422 | invalid",
-                "POST | /api/v1/proxies/web/sni-routes | {} | 422 | unsupported"
+                "POST | /api/v1/proxies/web/sni-routes | {} | 422 | invalid"
             })
     void what_cannot_be_done_is_refused_with_a_code(String method, String path, String body, int status, String code) {
         HttpResponse<String> response = rig.send(method, path, Optional.ofNullable(body));

@@ -159,19 +159,38 @@ class ContractTest {
                         api + "proxies/{name}/sni-routes",
                         api + "proxies/web/sni-routes",
                         "{\"sni-hostname\": \"a.example\", \"target\": " + target + "}",
-                        422),
+                        201),
+                new Call(
+                        "GET",
+                        api + "proxies/{name}/sni-routes/{hostname}",
+                        api + "proxies/web/sni-routes/a.example",
+                        "",
+                        200),
+                new Call(
+                        "PUT",
+                        api + "proxies/{name}/sni-routes/{hostname}",
+                        api + "proxies/web/sni-routes/a.example",
+                        "{\"sni-hostname\": \"a.example\", \"target\": " + target + "}",
+                        200),
+                new Call(
+                        "PUT",
+                        api + "proxies/{name}/sni-routes/{hostname}/targets",
+                        api + "proxies/web/sni-routes/a.example/targets",
+                        target,
+                        200),
                 new Call(
                         "DELETE",
                         api + "proxies/{name}/sni-routes/{hostname}",
                         api + "proxies/web/sni-routes/a.example",
                         "",
-                        422));
+                        200));
     }
 
     @Test
     void every_route_is_described_and_every_answer_has_its_schema() {
         Set<String> unused = new HashSet<>(described());
         rig.flows.add(3);
+        rig.routeByName();
         rig.cluster.join();
         for (Call call : CALLS) {
             assertThat(unused.remove(call.method() + " " + call.template()))
@@ -197,7 +216,6 @@ class ContractTest {
         assertThat(described()).containsExactlyInAnyOrderElementsOf(table);
     }
 
-    /** The manual does not list the paths that this version refuses. */
     @Test
     void each_path_stands_in_the_manual_and_each_of_the_manual_is_there() throws IOException {
         String page = Files.readString(Path.of("docs/admin-api.md"));
@@ -215,7 +233,7 @@ class ContractTest {
         }
         assertThat(rig.table().routes().stream()
                         .map(Route::path)
-                        .filter(path -> path.startsWith(Route.API) && !path.contains("sni-routes"))
+                        .filter(path -> path.startsWith(Route.API))
                         .map(path -> "/" + path.substring(Route.API.length()))
                         .distinct())
                 .containsExactlyInAnyOrderElementsOf(documented);

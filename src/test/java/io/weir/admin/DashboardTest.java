@@ -321,4 +321,23 @@ class DashboardTest {
                     .isLessThanOrEqualTo(width);
         }
     }
+
+    @Test
+    void an_sni_route_is_a_group_of_its_own_and_its_hellos_are_counted() {
+        openPage();
+        assertThat(browser.run("return document.querySelector('#hellos').hidden")
+                        .asBoolean())
+                .isTrue();
+
+        rig.routeByName();
+        fails("10.0.0.9:443", "connection refused");
+        browser.await("the failure is told", "document.querySelector('#problems').innerText.includes('refused')");
+        browser.await("the hellos are shown", "!document.querySelector('#hellos').hidden");
+
+        assertThat(browser.text("#problems")).contains("web, server name api.example.com: all targets fail");
+        assertThat(browser.text("#target-table"))
+                .contains("web, server name api.example.com", "web, clients of 192.168.0.0/16");
+        assertThat(browser.text("#hello-table")).contains("routed", "41", "No route has the name.");
+        assertThat(browser.complaints()).isEmpty();
+    }
 }

@@ -17,12 +17,16 @@ import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.Feed;
 import io.weir.model.Flow;
+import io.weir.model.Group;
 import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
 import io.weir.model.Protocol;
 import io.weir.model.ProxyTarget;
+import io.weir.model.SniRoute;
 import io.weir.model.Subscription;
+import io.weir.model.Target;
 import io.weir.operations.EngineOperations;
+import io.weir.operations.NodeStats;
 import io.weir.operations.Probes;
 import io.weir.operations.TrackedConnections;
 import io.weir.policy.VipRole;
@@ -31,6 +35,7 @@ import io.weir.probe.NameStatus;
 import io.weir.reload.FileCodec;
 import io.weir.stats.DataPathCounts;
 import io.weir.stats.FlowEvent;
+import io.weir.stats.HelloOutcome;
 import io.weir.stats.IndexLookup;
 import io.weir.stats.Latencies.TargetLatencies;
 import io.weir.stats.TrackedFlows;
@@ -115,6 +120,17 @@ public final class Rig implements AutoCloseable {
         admin = AdminServer.start(settings, node());
     }
 
+    /** Gives the proxy "web" a route for api.example.com to 10.0.0.9:443, and hellos: 41 routed, 2 of unknown names. */
+    public void routeByName() {
+        operations
+                .sniRoutes("web")
+                .add(new SniRoute(
+                        "api.example.com", new Group(List.of(Target.of(Endpoint.parse("10.0.0.9:443")))), false));
+        counted.hellos.put(
+                operations.status().proxies().getFirst().number(),
+                Map.of(HelloOutcome.ROUTED, 41L, HelloOutcome.UNKNOWN_NAME, 2L));
+    }
+
     /** Makes drains wait until these nodes have reported their connections. */
     public void waitFor(NodeId... peers) {
         engine.tell(new Event.PeerNews(
@@ -144,6 +160,11 @@ public final class Rig implements AutoCloseable {
         @Override
         public List<DataPathCounts.Verdict> verdicts() {
             return counted.verdicts();
+        }
+
+        @Override
+        public Map<String, Map<HelloOutcome, Long>> hellos() {
+            return NodeStats.hellos(operations.status(), counted);
         }
 
         @Override

@@ -149,6 +149,8 @@ final class FakeCommandServices implements CommandServices {
                 elsewhere.isPresent() ? List.of() : List.of(new StatusView.InterfaceView("eth0", "tc")),
                 elsewhere,
                 List.of(new StatusView.ListenerView("192.0.2.80:80", "tcp", Map.of("10.0.0.1:80", 100.0))),
+                List.of(),
+                List.of(),
                 List.of(new StatusView.TargetView("10.0.0.1:80", 20, new StatusView.VolumeView(1, 3, 300, 4, 4000))),
                 List.of(new StatusView.VerdictView("passed", "not_service", 7)),
                 0,

@@ -73,6 +73,18 @@ class NodeCommandsTest {
     }
 
     @Test
+    void status_shows_sni_routes_and_what_hellos_led_to() throws IOException {
+        rig.routeByName();
+
+        assertThat(run("status")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString())
+                .containsPattern("web, server name api.example.com\n.*\n  10.0.0.9:443 ")
+                .containsPattern("TLS HELLOS OF .*\nweb +routed +41\nweb +unknown_name +2\n\n");
+        assertThat(json("status", "--json").at("/hellos/0/connections").asLong())
+                .isEqualTo(41);
+    }
+
+    @Test
     void status_shows_each_target_with_its_weight_and_the_reason() {
         count();
         rig.operations.health().force("web", FIRST, false);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.weir.engine.DataplaneException;
 import io.weir.libbpf.Btf;
+import io.weir.stats.HelloOutcome;
 import io.weir.testing.Clang;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -97,6 +98,9 @@ class AbiCheckTest {
         Stream.of(FlowState.values()).forEach(state -> constants.put("FLOW_" + state, (long) state.ordinal()));
         Stream.of(Reason.values()).forEach(reason -> constants.put("REASON_" + reason, (long) reason.ordinal()));
         constants.put("REASON_COUNT", (long) Reason.values().length);
+        Stream.of(HelloOutcome.values())
+                .forEach(outcome -> constants.put("HELLO_" + outcome, (long) outcome.ordinal()));
+        constants.put("HELLO_OUTCOMES", (long) HelloOutcome.values().length);
         return constants;
     }
 

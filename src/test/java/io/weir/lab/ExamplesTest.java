@@ -6,6 +6,7 @@ import io.prometheus.client.CollectorRegistry;
 import io.prometheus.client.Counter;
 import io.weir.LoadBalancer;
 import io.weir.api.DrainReport;
+import io.weir.dataplane.PinnedDataplane;
 import io.weir.engine.DrainStatus;
 import io.weir.examples.AddressesExample;
 import io.weir.examples.CircuitsExample;
@@ -15,26 +16,38 @@ import io.weir.examples.DrainExample;
 import io.weir.examples.HealthExample;
 import io.weir.examples.MetricsExample;
 import io.weir.examples.ProxiesExample;
+import io.weir.examples.SniExample;
 import io.weir.examples.StartExample;
 import io.weir.examples.StatisticsExample;
 import io.weir.lab.Site.Frames;
 import io.weir.libbpf.NetworkNamespace;
+import io.weir.metrics.Exposition;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.Group;
 import io.weir.model.IpAddress;
+import io.weir.model.Listen;
 import io.weir.model.NodeId;
+import io.weir.model.Protocol;
+import io.weir.model.Proxy;
 import io.weir.model.SourceRoute;
 import io.weir.model.Target;
 import io.weir.stats.FlowEvent;
+import io.weir.stats.HelloOutcome;
 import io.weir.testing.LabTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -92,6 +105,21 @@ class ExamplesTest {
         }
     }
 
+    /** Only the beginning of a handshake: the servers speak no TLS. */
+    private static void sendHello(String name) throws Exception {
+        SSLEngine client = SSLContext.getDefault().createSSLEngine(name, 443);
+        client.setUseClientMode(true);
+        ByteBuffer hello = ByteBuffer.allocate(client.getSession().getPacketBufferSize());
+        client.wrap(ByteBuffer.allocate(0), hello);
+        site.client().in(() -> {
+            try (Socket socket = new Socket()) {
+                socket.connect(new InetSocketAddress(Site.VIP_V4, 443), 10_000);
+                socket.getOutputStream().write(hello.array(), 0, hello.position());
+                return null;
+            }
+        });
+    }
+
     /** The names of the servers that answer new connections. */
     private static List<String> answers(int connections) {
         List<String> names = new ArrayList<>();
@@ -121,6 +149,36 @@ class ExamplesTest {
         }
         assertThat(lb.proxies().find("api")).isEmpty();
         assertThat(answers(1)).hasSize(1);
+    }
+
+    @Test
+    void hellos_of_sni_routes_are_counted_everywhere_until_their_proxy_goes() throws Exception {
+        Listen listen =
+                new Listen(List.of("front"), 443, Optional.of(IpAddress.parse(Site.VIP_V4)), Set.of(Protocol.TCP));
+        Group group = new Group(List.of(Target.of(first())));
+        lb.proxies().add(new Proxy("https", listen, group, List.of(), List.of(), false, Optional.empty()));
+        try {
+            SniExample.route(lb, "https", first(), site.serverV4(2));
+            for (String name : List.of("a.example.com", "API.example.com", "example.com")) {
+                sendHello(name);
+            }
+            Await.until(
+                    "all hellos are counted",
+                    () -> Exposition.parse(lb.metrics()).sum("lb_tls_hellos_total") == 3);
+
+            assertThat(lb.stats().hellos().get("https"))
+                    .containsEntry(HelloOutcome.ROUTED, 2L)
+                    .containsEntry(HelloOutcome.UNKNOWN_NAME, 1L);
+            assertThat(String.join("\n", new Weir(site.balancer(), "examples").ask("status")))
+                    .containsPattern(":443 +\\*\\.example\\.com +\\S+ 70\\.0%,\\s+\\S+ 30\\.0%")
+                    .containsPattern(":443 +routed +2\n.*:443 +unknown_name +1");
+        } finally {
+            lb.proxies().remove("https");
+        }
+        try (PinnedDataplane pinned =
+                PinnedDataplane.open(site.lab().pins("examples")).orElseThrow()) {
+            assertThat(pinned.counters().hellos()).isEmpty();
+        }
     }
 
     @Test

@@ -13,6 +13,7 @@ import io.weir.policy.Circuit;
 import io.weir.policy.HealthTrack.Status;
 import io.weir.policy.VipRole;
 import io.weir.stats.CannedLatencies;
+import io.weir.stats.HelloOutcome;
 import io.weir.testing.CannedCluster;
 import io.weir.testing.FakeCounts;
 import io.weir.testing.Run;
@@ -44,6 +45,7 @@ class MetricsTest {
     private final CheckLatencies checks = new CheckLatencies();
     private Snapshot snapshot = new Snapshots()
             .proxy(1, "web", 1, ONE, TWO)
+            .sniRoute("api.example.com")
             .proxy(2, "guarded", 1, ONE)
             .proxyByName(3, "named", Snapshots.HOSTILE)
             .circuits(
@@ -107,6 +109,7 @@ class MetricsTest {
                         Map.entry("lb_circuit_breaker_state", "gauge"),
                         Map.entry("lb_circuit_breaker_error_rate", "gauge"),
                         Map.entry("lb_verdicts_total", "counter"),
+                        Map.entry("lb_tls_hellos_total", "counter"),
                         Map.entry("lb_table_entries", "gauge"),
                         Map.entry("lb_table_capacity", "gauge"),
                         Map.entry("lb_events_lost_total", "counter"),
@@ -350,5 +353,21 @@ class MetricsTest {
         cluster = CannedCluster.of(ClusterNode.State.ALIVE);
         Path file = Files.writeString(directory.resolve("metrics"), metrics.text(Format.PROMETHEUS));
         assertThat(Run.shell("promtool check metrics < " + file)).isEmpty();
+    }
+
+    @Test
+    void hellos_begin_at_zero_and_do_not_fall_when_their_proxy_gets_another_number() {
+        assertThat(metrics.text(Format.PROMETHEUS).lines())
+                .filteredOn(line -> line.startsWith("lb_tls_hellos_total"))
+                .hasSize(9)
+                .allMatch(line -> line.matches(".*\"web\".* 0(\\.0)?"));
+        counted.hellos.put(1, Map.of(HelloOutcome.NOT_TLS, 5L));
+        assertThat(read().value("lb_tls_hellos_total", "proxy_name", "web", "outcome", "not_tls"))
+                .isEqualTo(5);
+
+        snapshot = new Snapshots().proxy(4, "web", 1, ONE).sniRoute("a.example").done();
+        counted.hellos.put(4, Map.of(HelloOutcome.NOT_TLS, 2L));
+        assertThat(read().value("lb_tls_hellos_total", "proxy_name", "web", "outcome", "not_tls"))
+                .isEqualTo(7);
     }
 }

@@ -17,6 +17,7 @@ import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
 import io.weir.model.Settings;
 import io.weir.model.Settings.XdpMode;
+import io.weir.model.SniRoute;
 import io.weir.model.Target;
 import io.weir.policy.Circuit;
 import io.weir.policy.HealthTrack.Status;
@@ -57,6 +58,19 @@ public final class Snapshots {
     Snapshots proxyByName(int number, String name, String host) {
         Target target = new Target(new Destination.Named(host, 80, Duration.ofSeconds(30)), 100, Optional.empty());
         add(number, name, new Group(List.of(target)), List.of(status(target, Optional.empty(), 0)));
+        return this;
+    }
+
+    /** Gives the last proxy an SNI route to its default targets. */
+    Snapshots sniRoute(String hostname) {
+        ProxyStatus last = proxies.removeLast();
+        SniRoute route = new SniRoute(hostname, last.proxy().defaultGroup(), false);
+        proxies.add(new ProxyStatus(
+                last.proxy().withSniRoutes(List.of(route)),
+                last.number(),
+                last.targets(),
+                last.routes(),
+                List.of(new Snapshot.SniRouteStatus(route, last.targets()))));
         return this;
     }
 

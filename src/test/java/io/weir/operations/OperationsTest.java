@@ -7,6 +7,7 @@ import io.weir.api.InterruptedWaitException;
 import io.weir.api.Operations;
 import io.weir.api.Routes;
 import io.weir.engine.DataplaneException;
+import io.weir.engine.Notice;
 import io.weir.engine.RefusedException;
 import io.weir.engine.RefusedException.Reason;
 import io.weir.engine.Snapshot;
@@ -16,6 +17,7 @@ import io.weir.engine.image.Write;
 import io.weir.engine.loop.Engine;
 import io.weir.model.Cidr;
 import io.weir.model.Desired;
+import io.weir.model.Destination;
 import io.weir.model.Endpoint;
 import io.weir.model.Group;
 import io.weir.model.IpAddress;
@@ -23,16 +25,19 @@ import io.weir.model.Listen;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
+import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
 import io.weir.model.SourceRoute.Source;
 import io.weir.model.Target;
 import io.weir.testing.MemoryDataplane;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -212,5 +217,46 @@ class OperationsTest {
 
     private static Group group(String address) {
         return new Group(List.of(Target.of(Endpoint.of(address, 8080))));
+    }
+
+    @Test
+    void sni_routes_come_and_go_with_a_notice_and_their_targets_are_resolved() throws InterruptedException {
+        loadBalancer.proxies().add(proxy("api", 81));
+        Target named =
+                new Target(new Destination.Named("office.example", 443, Duration.ofSeconds(30)), 100, Optional.empty());
+        try (var notices = loadBalancer.proxies().subscribe(1)) {
+            loadBalancer.sniRoutes("web").add(new SniRoute("Faß.example", new Group(List.of(named)), false));
+            assertThat(notices.next(Duration.ofSeconds(10))).contains(new Notice.WeightsNotice("web"));
+        }
+
+        assertThat(loadBalancer.allSniRoutes()).containsOnlyKeys("web");
+        assertThat(loadBalancer
+                        .sniRoutes("web")
+                        .list()
+                        .getFirst()
+                        .targets()
+                        .getFirst()
+                        .endpoint())
+                .contains(Endpoint.of("192.0.2.7", 443));
+
+        loadBalancer.sniRoutes("web").remove("FAẞ.EXAMPLE.");
+        assertThat(loadBalancer.allSniRoutes()).isEmpty();
+    }
+
+    @Test
+    void more_sni_routes_than_have_room_are_refused_whole() {
+        Group group = group("10.0.0.2");
+        List<SniRoute> routes = IntStream.range(1, SniRoute.MAX_ROUTES)
+                .mapToObj(i -> new SniRoute(i + ".example", group, false))
+                .toList();
+        loadBalancer.proxies().add(proxy("many", 81).withSniRoutes(routes));
+        memory.takeWrites();
+
+        assertThatThrownBy(() -> loadBalancer.proxies().add(proxy("more", 82).withSniRoutes(routes.subList(0, 2))))
+                .hasMessage("16385 SNI routes are too many: the data path holds 16384");
+        assertThat(memory.writes).isEmpty();
+
+        loadBalancer.sniRoutes("web").add(routes.getFirst());
+        assertThat(loadBalancer.allSniRoutes()).containsOnlyKeys("web", "many");
     }
 }

@@ -1,6 +1,7 @@
 package io.weir.testing;
 
 import io.weir.stats.DataPathCounts;
+import io.weir.stats.HelloOutcome;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -12,6 +13,7 @@ public final class FakeCounts implements DataPathCounts {
 
     public final Map<Integer, Traffic> targets = new ConcurrentHashMap<>();
     public final Map<Place, Connections> connections = new ConcurrentHashMap<>();
+    public final Map<Integer, Map<HelloOutcome, Long>> hellos = new ConcurrentHashMap<>();
 
     /** @param packets to the target; half as many come back, and each has a hundred bytes */
     public void put(int index, long active, long packets) {
@@ -34,6 +36,11 @@ public final class FakeCounts implements DataPathCounts {
     @Override
     public Map<Place, Connections> connections() {
         return connections;
+    }
+
+    @Override
+    public Map<Integer, Map<HelloOutcome, Long>> hellos() {
+        return hellos;
     }
 
     @Override

@@ -58,6 +58,9 @@ public sealed interface Event {
     /** @param hostname as {@link SniRoute} has it */
     record RemoveSniRoute(String proxy, String hostname) implements Command {}
 
+    /** @param hostname as {@link SniRoute} has it */
+    record ReplaceSniTargets(String proxy, String hostname, Group group) implements Command {}
+
     /** Attaches the data path to interfaces that no listener names, or that it was detached from. */
     record AttachInterfaces(List<String> names) implements Command {
         public AttachInterfaces {

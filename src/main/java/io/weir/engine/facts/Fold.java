@@ -11,7 +11,6 @@ import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.Group;
 import io.weir.model.Proxy;
-import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
 import io.weir.model.SourceRoute.Source;
 import java.util.ArrayList;
@@ -20,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
 
 /** {@code state' = fold(state, event, now)}: applies an event, or refuses a command that contradicts the state. */
@@ -41,11 +39,13 @@ public final class Fold {
                 replaced(state, remove.proxy(), proxy -> proxy.withSourceRoutes(minus(proxy, remove.source())));
             case Event.ReplaceTargets replace ->
                 replaced(state, replace.proxy(), proxy -> regrouped(proxy, replace.route(), replace.group()));
-            case Event.AddSniRoute add -> sniRouted(state, add.proxy(), (proxy, routes) -> routes.add(add.route()));
-            case Event.ReplaceSniRoute(String name, SniRoute route) ->
-                sniRouted(state, name, (proxy, routes) -> routes.set(sniPosition(proxy, route.hostname()), route));
-            case Event.RemoveSniRoute(String name, String hostname) ->
-                sniRouted(state, name, (proxy, routes) -> routes.remove(sniPosition(proxy, hostname)));
+            case Event.AddSniRoute add -> replaced(state, add.proxy(), proxy -> SniRouteFold.added(proxy, add));
+            case Event.ReplaceSniRoute replace ->
+                replaced(state, replace.proxy(), proxy -> SniRouteFold.replaced(proxy, replace));
+            case Event.ReplaceSniTargets replace ->
+                replaced(state, replace.proxy(), proxy -> SniRouteFold.regrouped(proxy, replace));
+            case Event.RemoveSniRoute remove ->
+                replaced(state, remove.proxy(), proxy -> SniRouteFold.removed(proxy, remove));
             case Event.AttachInterfaces attach -> attached(state, attach.names());
             case Event.DetachInterfaces detach -> detached(state, detach.names());
             case Event.EnableStatistics statistics -> {
@@ -190,25 +190,6 @@ public final class Fold {
         SourceRoute before = routes.get(position);
         routes.set(position, new SourceRoute(before.source(), group, before.sessionPersistence()));
         return proxy.withSourceRoutes(routes);
-    }
-
-    /** @param change edits a copy of the proxy's SNI routes */
-    private static State sniRouted(State state, String name, BiConsumer<Proxy, List<SniRoute>> change) {
-        return replaced(state, name, proxy -> {
-            List<SniRoute> routes = new ArrayList<>(proxy.sniRoutes());
-            change.accept(proxy, routes);
-            return proxy.withSniRoutes(routes);
-        });
-    }
-
-    private static int sniPosition(Proxy proxy, String hostname) {
-        for (int i = 0; i < proxy.sniRoutes().size(); i++) {
-            if (proxy.sniRoutes().get(i).hostname().equals(hostname)) {
-                return i;
-            }
-        }
-        throw new RefusedException(
-                Reason.UNKNOWN_ROUTE, "proxy '" + proxy.name() + "' has no SNI route for " + hostname);
     }
 
     private static State attached(State state, List<String> names) {

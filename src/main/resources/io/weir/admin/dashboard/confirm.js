@@ -29,7 +29,7 @@ export function ask(row, action, rows) {
   );
   const caution = byId('confirm-caution');
   show(caution, isDrain && isLast(row, rows));
-  say(caution, `Nobody else of ${row.source ? `${row.proxy} for clients of ${row.source}` : row.proxy} takes new connections: they will be dropped.`);
+  say(caution, `Nobody else of ${row.route ? `${row.proxy} for ${row.route}` : row.proxy} takes new connections: they will be dropped.`);
   show(byId('confirm-wide'), elsewhere.size > 0);
   say(byId('confirm-wide').lastElementChild, `also in ${[...elsewhere].join(', ')}`);
   byId('confirm-everywhere').checked = false;

@@ -7,6 +7,7 @@ import * as cluster from './cluster.js';
 import * as confirm from './confirm.js';
 import * as events from './events.js';
 import { rowsOf } from './model.js';
+import * as hellos from './hellos.js';
 import * as path from './path.js';
 import * as poll from './poll.js';
 import * as problems from './problems.js';
@@ -120,6 +121,7 @@ function render() {
   cluster.render(seen);
   proxies.render(seen, isLive, targets.find);
   targets.render(seen, isLive);
+  hellos.render(seen);
   path.render(seen, isLive);
   say(byId('about'), `${seen.status.version}, up ${span(seen.status['uptime-ms'])}, ${plural(seen.status.proxies, 'proxy', 'proxies')}, ${plural(seen.status.targets, 'target')}`);
   document.title = isLive ? (bad ? `(${bad}) Weir` : 'Weir') : 'Lost: Weir';

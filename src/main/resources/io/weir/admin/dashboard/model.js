@@ -46,6 +46,12 @@ function byPair(list) {
   return new Map(list.map((one) => [pair(one['proxy-name'], one['target-id']), one]));
 }
 
+/** Whom a target's group serves; empty for a default target. */
+function routeOf(target) {
+  if (target['sni-hostname']) return `server name ${target['sni-hostname']}`;
+  return target.source ? `clients of ${target.source}` : '';
+}
+
 /** One row for each target of each group, in the order of the configuration. */
 export function rowsOf(seen) {
   const drains = byPair(seen.drains);
@@ -58,12 +64,14 @@ export function rowsOf(seen) {
       const key = pair(name, target['target-id']);
       const drain = drains.get(key);
       const circuit = circuits.get(key);
+      const route = routeOf(target);
       rows.push({
-        key: `${key}|${target.source ?? ''}|${index}`,
+        key: `${key}|${route}|${index}`,
         pair: key,
         proxy: name,
-        group: pair(name, target.source ?? ''),
-        source: target.source,
+        group: pair(name, route),
+        route,
+        where: route ? `${name}, ${route}` : name,
         target: target['target-id'],
         name: target.destination === target['target-id'] ? '' : target.destination,
         weight: target['effective-weight'],
@@ -86,7 +94,7 @@ export function rowsOf(seen) {
 
 /** What a target's row is found by. */
 export function textOf(row) {
-  return [row.target, row.name, row.proxy, row.source ?? '', row.reason, row.error, row.state.word].join('\n').toLowerCase();
+  return [row.target, row.name, row.where, row.reason, row.error, row.state.word].join('\n').toLowerCase();
 }
 
 export function groupsOf(rows) {

@@ -62,8 +62,7 @@ function* ofPackets(seen) {
 
 function* ofGroups(seen) {
   for (const rows of groupsOf(seen.rows)) {
-    const { proxy, source } = rows[0];
-    const where = source ? `${proxy}, clients of ${source}` : proxy;
+    const { proxy, where } = rows[0];
     if (rows.every((row) => row.weight === 0)) {
       yield { ...problem('bad', `none ${rows[0].group}`, `${where}: nobody takes new connections`, `all ${plural(rows.length, 'target')} are out`), find: proxy };
     } else if (rows.some((row) => row.state.name === 'failing')) {
@@ -80,10 +79,11 @@ function* ofTargets(seen) {
   for (const row of seen.rows) {
     if (row.state.tone === 'good' || row.state.name === 'failing') continue;
     const key = `${row.proxy}|${row.state.name}|${causeOf(row)}`;
-    if (!alike.has(key)) alike.set(key, []);
-    alike.get(key).push(row);
+    if (!alike.has(key)) alike.set(key, new Map());
+    alike.get(key).set(row.target, row); // once, however many routes have it
   }
-  for (const [key, rows] of alike) {
+  for (const [key, targets] of alike) {
+    const rows = [...targets.values()];
     const row = rows[0];
     const what = rows.length === 1 ? `${row.target} in ${row.proxy}` : `${plural(rows.length, 'target')} of ${row.proxy}`;
     const since = rows.map(sinceOf).reduce((longest, one) => (one === null ? longest : Math.max(longest ?? 0, one)), null);

@@ -96,7 +96,7 @@ function columns(act) {
       say(cell.lastChild, since === null ? '' : `for ${span(since + row.aged)}`);
     },
   };
-  const target = lines('Target', 'where wide bare', (row) => row.target, (row) => row.name, (row) => (row.source ? `${row.proxy}, clients of ${row.source}` : row.proxy));
+  const target = lines('Target', 'where wide bare', (row) => row.target, (row) => row.name, (row) => row.where);
   const weight = lines('Weight', 'number', (row) => count(row.weight), (row) => (row.weight === row.configured ? '' : `configured ${count(row.configured)}`));
   const rates = {
     title: 'New connections',

@@ -9,6 +9,7 @@ import io.weir.model.Listen;
 import io.weir.model.PortRange;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
+import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
 import io.weir.model.SourceRoute.Source;
 import io.weir.model.Target;
@@ -25,7 +26,7 @@ import java.util.stream.Collectors;
 /**
  * Proxies in one line: {@code web: eth0,eth1 10.9.0.1 80 tcp,udp persistent -> 10.0.0.1:8080*50 10.0.0.2:8080*50;
  * 192.168.0.0/16 -> 10.0.0.9:80}. VIP, protocols (both) and {@code persistent} may be missing; there may be {@code reject}. Several
- * ports are {@code 443,10000-10100}, and a target without a port is {@code 10.0.0.1:any}.
+ * ports are {@code 443,10000-10100}, and a target without a port is {@code 10.0.0.1:any}. An SNI route is {@code sni a.example -> …}.
  */
 final class ProxyText {
 
@@ -50,14 +51,21 @@ final class ProxyText {
                 : Arrays.stream(words.getFirst().split(","))
                         .map(word -> Protocol.valueOf(word.toUpperCase(Locale.ROOT)))
                         .collect(Collectors.toSet());
-        List<SourceRoute> routes =
-                Arrays.stream(parts).skip(1).map(ProxyText::route).toList();
+        List<SourceRoute> routes = Arrays.stream(parts)
+                .skip(1)
+                .filter(part -> !part.startsWith("sni "))
+                .map(ProxyText::route)
+                .toList();
+        List<SniRoute> sniRoutes = Arrays.stream(parts)
+                .filter(part -> part.startsWith("sni "))
+                .map(part -> sniRoute(part.substring("sni ".length())))
+                .toList();
         return new Proxy(
                 text.substring(0, colon),
                 new Listen(interfaces, ports, vip, protocols),
                 group(sides[1]),
                 routes,
-                List.of(),
+                sniRoutes,
                 persistent,
                 Optional.empty(),
                 whenNoTarget);
@@ -67,6 +75,11 @@ final class ProxyText {
         String[] sides = text.split(" -> ");
         return new SourceRoute(
                 source(sides[0].replace(" persistent", "")), group(sides[1]), sides[0].endsWith("persistent"));
+    }
+
+    static SniRoute sniRoute(String text) {
+        String[] sides = text.split(" -> ");
+        return new SniRoute(sides[0].replace(" persistent", ""), group(sides[1]), sides[0].endsWith("persistent"));
     }
 
     static Source source(String text) {

@@ -83,6 +83,9 @@ class ScenarioTest {
                 case "remove" -> command(new Event.RemoveProxy(rest));
                 case "route" -> command(new Event.AddRoute(first(rest), ProxyText.route(after(rest))));
                 case "unroute" -> command(new Event.RemoveRoute(first(rest), ProxyText.source(after(rest))));
+                case "add-sni" -> command(new Event.AddSniRoute(first(rest), ProxyText.sniRoute(after(rest))));
+                case "replace-sni" -> command(new Event.ReplaceSniRoute(first(rest), ProxyText.sniRoute(after(rest))));
+                case "remove-sni" -> command(new Event.RemoveSniRoute(first(rest), after(rest)));
                 case "targets" ->
                     command(new Event.ReplaceTargets(
                             first(rest), Optional.empty(), ProxyText.group(after(after(rest)))));

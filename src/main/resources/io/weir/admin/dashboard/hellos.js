@@ -1,0 +1,45 @@
+// What the first bytes of connections to proxies with SNI routes led to.
+
+import { byId, show } from './dom.js';
+import { Table, lines } from './table.js';
+import { count } from './words.js';
+
+const FALLBACK = 'source routes or default target';
+
+/** What each outcome means, and where its connections went. */
+const OUTCOMES = {
+  routed: ['A route has the name.', 'the SNI route'],
+  unknown_name: ['No route has the name.', FALLBACK],
+  no_name: ['The client asked for no name, as for an IP address.', FALLBACK],
+  unreadable: ['The hello is malformed, or its name comes too late.', FALLBACK],
+  not_tls: ['The client speaks another protocol.', FALLBACK],
+  silent: ['The client sent nothing in time.', FALLBACK],
+  incomplete: ['The hello began, and its name did not come in time.', FALLBACK],
+  abandoned: ['The client gave up first.', 'no target'],
+  evicted: ['Too many hellos waited at once: it gave way to a later one.', 'no target'],
+};
+
+let table = null;
+
+export function render(seen) {
+  table ??= build();
+  show(byId('hellos'), seen.status.hellos.length > 0);
+  table.show(seen.status.hellos);
+}
+
+function build() {
+  return new Table(byId('hello-table'), {
+    caption: 'TLS hellos, by what they led to',
+    columns: [
+      lines('Outcome', 'wide', (row) => row.outcome, (row) => OUTCOMES[row.outcome]?.[0] ?? ''),
+      lines('Proxy', '', (row) => row['proxy-name']),
+      lines('Connections', 'number', (row) => count(row.connections)),
+      lines('Went to', '', (row) => OUTCOMES[row.outcome]?.[1] ?? ''),
+    ],
+    perPage: 12,
+    empty: 'None yet.',
+    className: 'verdict-rows',
+    keyOf: (row) => `${row['proxy-name']}|${row.outcome}`,
+    toneOf: (row) => (row.outcome === 'evicted' ? 'warn' : null),
+  });
+}

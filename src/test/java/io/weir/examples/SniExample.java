@@ -1,0 +1,32 @@
+package io.weir.examples;
+
+import io.weir.LoadBalancer;
+import io.weir.api.SniRoutes;
+import io.weir.model.Endpoint;
+import io.weir.model.Group;
+import io.weir.model.SniRoute;
+import io.weir.model.Target;
+import java.util.List;
+
+/** Routes TLS connections by their server name. Each call returns when the data path has the change. */
+public final class SniExample {
+
+    private SniExample() {}
+
+    /** Leaves the proxy with one route: {@code *.example.com} to both targets. */
+    public static void route(LoadBalancer lb, String proxy, Endpoint one, Endpoint other) {
+        Group first = new Group(List.of(Target.of(one)));
+        Group both = new Group(List.of(Target.of(one, 70), Target.of(other, 30)));
+        SniRoutes routes = lb.sniRoutes(proxy);
+        routes.add(new SniRoute("*.example.com", first, false));
+        routes.add(new SniRoute("api.example.com", first, false)); // wins over the wildcard
+
+        routes.replaceTargets("*.example.com", both);
+        routes.replace(new SniRoute("api.example.com", both, true)); // now with session persistence
+
+        lb.allSniRoutes()
+                .forEach((name, all) -> all.forEach(status ->
+                        System.out.println(name + " routes " + status.route().hostname())));
+        routes.remove("API.example.com"); // case does not count
+    }
+}
