@@ -338,6 +338,7 @@ class DashboardTest {
         assertThat(browser.text("#target-table"))
                 .contains("web, server name api.example.com", "web, clients of 192.168.0.0/16");
         assertThat(browser.text("#hello-table")).contains("routed", "41", "No route has the name.");
+        browser.keep("sni-routes");
         assertThat(browser.complaints()).isEmpty();
     }
 }

@@ -32,6 +32,7 @@ class ReachTest {
             Operations.class,
             Proxies.class,
             Routes.class,
+            io.weir.api.SniRoutes.class,
             Interfaces.class,
             Health.class,
             Drains.class,
@@ -58,6 +59,12 @@ class ReachTest {
             Routes remove                                      DELETE proxies/{name}/routes/{source}
             Routes replaceTargets                              PUT proxies/{name}/routes/{source}/targets
             Routes list                                        GET proxies/{name}/routes
+            Operations allSniRoutes                            GET proxies
+            SniRoutes add                                      POST proxies/{name}/sni-routes
+            SniRoutes replace                                  PUT proxies/{name}/sni-routes/{hostname}
+            SniRoutes replaceTargets                           PUT proxies/{name}/sni-routes/{hostname}/targets
+            SniRoutes remove                                   DELETE proxies/{name}/sni-routes/{hostname}
+            SniRoutes list                                     GET proxies/{name}/sni-routes
             Interfaces attach                                  POST interfaces
             Interfaces detach                                  DELETE interfaces/{name}
             Interfaces list                                    GET interfaces
@@ -91,7 +98,7 @@ class ReachTest {
             Stats enable                                       PUT statistics
             Stats connections                                  GET connections/stats
             Stats traffic tables lostEvents                    GET traffic
-            Stats verdicts                                     GET status
+            Stats verdicts hellos                              GET status
             Stats latencies                                    GET latencies
             Stats subscribe                                    GET events
             Cluster status isRunning behind                    GET cluster/status
