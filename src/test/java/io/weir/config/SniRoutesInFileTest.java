@@ -47,6 +47,16 @@ class SniRoutesInFileTest {
                 .containsExactly("proxies[https].sni-routes[b.example]", "proxies[https].sni-routes[a.example]");
     }
 
+    @Test
+    void the_first_route_and_the_last_are_reported_by_name() {
+        Desired with = file.desired();
+        Desired without = new Desired(List.of(with.proxies().getFirst().withSniRoutes(List.of())), with.settings());
+        assertThat(List.of(Changes.between(without, with), Changes.between(with, without)))
+                .allSatisfy(changes -> assertThat(changes)
+                        .extracting(Change::path)
+                        .containsExactly("proxies[https].sni-routes[a.example]"));
+    }
+
     private List<Change> changesTo(String name) {
         return Changes.between(file.desired(), ConfigFile.parse(FILE.replace("a.example", name), "tls.edn"));
     }
