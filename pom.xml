@@ -130,6 +130,8 @@
           <compilerArgs>
             <arg>-Xlint:all</arg>
             <arg>-Werror</arg>
+            <!-- Else Java generates a class at run time for each form of joining strings. -->
+            <arg>-XDstringConcat=inline</arg>
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
             <!-- Its errors and nulls stop the build; its suggestions, which -Werror would make errors too, are left out. -->

@@ -4,11 +4,12 @@
 #
 #   target/weir.jar               the node; target/lib/ its libraries, in the order of target/classpath.runtime
 #   target/java.options           with what Java runs it, an option a line
-#   target/weir.aot               its classes as the JVM likes to start with them (JEP 514)
-#   target/weir-verbs.aot         the same for verbs that talk to a node: what they need is another half of the libraries
+#   target/weir.jsa               its classes as the JVM likes to start with them, see archive.sh
 
 # shellcheck source=src/launcher/bpf.sh
 . "$(dirname "${BASH_SOURCE[0]}")/bpf.sh"
+# shellcheck source=src/launcher/archive.sh
+. "$(dirname "${BASH_SOURCE[0]}")/archive.sh"
 
 # The libraries are copies: Maven's own are in the home of whoever built, where nobody else may read.
 runtime_class_path() {
@@ -108,85 +109,14 @@ make_jar() {
     printf '%s\n' "${JVM_OPTIONS[@]}" -cp "$(runtime_class_path)" >"$TARGET/java.options"
 }
 
-# Training runs make the archives.
+# Without an archive the node only starts slower.
 train() {
-    mount_bpffs # or no node can run, and the archive lacks most of its classes
-    rm -f "$TARGET/weir.aot" "$TARGET/weir-verbs.aot"
-    write_training
-    # Without an archive it only starts slower.
-    train_by_running || train_by_checking || rm -f "$TARGET/weir.aot"
-    train_verbs || rm -f "$TARGET/weir-verbs.aot"
-}
-
-# The configurations of the training runs.
-write_training() {
-    cat >"$TARGET/training.edn" <<-EDN
-	{:proxies [{:name "web" :listen {:interfaces ["front"] :address "192.0.2.80" :port 80}
-	            :default-target [{:ip "10.0.0.1" :port 80 :weight 50} {:ip "10.0.0.2" :port 80 :weight 50}]}]
-	 :settings {:pin-path "/sys/fs/bpf/weir-training-$$"}}
-	EDN
-    sed 's/:settings {/&:admin-api {:enabled true} /' "$TARGET/training.edn" >"$TARGET/training-verbs.edn"
-}
-
-# The program's command line with a verb and its options, in the array TRAINING; the first word is an option of Java, or empty. Another
-# Java and class path are in TRAINED_JAVA and TRAINED_CLASSES.
-training_command() {
-    TRAINING=("${TRAINED_JAVA:-$JAVA_HOME}/bin/java" "${JVM_OPTIONS[@]}" ${1:+"$1"}
-        -cp "${TRAINED_CLASSES:-$(runtime_class_path)}" io.weir.Main "${@:2}")
-}
-
-# A start to forwarding and a stop.
-train_by_running() {
-    local TRAINING NODE status=0
-    training_command -XX:AOTCacheOutput="$TARGET/weir.aot" run -c "$TARGET/training.edn"
-    start_hidden "${TRAINING[@]}" || true
-    stop_hidden || status=1
-    [[ -s $TARGET/weir.aot ]] && return "$status"
-    return 1
-}
-
-# The status of a node that runs: asking it takes another half of the libraries than being it.
-train_verbs() {
-    local TRAINING NODE status=0
-    training_command "" run -c "$TARGET/training-verbs.edn"
-    start_hidden "${TRAINING[@]}" || status=1
-    if ((status == 0)); then
-        training_command -XX:AOTCacheOutput="$TARGET/weir-verbs.aot" status
-        nsenter --target "$NODE" --net "${TRAINING[@]}" >>"$TARGET/training.log" 2>&1 || status=1
+    rm -f "$TARGET"/weir{.jsa,.aot,-verbs.aot} # also those of earlier launchers
+    if ! record_classes "$JAVA_HOME" "$(runtime_class_path)"; then
+        say "the node will start slower, because its training failed: $TARGET/training.log has its words"
+    elif dump_archive "$JAVA_HOME" "$(runtime_class_path)" "$TARGET/weir.jsa.new" -XX:+AOTClassLinking; then
+        mv -f "$TARGET"/weir.jsa{.new,}
+    else
+        say "the node will start slower, because Java could not archive its classes: $TARGET/archive.log has its words"
     fi
-    stop_hidden || status=1
-    return "$status"
-}
-
-# Starts a node in a network namespace that nobody sees, and waits until it forwards. NODE is its process.
-start_hidden() {
-    local tries=0
-    NODE=
-    ((EUID == 0)) && [[ $(stat -f -c %T /sys/fs/bpf 2>/dev/null) == bpf_fs ]] || return 1
-    : >"$TARGET/training.log" # of a run before, which was ready too
-    unshare --net sh -c 'ip link add front type veth peer name back && ip link set front up && ip link set lo up &&
-        exec "$@"' - "$@" >"$TARGET/training.log" 2>&1 &
-    NODE=$!
-    until grep -qs " ready: " "$TARGET/training.log"; do
-        if ! kill -0 "$NODE" 2>/dev/null || ((tries++ >= 300)); then
-            return 1
-        fi
-        sleep 0.1
-    done
-}
-
-# Stops it, and takes its data path off.
-stop_hidden() {
-    local TRAINING
-    [[ -n $NODE ]] || return 1
-    kill -TERM "$NODE" 2>/dev/null || true
-    wait "$NODE" || true
-    training_command "" detach --pin-path "/sys/fs/bpf/weir-training-$$"
-    "${TRAINING[@]}" >>"$TARGET/training.log" 2>&1
-}
-
-train_by_checking() {
-    local TRAINING
-    training_command -XX:AOTCacheOutput="$TARGET/weir.aot" check -c "$TARGET/training.edn"
-    "${TRAINING[@]}" >"$TARGET/training.log" 2>&1
 }

@@ -113,53 +113,30 @@ copy_surroundings() {
 }
 
 # The archive is made for the classes that starts and verbs have loaded, with the package's own Java. It is found again by the jars'
-# sizes and times, so these are set before.
+# sizes and times, so these are set before. Its classes are not linked ahead as the source tree's are: that gives other bytes each time.
 archive_classes() {
-    local home=$1/$HOME_OF_PACKAGE lists=$TARGET/package-classes TRAINED_JAVA TRAINED_CLASSES
-    # shellcheck disable=SC2034 # training_command reads it
-    TRAINED_JAVA=$home/runtime
-    TRAINED_CLASSES=$(packaged_class_path "$1")
-    rm -rf "$lists"
-    mkdir -p "$lists"
-    write_training
-    record_classes "$lists" || die "the package's program does not run: $TARGET/training.log has its words"
-    # Whether something ends early, and which thread waits for which, is another each time: these classes are left out.
-    grep -hv -e '^#' -e '^@cp' -e 'source:' -e 'Exception' -e 'Error' -e 'Throwable' -e 'CompletableFuture\$' \
-        -e 'InnocuousForkJoinWorkerThread' "$lists"/* | sed 's/ id: [0-9]*$//' | sort -u >"$TARGET/package.classes"
-    dump_archive "$1" >"$TARGET/archive.log" 2>&1 ||
+    local path
+    path=$(packaged_class_path "$1")
+    can_run_node || say "no node can run here, so that of the package will start slower: that takes root, and a BPF file system"
+    record_classes "$1/$HOME_OF_PACKAGE/runtime" "$path" || die "the package's program does not run: $TARGET/training.log has its words"
+    keep_steady_classes "$TARGET/archive.classes"
+    # The archive names the jars as they are named here: without the place of the tree.
+    (cd "$1" && dump_archive "$HOME_OF_PACKAGE/runtime" "${path//"$1/"/}" "$HOME_OF_PACKAGE/weir.jsa") ||
         die "Java could not archive its classes: $TARGET/archive.log has its words"
 }
 
-# The archive names the jars as they are named here: without the place of the tree.
-dump_archive() (
-    cd "$1" || exit
-    TRAINED_CLASSES=$(packaged_class_path "$1")
-    "$HOME_OF_PACKAGE/runtime/bin/java" "${JVM_OPTIONS[@]}" -Xshare:dump -XX:SharedClassListFile="$TARGET/package.classes" \
-        -XX:SharedArchiveFile="$HOME_OF_PACKAGE/weir.jsa" -cp "${TRAINED_CLASSES//"$1/"/}"
-)
+# Whether something ends early, and which thread waits for which, is another each time: these classes are left out. A lambda for an
+# interface of picocli, whose class files are old, would keep all others that implement it out of the archive.
+keep_steady_classes() {
+    grep -v -e '^@cp' -e 'Exception' -e 'Error' -e 'Throwable' -e 'CompletableFuture\$' -e 'InnocuousForkJoinWorkerThread' \
+        -e 'ConcurrentHashMap.CounterCell' -e '^@lambda-proxy.*)Lpicocli/' "$1" | sort -u >"$1.steady"
+    mv "$1.steady" "$1"
+}
 
 packaged_class_path() {
     local path
     path=$(tail -n 1 "$1/$HOME_OF_PACKAGE/java.options")
     echo "${path//\/$JARS_OF_PACKAGE/$1/$JARS_OF_PACKAGE}"
-}
-
-# A start to forwarding and the status of it; without privileges, a check alone.
-record_classes() {
-    local TRAINING NODE status=0
-    training_command -XX:DumpLoadedClassList="$1/check" check -c "$TARGET/training.edn"
-    "${TRAINING[@]}" >"$TARGET/training.log" 2>&1 || return 1
-    training_command -XX:DumpLoadedClassList="$1/run" run -c "$TARGET/training-verbs.edn"
-    if start_hidden "${TRAINING[@]}"; then
-        training_command -XX:DumpLoadedClassList="$1/status" status
-        nsenter --target "$NODE" --net "${TRAINING[@]}" >>"$TARGET/training.log" 2>&1 || status=1
-    elif [[ -z $NODE ]]; then
-        say "no node can run here, so that of the package will start slower: that takes root, and a BPF file system"
-        return 0
-    else
-        status=1
-    fi
-    stop_hidden && return "$status"
 }
 
 describe_package() {

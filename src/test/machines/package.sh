@@ -19,13 +19,13 @@ client() { ip netns exec "$PREFIX-client" curl --silent --fail --max-time "${TIM
 serves() { client http://192.0.2.80/ && client 'http://[2001:db8::80]/'; }
 lb() { in_machine lb "$@"; }
 
-# How long the last start took until it forwarded, and the memory that it takes.
+# How long the last start took until it was ready, and the memory that it takes.
 measure() {
     local started active process
     started=$(lb systemctl show weir --value -p ExecMainStartTimestampMonotonic)
     active=$(lb systemctl show weir --value -p ActiveEnterTimestampMonotonic)
     process=$(lb systemctl show weir --value -p MainPID)
-    say "start to forwarding: $(((active - started) / 1000)) ms; resident: $(($(lb awk '/^VmRSS/ { print $2 }' "/proc/$process/status") / 1024)) MB"
+    say "start to ready: $(((active - started) / 1000)) ms; resident: $(($(lb awk '/^VmRSS/ { print $2 }' "/proc/$process/status") / 1024)) MB"
 }
 
 # A download that lasts over what is done meanwhile.

@@ -147,7 +147,7 @@ proxy() { # NAME ADDRESS PORT TARGET...
 java_program() {
     local options
     mapfile -t options <"$WEIR/target/java.options"
-    exec "$JAVA_HOME/bin/java" "${options[@]}" -XX:AOTCache="$WEIR/target/weir.aot" -Xlog:aot=off -Xlog:cds=off io.weir.Main "$@"
+    exec "$JAVA_HOME/bin/java" "${options[@]}" -XX:SharedArchiveFile="$WEIR/target/weir.jsa" -Xlog:aot=off -Xlog:cds=off io.weir.Main "$@"
 }
 
 # Has weir balance, and waits until it forwards. Says how it is attached, an interface a line, or why it refuses (status 1).

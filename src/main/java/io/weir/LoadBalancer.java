@@ -136,6 +136,7 @@ public final class LoadBalancer implements Operations {
                 refusedCalls::counts,
                 () -> cluster().status(),
                 Version.text());
+        dataplane.awaitPrograms();
     }
 
     /**

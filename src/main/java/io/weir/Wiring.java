@@ -44,10 +44,18 @@ import java.util.function.Supplier;
  */
 final class Wiring implements CommandServices {
 
+    private final WarmUp warmUp = new WarmUp();
+
+    @Override
+    public void expectStart() {
+        warmUp.begin();
+    }
+
     @Override
     public Configuration load(Path file) {
         return checked(() -> {
             ConfigFile read = ConfigFile.read(file);
+            warmUp.await();
             return new Configuration(
                     read.desired(), refusals(read), read.warnings(), read.notes(), () -> unusableFiles(read));
         });
@@ -74,6 +82,7 @@ final class Wiring implements CommandServices {
 
     @Override
     public Desired fromFlags(List<String> interfaces, int port, String target) {
+        warmUp.await();
         return checked(() -> new Flags(interfaces, port, target).desired());
     }
 

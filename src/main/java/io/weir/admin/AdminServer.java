@@ -97,9 +97,9 @@ public final class AdminServer implements AutoCloseable {
         Route self = Route.get("openapi.json", "This document").answers(new Shape.Anything());
         List<Route> all =
                 Stream.concat(table.routes().stream(), Stream.of(self)).toList();
-        Answer document = Answer.ok(OpenApi.of(all, node.config().schemas(), node.version()));
-        return new RouteTable(Stream.concat(table.routes().stream(), Stream.of(self.by(request -> document)))
-                .toList());
+        Route document = self.by(_ -> Answer.ok(OpenApi.of(all, node.config().schemas(), node.version())));
+        return new RouteTable(
+                Stream.concat(table.routes().stream(), Stream.of(document)).toList());
     }
 
     private static void addRoutes(JavalinConfig config, RouteTable table, Gate gate, KnownNames names) {

@@ -44,6 +44,9 @@ public final class Cli {
                 VerbFirst.arrange(arguments, commands.keySet(), () -> new CommandLine(new WeirCommand(services)));
         if (arranged.length > 0 && commands.containsKey(arranged[0])) {
             commands.keySet().retainAll(Set.of(arranged[0])); // each one takes time to build
+            if (arranged[0].equals("run")) {
+                services.expectStart();
+            }
         }
         return commandLine(verbose, commands).execute(arranged);
     }

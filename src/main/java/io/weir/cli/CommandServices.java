@@ -14,6 +14,9 @@ import java.util.function.Predicate;
 /** The services that the commands need from other packages. Every method throws {@link CommandFailure} if it fails. */
 public interface CommandServices {
 
+    /** Says that a node will be started, if the command line and the configuration are right. */
+    default void expectStart() {}
+
     /** The value of an environment variable. */
     default Optional<String> environment(String name) {
         return Optional.ofNullable(System.getenv(name));

@@ -9,12 +9,14 @@ import io.weir.libbpf.Errno;
 import io.weir.libbpf.ObjectMap;
 import io.weir.libbpf.TestRun;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
 
 /**
  * The loaded data path: the programs of all objects with one shared set of maps. Does not attach or pin anything. For one thread;
@@ -36,14 +38,13 @@ public final class BpfObjects implements AutoCloseable {
     /** An object that is not looked at before one of its programs is asked for: its own maps are large. */
     private static final String HELLO_OBJECT = "weir_hello";
 
-    /**
-     * An object whose programs are loaded when they are asked for. An interface needs one of them or none, and the kernel takes longer to
-     * verify each than the rest of a start takes.
-     */
-    private static final String BY_NEED = "weir_xdp";
+    private static final String XDP_OBJECT = "weir_xdp";
+
+    /** Objects whose programs are loaded when they are asked for. A host needs few of them or none, and each takes long to verify. */
+    private static final Set<String> BY_NEED = Set.of(XDP_OBJECT, HELLO_OBJECT);
 
     private static final Map<String, List<String>> PROGRAMS = Map.of(
-            BY_NEED,
+            XDP_OBJECT,
             List.of(XDP, XDP_LOCAL, XDP_GENERIC),
             "weir_tc",
             List.of(INGRESS, EGRESS, WAIT),
@@ -58,7 +59,8 @@ public final class BpfObjects implements AutoCloseable {
     static final TestRun RUN = TestRun.packet(new byte[64]);
 
     private final Map<String, BpfMap> maps = new ConcurrentHashMap<>();
-    private final Map<String, BpfProgram> programs = new LinkedHashMap<>();
+    private final Map<String, List<Btf.MapDeclaration>> declarations = new ConcurrentHashMap<>();
+    private final Map<String, Verification> programs = new HashMap<>();
     private final ObjectFiles files;
     private final Sizes sizes;
     private boolean isClosed;
@@ -84,19 +86,46 @@ public final class BpfObjects implements AutoCloseable {
      * @param existing maps to use instead of new ones; the caller closes them
      */
     public static BpfObjects load(ObjectFiles files, Sizes sizes, Map<String, BpfMap> existing) {
+        BpfObjects objects = begin(files, sizes, existing);
+        try {
+            objects.awaitPrograms();
+            return objects;
+        } catch (RuntimeException refused) {
+            objects.close();
+            throw refused;
+        }
+    }
+
+    /** Makes the maps, and returns while the kernel verifies the programs. */
+    static BpfObjects begin(ObjectFiles files, Sizes sizes, Map<String, BpfMap> existing) {
         BpfObjects objects = new BpfObjects(files, sizes);
         try {
             existing.forEach((name, map) -> objects.maps.put(name, map.duplicate()));
-            files.elf().forEach((name, elf) -> {
-                if (!name.equals(HELLO_OBJECT)) {
-                    objects.add(name, elf, name.equals(BY_NEED) ? List.of() : programs(name));
-                }
-            });
+            files.elf().keySet().stream()
+                    .filter(object -> !object.equals(HELLO_OBJECT))
+                    .forEach(objects::makeMaps);
+            objects.alwaysNeeded().forEach(objects::expect);
             return objects;
         } catch (RuntimeException failed) {
             objects.close();
             throw failed;
         }
+    }
+
+    /**
+     * Waits for the programs that every host needs.
+     *
+     * @throws BpfException with the verifier's text if the kernel refuses one
+     */
+    void awaitPrograms() {
+        alwaysNeeded().forEach(this::program);
+    }
+
+    private List<String> alwaysNeeded() {
+        return files.elf().keySet().stream()
+                .filter(object -> !BY_NEED.contains(object))
+                .flatMap(object -> programs(object).stream())
+                .toList();
     }
 
     /** The map with this name in {@code maps.h}. Closed with this object. */
@@ -120,20 +149,32 @@ public final class BpfObjects implements AutoCloseable {
      * @throws IllegalStateException if this is closed: a program loaded then would have maps of its own, which nobody fills
      */
     public synchronized BpfProgram program(String name) {
+        try {
+            return verification(name).program();
+        } catch (BpfException refused) {
+            programs.remove(name); // memory may be there the next time
+            throw refused;
+        }
+    }
+
+    /** Begins to load a program that will be asked for, and does not wait. {@link #program} tells whether the kernel refused it. */
+    synchronized void expect(String name) {
+        verification(name);
+    }
+
+    private Verification verification(String name) {
         if (isClosed) {
             throw new IllegalStateException("the data path is closed, so program " + name + " is not there");
         }
-        if (!programs.containsKey(name) && programs(BY_NEED).contains(name)) {
-            add(BY_NEED, Objects.requireNonNull(files.elf().get(BY_NEED)), List.of(name));
-        }
-        if (!programs.containsKey(name) && programs(HELLO_OBJECT).contains(name)) {
-            add(HELLO_OBJECT, Objects.requireNonNull(files.elf().get(HELLO_OBJECT)), programs(HELLO_OBJECT));
-        }
-        BpfProgram program = programs.get(name);
-        if (program == null) {
-            throw new IllegalArgumentException("there is no program " + name);
-        }
-        return program;
+        return programs.computeIfAbsent(name, _ -> {
+            String object = files.elf().keySet().stream()
+                    .filter(candidate -> programs(candidate).contains(name))
+                    .findFirst()
+                    .orElseThrow(() -> new IllegalArgumentException("there is no program " + name));
+            makeMaps(object);
+            return new Verification(() -> load(
+                    object, Optional.of(name), loaded -> loaded.program(name).loaded()));
+        });
     }
 
     /**
@@ -150,47 +191,60 @@ public final class BpfObjects implements AutoCloseable {
         return PROGRAMS.getOrDefault(object, List.of());
     }
 
-    /** Makes the object's maps, as far as they are not there yet, and loads these of its programs. */
-    private void add(String name, byte[] elf, List<String> wanted) {
-        Btf types = Btf.ofObject(elf);
-        AbiCheck.require(name, types);
-        try {
-            load(name, elf, types.maps(), wanted);
-        } catch (BpfException refused) {
-            if (refused.errno() != Errno.EINVAL || !name.equals(BY_NEED)) {
-                throw refused;
-            }
-            // Kernels before 5.18 have no multi-buffer packets and refuse their flag.
-            load(name, BpfObject.withoutFragments(elf), types.maps(), wanted);
+    /** Makes the object's maps, as far as they are not there yet. Its programs are loaded apart, and share only these. */
+    private void makeMaps(String object) {
+        List<Btf.MapDeclaration> declared = declarations.computeIfAbsent(object, _ -> {
+            Btf types = Btf.ofObject(Objects.requireNonNull(files.elf().get(object)));
+            AbiCheck.require(object, types);
+            return types.maps();
+        });
+        List<String> missing = declared.stream()
+                .map(Btf.MapDeclaration::name)
+                .filter(name -> !maps.containsKey(name))
+                .toList();
+        if (!missing.isEmpty()) {
+            load(object, Optional.empty(), loaded -> {
+                missing.forEach(name -> maps.put(name, loaded.map(name).loaded()));
+                return true;
+            });
         }
     }
 
-    private void load(String name, byte[] elf, List<Btf.MapDeclaration> declarations, List<String> wanted) {
-        Map<String, ObjectMap> made = new HashMap<>();
+    /** Loads an object with one of its programs or none, and takes from it what is to stay. */
+    private <T> T load(String name, Optional<String> wanted, Function<BpfObject, T> take) {
+        byte[] elf = Objects.requireNonNull(files.elf().get(name));
+        try {
+            return load(name, elf, wanted, take);
+        } catch (BpfException refused) {
+            if (refused.errno() != Errno.EINVAL || !name.equals(XDP_OBJECT)) {
+                throw refused;
+            }
+            // Kernels before 5.18 have no multi-buffer packets and refuse their flag.
+            return load(name, BpfObject.withoutFragments(elf), wanted, take);
+        }
+    }
+
+    private <T> T load(String name, byte[] elf, Optional<String> wanted, Function<BpfObject, T> take) {
         try (BpfObject object = BpfObject.open(name, elf)) {
-            for (Btf.MapDeclaration declared : declarations) {
+            for (Btf.MapDeclaration declared : Objects.requireNonNull(declarations.get(name))) {
                 ObjectMap map = object.map(declared.name());
                 BpfMap known = maps.get(declared.name());
                 if (known == null) {
                     sizes.of(declared.name()).ifPresent(map::maxEntries);
-                    made.put(declared.name(), map);
                 } else {
                     map.reuse(known);
                 }
             }
-            programs(name).forEach(program -> object.program(program).autoload(wanted.contains(program)));
+            programs(name).forEach(program -> object.program(program).autoload(wanted.equals(Optional.of(program))));
             object.load();
-            made.forEach((mapName, map) -> maps.put(mapName, map.loaded()));
-            for (String program : wanted) {
-                programs.put(program, object.program(program).loaded());
-            }
+            return take.apply(object);
         }
     }
 
     @Override
     public synchronized void close() {
         isClosed = true;
-        programs.values().forEach(BpfProgram::close);
+        programs.values().forEach(Verification::close);
         maps.values().forEach(BpfMap::close);
         programs.clear();
         maps.clear();

@@ -79,7 +79,8 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
     }
 
     /**
-     * Loads the programs, takes over or creates the maps under the pin path, and replaces the programs of attached hooks.
+     * Loads the programs, takes over or creates the maps under the pin path, and replaces the programs of attached hooks. Where
+     * there is nothing to take over, the kernel may still verify programs afterwards: see {@link #awaitPrograms}.
      *
      * @param listening interfaces on which clients come in
      * @throws DataplaneException if the kernel, the pin path or the build do not allow it
@@ -101,6 +102,18 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
                 loaded.close();
                 throw failed;
             }
+        });
+    }
+
+    /**
+     * Waits until the kernel has verified the programs that every host needs.
+     *
+     * @throws DataplaneException if it refuses one
+     */
+    public void awaitPrograms() {
+        KernelErrors.translate(() -> {
+            loaded.objects().awaitPrograms();
+            return true;
         });
     }
 

@@ -2,6 +2,7 @@ package io.weir.dataplane;
 
 import io.weir.libbpf.BpfMap;
 import io.weir.model.Settings;
+import io.weir.model.Settings.XdpMode;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -39,13 +40,14 @@ record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffies jiffi
         Sizes sizes = Sizes.of(settings);
         if (pins.sets().isInterrupted()) {
             // First with the present sizes. Other sizes are changed afterwards.
-            load(pins, sizes, Set.of(), record, how).close();
+            load(pins, settings, Set.of(), record, how).close();
         }
-        return load(pins, sizes, replaced(pins, sizes), record, how);
+        return load(pins, settings, replaced(pins, sizes), record, how);
     }
 
     private static LoadedPrograms load(
-            PinDirectory pins, Sizes sizes, Set<String> replaced, HostRecord record, How how) {
+            PinDirectory pins, Settings settings, Set<String> replaced, HostRecord record, How how) {
+        Sizes sizes = Sizes.of(settings);
         List<MapSets.Opened> opened = new ArrayList<>();
         try {
             MapSets.Opened own = pins.sets().own().map(MapSets.Opened::of).orElseGet(MapSets.Opened::none);
@@ -53,8 +55,12 @@ record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffies jiffi
             pins.sets().others().forEach(set -> opened.add(MapSets.Opened.of(set)));
             Map<String, BpfMap> adopted = new HashMap<>(own.maps());
             adopted.keySet().removeAll(replaced);
-            BpfObjects objects = BpfObjects.load(how.files(), sizes, adopted);
+            BpfObjects objects = BpfObjects.begin(how.files(), sizes, adopted);
             try {
+                expectXdp(objects, settings.xdpMode(), how.listening());
+                if (opened.stream().anyMatch(set -> !set.maps().isEmpty())) {
+                    objects.awaitPrograms(); // a refusal must leave the earlier data path as it is
+                }
                 Attachments attachments = new Attachments(
                         pins, new TcHook(pins, record, how.kind()), new OwnedInterfaces(record), objects);
                 Takeover takeover = new Takeover(pins.sets(), objects, sizes, attachments, how);
@@ -66,6 +72,20 @@ record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffies jiffi
             }
         } finally {
             opened.forEach(MapSets.Opened::close);
+        }
+    }
+
+    /** The kernel verifies the listeners' XDP programs while the rest of the node starts. */
+    private static void expectXdp(BpfObjects objects, XdpMode wanted, Set<String> listening) {
+        HostLinks host = HostLinks.read();
+        for (String name : listening) {
+            host.named(name).filter(ModeChoice::carriesEthernet).ifPresent(link -> {
+                XdpMode mode =
+                        ModeChoice.of(link, wanted, !host.ports(link).isEmpty()).mode();
+                if (mode != XdpMode.TC) {
+                    objects.expect(ModeChoice.program(link, mode));
+                }
+            });
         }
     }
 

@@ -32,10 +32,9 @@ final class ModeChoice {
      * @throws DataplaneException if nothing can be attached there
      */
     static Attachment of(NetworkLink link, XdpMode wanted, boolean hasMembers) {
-        int type = link.hardwareType();
-        if (type != Interfaces.ARPHRD_ETHER && type != Interfaces.ARPHRD_LOOPBACK) {
+        if (!carriesEthernet(link)) {
             throw new DataplaneException(
-                    "interface " + link.name() + " carries no Ethernet frames (hardware type " + type
+                    "interface " + link.name() + " carries no Ethernet frames (hardware type " + link.hardwareType()
                             + "): the data path cannot read its packets, listen on another",
                     0);
         }
@@ -55,6 +54,10 @@ final class ModeChoice {
                 XdpMode.TC,
                 "no card of its own: " + link.kind().orElse("loopback")
                         + ", whose packets come from this host or through another interface");
+    }
+
+    static boolean carriesEthernet(NetworkLink link) {
+        return link.hardwareType() == Interfaces.ARPHRD_ETHER || link.hardwareType() == Interfaces.ARPHRD_LOOPBACK;
     }
 
     /** The program for this mode: only a card's driver passes packets exactly as they arrive on the wire. */

@@ -42,8 +42,7 @@ public final class Interfaces {
     private static final NativeFunction ALL = NativeFunction.libc("if_nameindex", ADDRESS);
     private static final NativeFunction FREE_ALL = NativeFunction.libcVoid("if_freenameindex", ADDRESS);
     private static final NativeFunction SOCKET = NativeFunction.libc("socket", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT);
-    private static final NativeFunction IOCTL =
-            NativeFunction.libcVariadic("ioctl", 2, JAVA_INT, JAVA_INT, JAVA_LONG, ADDRESS);
+    private static final NativeFunction IOCTL = NativeFunction.libc("ioctl", JAVA_INT, JAVA_INT, JAVA_LONG, ADDRESS);
 
     private Interfaces() {}
 

@@ -24,15 +24,13 @@ final class Libbpf {
     private static final int LEVEL_INFO = 1;
 
     private static final ThreadLocal<StringBuilder> MESSAGES = new ThreadLocal<>();
-    private static final MethodHandle FORMAT = Linker.nativeLinker()
-            .downcallHandle(
-                    Linker.nativeLinker().defaultLookup().findOrThrow("vsnprintf"),
-                    FunctionDescriptor.of(
-                            ValueLayout.JAVA_INT,
-                            ValueLayout.ADDRESS,
-                            ValueLayout.JAVA_LONG,
-                            ValueLayout.ADDRESS,
-                            ValueLayout.ADDRESS));
+    private static final NativeFunction FORMAT = NativeFunction.libc(
+            "vsnprintf",
+            ValueLayout.JAVA_INT,
+            ValueLayout.ADDRESS,
+            ValueLayout.JAVA_LONG,
+            ValueLayout.ADDRESS,
+            ValueLayout.ADDRESS);
 
     static {
         catchLog();
@@ -66,11 +64,8 @@ final class Libbpf {
                                     ValueLayout.ADDRESS,
                                     ValueLayout.ADDRESS),
                             Arena.global());
-            Linker.nativeLinker()
-                    .downcallHandle(
-                            SYMBOLS.findOrThrow("libbpf_set_print"),
-                            FunctionDescriptor.of(ValueLayout.ADDRESS, ValueLayout.ADDRESS))
-                    .invokeWithArguments(callback);
+            NativeFunction.libbpfPointer("libbpf_set_print", ValueLayout.ADDRESS)
+                    .run(callback);
         } catch (Throwable t) {
             throw NativeFunction.failed("libbpf_set_print", t);
         }
@@ -84,7 +79,7 @@ final class Libbpf {
         }
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment line = arena.allocate(LINE_BYTES);
-            int length = (int) FORMAT.invokeExact(line, (long) LINE_BYTES, format, arguments);
+            int length = FORMAT.call(line, (long) LINE_BYTES, format, arguments);
             if (length > 0) {
                 messages.append(line.getString(0));
             }

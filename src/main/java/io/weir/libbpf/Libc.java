@@ -15,6 +15,7 @@ final class Libc {
     static final int PROT_WRITE = 2;
 
     private static final int MAP_SHARED = 1;
+    private static final int MAP_PRIVATE_ANONYMOUS = 0x22;
     private static final int F_DUPFD_CLOEXEC = 1030;
     private static final int O_RDONLY_CLOEXEC = 0x80000;
     private static final int SC_PAGESIZE = 30;
@@ -24,9 +25,8 @@ final class Libc {
     private static final int SO_NETNS_COOKIE = 71;
 
     private static final NativeFunction CLOSE = NativeFunction.libc("close", JAVA_INT, JAVA_INT);
-    private static final NativeFunction OPEN = NativeFunction.libcVariadic("open", 2, JAVA_INT, ADDRESS, JAVA_INT);
-    private static final NativeFunction FCNTL =
-            NativeFunction.libcVariadic("fcntl", 2, JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT);
+    private static final NativeFunction OPEN = NativeFunction.libc("open", JAVA_INT, ADDRESS, JAVA_INT);
+    private static final NativeFunction FCNTL = NativeFunction.libc("fcntl", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT);
     private static final NativeFunction MMAP =
             NativeFunction.libc("mmap", ADDRESS, ADDRESS, JAVA_LONG, JAVA_INT, JAVA_INT, JAVA_INT, JAVA_LONG);
     private static final NativeFunction MUNMAP = NativeFunction.libc("munmap", JAVA_INT, ADDRESS, JAVA_LONG);
@@ -36,8 +36,6 @@ final class Libc {
     private static final NativeFunction SOCKET_OPTION =
             NativeFunction.libc("getsockopt", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, ADDRESS);
     private static final NativeFunction STATFS = NativeFunction.libc("statfs", JAVA_INT, ADDRESS, ADDRESS);
-    private static final NativeFunction MALLOC = NativeFunction.libc("malloc", ADDRESS, JAVA_LONG);
-    private static final NativeFunction FREE = NativeFunction.libcVoid("free", ADDRESS);
 
     private Libc() {}
 
@@ -66,10 +64,20 @@ final class Libc {
         return address.reinterpret(bytes, arena, mapped -> MUNMAP.callErrno(mapped, bytes));
     }
 
-    /** Allocates memory without touching its pages; freed when the arena closes. */
+    /**
+     * Allocates memory without touching its pages; freed when the arena closes. Not by malloc: once that has freed so large
+     * a block, it keeps twice as much of all that is freed later (M_MMAP_THRESHOLD in mallopt(3)).
+     */
     static MemorySegment allocate(long bytes, Arena arena) {
-        MemorySegment address = (MemorySegment) MALLOC.checkErrno("allocating " + bytes + " bytes", bytes);
-        return address.reinterpret(bytes, arena, FREE::run);
+        MemorySegment address = (MemorySegment) MMAP.checkErrno(
+                "allocating " + bytes + " bytes",
+                MemorySegment.NULL,
+                bytes,
+                PROT_READ | PROT_WRITE,
+                MAP_PRIVATE_ANONYMOUS,
+                -1,
+                0L);
+        return address.reinterpret(bytes, arena, mapped -> MUNMAP.callErrno(mapped, bytes));
     }
 
     /** Moves the calling thread into a network namespace. */

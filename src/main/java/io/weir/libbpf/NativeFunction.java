@@ -1,5 +1,10 @@
 package io.weir.libbpf;
 
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import java.lang.foreign.AddressLayout;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
@@ -9,76 +14,75 @@ import java.lang.foreign.StructLayout;
 import java.lang.foreign.SymbolLookup;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
-import java.lang.invoke.VarHandle;
+import java.util.List;
 
 /**
  * A function of libbpf or libc. A call takes about a microsecond, because the arguments are boxed. This is enough for
  * rare calls. The few frequent calls use {@link #hot} and {@code invokeExact}.
+ *
+ * <p>Java generates a dozen classes for each signature that it links, and forty signatures would be a fifth of a start. So
+ * all functions are called by one. On 64-bit Linux each integer or pointer is passed in a word of its own, variadic or
+ * not, and a function ignores the words after its last argument.
  */
 @SuppressWarnings("restricted") // this package exists for native access
 final class NativeFunction {
 
     private static final Linker LINKER = Linker.nativeLinker();
     private static final StructLayout STATE = Linker.Option.captureStateLayout();
-    private static final VarHandle ERRNO = STATE.varHandle(MemoryLayout.PathElement.groupElement("errno"));
+    private static final long ERRNO = STATE.byteOffset(MemoryLayout.PathElement.groupElement("errno"));
+
+    private static final int WORDS = 7;
+
+    /** The words are declared as pointers, so that Java keeps the memory of those that are pointers open during the call. */
+    private static final MethodHandle CALL = LINKER.downcallHandle(
+            FunctionDescriptor.of(JAVA_LONG, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS),
+            Linker.Option.captureCallState("errno"),
+            Linker.Option.firstVariadicArg(WORDS));
 
     private final String name;
-    private final MethodHandle handle;
-    private final boolean capturesErrno;
+    private final MemorySegment address;
+    private final MemoryLayout result;
+    private final List<MemoryLayout> parameters;
 
-    private NativeFunction(String name, MethodHandle handle, boolean capturesErrno) {
+    private NativeFunction(SymbolLookup symbols, String name, MemoryLayout result, MemoryLayout... parameters) {
+        if (parameters.length > WORDS || !List.of(JAVA_INT, JAVA_LONG, ADDRESS).contains(result)) {
+            throw new IllegalArgumentException(
+                    name + " must take at most " + WORDS + " arguments, and return an int, a long or a pointer");
+        }
         this.name = name;
-        this.handle = handle;
-        this.capturesErrno = capturesErrno;
+        this.address = address(symbols, name);
+        this.result = result;
+        this.parameters = List.of(parameters);
     }
 
     /** A libbpf function that returns an int: 0 or more, or -errno. */
     static NativeFunction libbpfInt(String name, MemoryLayout... arguments) {
-        return new NativeFunction(name, hot(name, arguments), false);
+        return new NativeFunction(Libbpf.SYMBOLS, name, JAVA_INT, arguments);
     }
 
     /** A libbpf function that returns a pointer, or returns NULL and sets errno. */
     static NativeFunction libbpfPointer(String name, MemoryLayout... arguments) {
-        return capturing(Libbpf.SYMBOLS, name, FunctionDescriptor.of(ValueLayout.ADDRESS, arguments));
+        return new NativeFunction(Libbpf.SYMBOLS, name, ADDRESS, arguments);
     }
 
-    /** A libbpf function without a result. */
+    /** A libbpf function without a result, for {@link #run}. */
     static NativeFunction libbpfVoid(String name, MemoryLayout... arguments) {
-        MethodHandle handle =
-                LINKER.downcallHandle(address(Libbpf.SYMBOLS, name), FunctionDescriptor.ofVoid(arguments));
-        return new NativeFunction(name, handle, false);
+        return libbpfInt(name, arguments);
     }
 
-    /** A libc function without a result. */
+    /** A libc function without a result, for {@link #run}. */
     static NativeFunction libcVoid(String name, MemoryLayout... arguments) {
-        SymbolLookup symbols = LINKER.defaultLookup();
-        return new NativeFunction(
-                name, LINKER.downcallHandle(address(symbols, name), FunctionDescriptor.ofVoid(arguments)), false);
+        return libc(name, JAVA_INT, arguments);
     }
 
     /** A libc function that returns -1 and sets errno when it fails. */
     static NativeFunction libc(String name, MemoryLayout result, MemoryLayout... arguments) {
-        return capturing(LINKER.defaultLookup(), name, FunctionDescriptor.of(result, arguments));
-    }
-
-    /**
-     * A libc function with variadic arguments.
-     *
-     * @param firstVariadic index of the first of them
-     */
-    static NativeFunction libcVariadic(String name, int firstVariadic, MemoryLayout result, MemoryLayout... arguments) {
-        MethodHandle handle = LINKER.downcallHandle(
-                address(LINKER.defaultLookup(), name),
-                FunctionDescriptor.of(result, arguments),
-                Linker.Option.captureCallState("errno"),
-                Linker.Option.firstVariadicArg(firstVariadic));
-        return new NativeFunction(name, handle, true);
+        return new NativeFunction(LINKER.defaultLookup(), name, result, arguments);
     }
 
     /** The method handle of a libbpf function that returns an int, for {@code invokeExact}. */
     static MethodHandle hot(String name, MemoryLayout... arguments) {
-        return LINKER.downcallHandle(
-                address(Libbpf.SYMBOLS, name), FunctionDescriptor.of(ValueLayout.JAVA_INT, arguments));
+        return LINKER.downcallHandle(address(Libbpf.SYMBOLS, name), FunctionDescriptor.of(JAVA_INT, arguments));
     }
 
     /**
@@ -111,10 +115,10 @@ final class NativeFunction {
         Libbpf.Log log = Libbpf.Log.start();
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment state = arena.allocate(STATE);
-            Object result = invokeCapturing(state, arguments);
+            Object result = invoke(state, arguments);
             String messages = log.stop();
             if (isFailure(result)) {
-                throw new BpfException(operation, (int) ERRNO.get(state, 0L), messages);
+                throw new BpfException(operation, state.get(JAVA_INT, ERRNO), messages);
             }
             return result;
         }
@@ -128,24 +132,54 @@ final class NativeFunction {
     long callErrno(Object... arguments) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment state = arena.allocate(STATE);
-            long result = ((Number) invokeCapturing(state, arguments)).longValue();
-            return result < 0 ? -(int) ERRNO.get(state, 0L) : result;
+            long result = ((Number) invoke(state, arguments)).longValue();
+            return result < 0 ? -state.get(JAVA_INT, ERRNO) : result;
         }
-    }
-
-    private Object invokeCapturing(MemorySegment state, Object[] arguments) {
-        Object[] all = new Object[arguments.length + 1];
-        all[0] = state;
-        System.arraycopy(arguments, 0, all, 1, arguments.length);
-        return invoke(all);
     }
 
     private Object invoke(Object[] arguments) {
+        try (Arena arena = Arena.ofConfined()) {
+            return invoke(arena.allocate(STATE), arguments);
+        }
+    }
+
+    private Object invoke(MemorySegment state, Object[] arguments) {
+        long returned;
         try {
-            return handle.invokeWithArguments(arguments);
+            MemorySegment[] words = words(arguments);
+            returned = (long) CALL.invokeExact(
+                    address, state, words[0], words[1], words[2], words[3], words[4], words[5], words[6]);
         } catch (Throwable t) {
             throw failed(name, t);
         }
+        if (result instanceof ValueLayout.OfInt) {
+            return (int) returned; // the upper half of the word is undefined
+        }
+        return result instanceof AddressLayout ? MemorySegment.ofAddress(returned) : returned;
+    }
+
+    private MemorySegment[] words(Object[] arguments) {
+        if (arguments.length != parameters.size()) {
+            throw new IllegalArgumentException("it takes " + parameters.size() + " arguments, not " + arguments.length);
+        }
+        MemorySegment[] words = new MemorySegment[WORDS];
+        for (int i = 0; i < WORDS; i++) {
+            words[i] = i < arguments.length ? word(parameters.get(i), arguments[i]) : MemorySegment.NULL;
+        }
+        return words;
+    }
+
+    private static MemorySegment word(MemoryLayout parameter, Object argument) {
+        if (parameter instanceof AddressLayout) {
+            return (MemorySegment) argument;
+        }
+        if (parameter instanceof ValueLayout.OfBoolean) {
+            return MemorySegment.ofAddress((boolean) argument ? 1 : 0);
+        }
+        if (parameter instanceof ValueLayout.OfLong && argument instanceof Long number) {
+            return MemorySegment.ofAddress(number);
+        }
+        return MemorySegment.ofAddress((int) argument);
     }
 
     /** A downcall itself throws nothing. An exception here means that the function is declared wrongly. */
@@ -154,18 +188,9 @@ final class NativeFunction {
     }
 
     private static boolean isFailure(Object result) {
-        return switch (result) {
-            case MemorySegment pointer -> pointer.address() == 0 || pointer.address() == -1;
-            case Integer number -> number < 0;
-            case Long number -> number < 0;
-            default -> false;
-        };
-    }
-
-    private static NativeFunction capturing(SymbolLookup symbols, String name, FunctionDescriptor descriptor) {
-        MethodHandle handle =
-                LINKER.downcallHandle(address(symbols, name), descriptor, Linker.Option.captureCallState("errno"));
-        return new NativeFunction(name, handle, true);
+        return result instanceof MemorySegment pointer
+                ? pointer.address() == 0 || pointer.address() == -1
+                : ((Number) result).longValue() < 0;
     }
 
     private static MemorySegment address(SymbolLookup symbols, String name) {
@@ -174,6 +199,6 @@ final class NativeFunction {
 
     @Override
     public String toString() {
-        return name + (capturesErrno ? " (errno)" : "");
+        return name;
     }
 }

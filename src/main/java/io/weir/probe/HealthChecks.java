@@ -44,7 +44,7 @@ public final class HealthChecks implements AutoCloseable {
 
     /** Runs a check on the calling thread. */
     public CheckResult run(Probe probe) {
-        try (CheckConnection connection = new CheckConnection(probe.check().timeout(), deadlines)) {
+        try (CheckConnection connection = begin(probe.check())) {
             running.add(connection);
             try {
                 if (deadlines.isShutdown()) { // close() has cancelled the deadlines, and may have missed this check
@@ -61,6 +61,14 @@ public final class HealthChecks implements AutoCloseable {
         } catch (RuntimeException unforeseen) {
             return new CheckResult.NotMade("the check failed: " + unforeseen);
         }
+    }
+
+    /** The time that the first check takes to prepare TLS is not the target's. */
+    private CheckConnection begin(HealthCheck check) {
+        if (check.type() == Type.HTTPS) {
+            tls.context(check.verifyTls());
+        }
+        return new CheckConnection(check.timeout(), deadlines);
     }
 
     /** Checks whether the target accepts a TCP connection. */

@@ -5,6 +5,7 @@ import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.function.Supplier;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SNIServerName;
 import javax.net.ssl.SSLContext;
@@ -13,6 +14,7 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedTrustManager;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The TLS handshake of a check. If certificates are verified, the JDK's trusted authorities apply; otherwise any
@@ -20,26 +22,43 @@ import javax.net.ssl.X509ExtendedTrustManager;
  */
 final class Tls {
 
-    private final SSLContext verifying;
-    private final SSLContext trusting;
+    private final Supplier<SSLContext> verifying;
+    private @Nullable SSLContext trusting;
 
     /** @param verifying the trusted authorities for verified certificates */
     Tls(SSLContext verifying) {
-        this.verifying = verifying;
-        try {
-            trusting = SSLContext.getInstance("TLS");
-            trusting.init(null, new TrustManager[] {new AcceptAll()}, null);
-        } catch (GeneralSecurityException impossible) {
-            throw new IllegalStateException(impossible);
-        }
+        this(() -> verifying);
     }
 
+    private Tls(Supplier<SSLContext> verifying) {
+        this.verifying = verifying;
+    }
+
+    /** Reads nothing yet: that takes a tenth of a second, and most nodes have no check with TLS. */
     static Tls ofThisHost() {
-        try {
-            return new Tls(SSLContext.getDefault());
-        } catch (GeneralSecurityException broken) {
-            throw new IllegalStateException("the JDK's trusted certificates cannot be read", broken);
+        return new Tls(() -> {
+            try {
+                return SSLContext.getDefault();
+            } catch (GeneralSecurityException broken) {
+                throw new IllegalStateException("the JDK's trusted certificates cannot be read", broken);
+            }
+        });
+    }
+
+    /** The context for a check. The first call makes it. */
+    synchronized SSLContext context(boolean verify) {
+        if (verify) {
+            return verifying.get();
         }
+        if (trusting == null) {
+            try {
+                trusting = SSLContext.getInstance("TLS");
+                trusting.init(null, new TrustManager[] {new AcceptAll()}, null);
+            } catch (GeneralSecurityException impossible) {
+                throw new IllegalStateException(impossible);
+            }
+        }
+        return trusting;
     }
 
     /**
@@ -50,7 +69,7 @@ final class Tls {
         connection.enter(CheckConnection.Phase.TLS_HANDSHAKE);
         boolean verify = probe.check().verifyTls();
         String peer = probe.tlsPeer();
-        SSLSocket secured = (SSLSocket) (verify ? verifying : trusting)
+        SSLSocket secured = (SSLSocket) context(verify)
                 .getSocketFactory()
                 .createSocket(socket, peer, probe.place().port(), true);
         SSLParameters parameters = secured.getSSLParameters();

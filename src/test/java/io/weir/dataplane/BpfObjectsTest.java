@@ -2,7 +2,9 @@ package io.weir.dataplane;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.weir.lab.Await;
 import io.weir.libbpf.BpfMap;
 import io.weir.libbpf.MapInfo;
 import io.weir.testing.KernelTest;
@@ -76,6 +78,17 @@ class BpfObjectsTest {
                             .action())
                     .isEqualTo(2);
         }
+    }
+
+    @Test
+    void a_program_that_is_expected_and_never_asked_for_ends_with_the_others() {
+        BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000));
+        int settings = objects.map(MapShape.SETTINGS).info().id();
+        objects.expect(BpfObjects.XDP);
+        objects.close();
+        Await.until(
+                "no program holds the maps",
+                () -> catchThrowable(() -> BpfMap.ofId(settings).close()) != null);
     }
 
     @Test

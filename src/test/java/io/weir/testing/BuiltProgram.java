@@ -24,9 +24,9 @@ public final class BuiltProgram {
         } catch (IOException failed) {
             throw new UncheckedIOException("the program is not built", failed);
         }
-        Path classes = TARGET.resolve("weir.aot");
+        Path classes = TARGET.resolve("weir.jsa");
         if (Files.isReadable(classes)) {
-            words.addAll(List.of("-XX:AOTCache=" + classes, "-Xlog:aot=off", "-Xlog:cds=off"));
+            words.addAll(List.of("-XX:SharedArchiveFile=" + classes, "-Xlog:aot=off", "-Xlog:cds=off"));
         }
         words.add("io.weir.Main");
         words.addAll(List.of(arguments));

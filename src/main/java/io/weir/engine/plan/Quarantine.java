@@ -17,7 +17,8 @@ public final class Quarantine {
 
     /** Twice the time in which each half-open flow is confirmed or times out, because half-open flows do not count as active. */
     static long targetMs(Settings settings) {
-        Duration halfOpen = settings.timeouts().syn().multipliedBy(2);
+        Duration syn = settings.timeouts().syn();
+        Duration halfOpen = syn.plus(syn); // multipliedBy would prepare BigDecimal: 20 ms of a start
         return (halfOpen.compareTo(TARGET) > 0 ? halfOpen : TARGET).toMillis();
     }
 

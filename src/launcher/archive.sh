@@ -1,0 +1,70 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=bash
+# Makes Java's archive of the classes that a node and its verbs load, for the source tree and for the package. Sourced by build.sh.
+#
+# It is made from lists of classes, so that one archive serves several runs.
+
+can_run_node() { ((EUID == 0)) && [[ $(stat -f -c %T /sys/fs/bpf 2>/dev/null) == bpf_fs ]]; }
+
+# Runs the program with a Java and a class path, and writes what it has loaded to target/archive.classes. Where no node can run, it
+# only checks a file.
+record_classes() {
+    local TRAINED=("$1/bin/java" "${JVM_OPTIONS[@]}" -cp "$2") TRAINING=$TARGET/training PINS=/sys/fs/bpf/weir-training-$$ NODE=
+    rm -rf "$TRAINING"
+    mkdir "$TRAINING"
+    : >"$TARGET/training.log"
+    write_training
+    mount_bpffs
+    record_verb check -c "$TRAINING/weir.edn" || return 1
+    ! can_run_node || record_node || return 1
+    cat "$TRAINING"/*.classes | sed '/^#/d; /source:/d; s/ id: [0-9]*$//' | awk '!seen[$0]++' >"$TARGET/archive.classes"
+    rm -r "$TRAINING"
+}
+
+# A Java, a class path, the file to write, and more options of Java.
+dump_archive() {
+    "$1/bin/java" "${JVM_OPTIONS[@]}" -Xshare:dump -XX:SharedClassListFile="$TARGET/archive.classes" -XX:SharedArchiveFile="$3" \
+        "${@:4}" -cp "$2" >"$TARGET/archive.log" 2>&1
+}
+
+write_training() {
+    (umask 077 && head -c 32 /dev/urandom | base64 >"$TRAINING/keyring")
+    cat >"$TRAINING/weir.edn" <<-EDN
+	{:proxies [{:name "web" :listen {:interfaces ["front"] :address "192.0.2.80" :port 80}
+	            :default-target [{:ip "10.0.0.1" :port 80 :weight 50} {:ip "10.0.0.2" :port 80 :weight 50}]}]
+	 :settings {:pin-path "$PINS" :xdp-mode :generic :admin-api {:enabled true} :metrics {:enabled true}
+	            :cluster {:enabled true :node-id "training" :bind-address "10.0.0.254" :keyring-file "$TRAINING/keyring"}}}
+	EDN
+}
+
+# In the network of the node, while NODE is its process.
+record_verb() {
+    ${NODE:+nsenter --target "$NODE" --net} "${TRAINED[@]}" -XX:DumpLoadedClassList="$TRAINING/$1.classes" io.weir.Main "$@" \
+        >>"$TARGET/training.log" 2>&1
+}
+
+# The life of a node, in a network namespace that nobody sees.
+record_node() {
+    local status=0
+    unshare --net sh -ec 'ip link add front type veth peer name back
+        ip address add 192.0.2.80/24 dev front; ip address add 10.0.0.254/24 dev front
+        for link in lo front back; do ip link set "$link" up; done
+        exec "$@"' - "${TRAINED[@]}" -XX:DumpLoadedClassList="$TRAINING/run.classes" io.weir.Main run -c "$TRAINING/weir.edn" \
+        >>"$TARGET/training.log" 2>&1 &
+    NODE=$!
+    await_trained_node && record_verb status && record_verb reload --pin-path "$PINS" || status=1
+    kill -TERM "$NODE" 2>/dev/null || true
+    wait "$NODE" || true
+    NODE=
+    record_verb detach --pin-path "$PINS" && return "$status"
+}
+
+await_trained_node() {
+    local tries=0
+    until grep -qs " ready: " "$TARGET/training.log"; do
+        if ! kill -0 "$NODE" 2>/dev/null || ((tries++ >= 600)); then
+            return 1
+        fi
+        sleep 0.1
+    done
+}
