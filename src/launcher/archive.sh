@@ -9,16 +9,18 @@ can_run_node() { ((EUID == 0)) && [[ $(stat -f -c %T /sys/fs/bpf 2>/dev/null) ==
 # Runs the program with a Java and a class path, and writes what it has loaded to target/archive.classes. Where no node can run, it
 # only checks a file.
 record_classes() {
-    local TRAINED=("$1/bin/java" "${JVM_OPTIONS[@]}" -cp "$2") TRAINING=$TARGET/training PINS=/sys/fs/bpf/weir-training-$$ NODE=
-    rm -rf "$TRAINING"
-    mkdir "$TRAINING"
+    local TRAINING NODE='' PINS=/sys/fs/bpf/weir-training-$$ status=1
+    # The reload comes by SIGHUP, which nohup leaves ignored.
+    local TRAINED=(env --default-signal=HUP "$1/bin/java" "${JVM_OPTIONS[@]}" -cp "$2")
+    TRAINING=$(mktemp -d) || return 1 # the tree may be another user's, and no place for a keyring
     : >"$TARGET/training.log"
     write_training
     mount_bpffs
-    record_verb check -c "$TRAINING/weir.edn" || return 1
-    ! can_run_node || record_node || return 1
-    cat "$TRAINING"/*.classes | sed '/^#/d; /source:/d; s/ id: [0-9]*$//' | awk '!seen[$0]++' >"$TARGET/archive.classes"
+    if record_verb check -c "$TRAINING/weir.edn" && { ! can_run_node || record_node; }; then
+        sed '/^#/d; /source:/d; s/ id: [0-9]*$//' "$TRAINING"/*.classes | awk '!seen[$0]++' >"$TARGET/archive.classes" && status=0
+    fi
     rm -r "$TRAINING"
+    return "$status"
 }
 
 # A Java, a class path, the file to write, and more options of Java.
@@ -48,7 +50,7 @@ record_node() {
     local status=0
     unshare --net sh -ec 'ip link add front type veth peer name back
         ip address add 192.0.2.80/24 dev front; ip address add 10.0.0.254/24 dev front
-        for link in lo front back; do ip link set "$link" up; done
+        ip link set lo up; ip link set front up; ip link set back up
         exec "$@"' - "${TRAINED[@]}" -XX:DumpLoadedClassList="$TRAINING/run.classes" io.weir.Main run -c "$TRAINING/weir.edn" \
         >>"$TARGET/training.log" 2>&1 &
     NODE=$!
