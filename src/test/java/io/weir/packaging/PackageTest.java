@@ -6,6 +6,9 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -17,13 +20,21 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class PackageTest {
 
+    private static final String DEBIAN =
+            ". src/test/machines/machines.sh; debian_root bookworm \"$PWD/target/machines/bookworm\"";
+
     @TempDir
     private Path directory;
 
     @Test
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
     void a_bare_debian_serves_reloads_reboots_upgrades_and_is_bare_again() throws Exception {
-        assertThat(run("./weir", "package")).contains("MiB");
+        // Each of the two keeps one processor busy.
+        try (ExecutorService beside = Executors.newSingleThreadExecutor()) {
+            Future<String> debian = beside.submit(() -> run("bash", "-ec", DEBIAN));
+            assertThat(run("./weir", "package")).contains("MiB");
+            debian.get();
+        }
         File[] packages = new File("target").listFiles((_, name) -> name.matches("weir_.*\\.deb"));
         assertThat(packages).hasSize(1);
         assertThat(packages[0].length()).isLessThan(60L << 20);
@@ -32,7 +43,7 @@ class PackageTest {
 
     /** Runs a command that must succeed, and returns what it said. */
     private String run(String... words) throws IOException, InterruptedException {
-        Path said = directory.resolve("said");
+        Path said = Files.createTempFile(directory, "said", "");
         // Into a file: what it starts may hold a pipe open.
         Process process = new ProcessBuilder(words)
                 .redirectErrorStream(true)
