@@ -41,6 +41,9 @@ public final class DataPath implements AutoCloseable {
      */
     private static final int CHECKSUM_COMPLETE = 4;
 
+    /** Delayed binding writes whole segments into the buffer of the shortest packet. */
+    static final int LONGEST_MADE = 1600;
+
     private static final byte POISON = (byte) 0xa5;
 
     private final Surroundings surroundings;
@@ -49,6 +52,7 @@ public final class DataPath implements AutoCloseable {
     private final DataPathTables tables;
     private final ShadowTable shadows;
     private final boolean checksumComplete;
+    private Hellos hellos;
     private boolean poisoned;
     private boolean forgetsSums;
     private Counters last; // the counters after the last packet, valid while nothing else can have counted
@@ -120,6 +124,14 @@ public final class DataPath implements AutoCloseable {
 
     public DataPathTables tables() {
         return tables;
+    }
+
+    /** Delayed binding, which the first call loads. */
+    Hellos hellos() {
+        if (hellos == null) {
+            hellos = new Hellos(objects, surroundings.tap());
+        }
+        return hellos;
     }
 
     /** The table of peers' flows. Its changes are counted, too. */
@@ -202,7 +214,7 @@ public final class DataPath implements AutoCloseable {
             case INGRESS -> BpfObjects.INGRESS;
             case EGRESS -> BpfObjects.EGRESS;
         };
-        return objects.program(program).run(run);
+        return objects.program(program).run(new TestRun(frame, run.context(), Math.max(run.room(), LONGEST_MADE), 1, run.flags()));
     }
 
     public Counters counters() {
@@ -301,8 +313,14 @@ public final class DataPath implements AutoCloseable {
     }
 
     private void fillScratch() {
+        fill(objects.map(MapShape.SCRATCH));
+        if (hellos != null) {
+            fill(objects.map(MapShape.HELLO_SCRATCH));
+        }
+    }
+
+    private static void fill(BpfMap scratch) {
         try (Arena arena = Arena.ofConfined()) {
-            BpfMap scratch = objects.map(MapShape.SCRATCH);
             MemorySegment value = arena.allocate(scratch.valueSize(), 8);
             value.fill(POISON);
             scratch.update(Installation.number(0, arena), value);

@@ -59,6 +59,7 @@ final class Installation {
             targets(arena);
             groups(setup, arena);
             routes(setup, arena);
+            names(setup, arena);
             listeners(setup, arena);
             ports(setup, arena);
         }
@@ -240,6 +241,19 @@ final class Installation {
         }
     }
 
+    private void names(Setup setup, Arena arena) {
+        DataPath.deleteAll(map(MapShape.SNI_ROUTES));
+        MemorySegment route = ServiceAbi.Route.LAYOUT.allocate(arena);
+        for (Setup.SniRoute wanted : setup.names()) {
+            MemorySegment key = ServiceAbi.SniKey.LAYOUT.allocate(arena);
+            ServiceAbi.SniKey.PROXY.set(key, wanted.proxy());
+            key.setString(ServiceAbi.SniKey.NAME.offset(), wanted.name());
+            ServiceAbi.Route.GROUP.set(route, wanted.group());
+            ServiceAbi.Route.FLAGS.set(route, wanted.persistent() ? ServiceAbi.SERVICE_PERSISTENT : 0);
+            map(MapShape.SNI_ROUTES).update(key, route);
+        }
+    }
+
     private void listeners(Setup setup, Arena arena) {
         DataPath.deleteAll(map(MapShape.SERVICES));
         DataPath.deleteAll(map(MapShape.RANGES));
@@ -263,7 +277,8 @@ final class Installation {
                         service,
                         (setup.hasRoutes(listener.proxy()) ? ServiceAbi.SERVICE_ROUTES : 0)
                                 | (listener.persistent() ? ServiceAbi.SERVICE_PERSISTENT : 0)
-                                | (listener.pickUp() ? ServiceAbi.SERVICE_PICK_UP : 0)
+                                | (protocol == Protocol.TCP && setup.hasNames(listener.proxy()) ? ServiceAbi.SERVICE_SNI : 0)
+| (listener.pickUp() ? ServiceAbi.SERVICE_PICK_UP : 0)
                                 | (listener.rejects() ? ServiceAbi.SERVICE_REJECT : 0)
                                 | (listener.ports().isOnePort() ? 0 : ServiceAbi.SERVICE_SAME_PORT));
                 if (listener.ports().isOnePort()) {

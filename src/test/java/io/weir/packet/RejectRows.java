@@ -151,7 +151,7 @@ final class RejectRows {
     }
 
     /** No target takes new connections, and clients are to be told. */
-    private static void nobody(Story story) {
+    static void nobody(Story story) {
         story.path().forgetSums(true);
         story.node(setup -> setup.withListeners(setup.listeners().stream()
                         .map(Setup.Listener::rejecting)
@@ -159,14 +159,14 @@ final class RejectRows {
                 .sending(Setup.GROUP));
     }
 
-    private static Packet odd(Packet packet) {
+    static Packet odd(Packet packet) {
         return packet.family() == Family.V4
                 ? packet.withOptions(new byte[] {1, 1, 1, 0})
                 : packet.withExtensions(ForwardRows.padding(Packet.DESTINATION));
     }
 
     /** From the address the packet was for, back to where it came from. */
-    private static Packet answer(Packet asked, Transport transport) {
+    static Packet answer(Packet asked, Transport transport) {
         return new Packet(
                 asked.from(),
                 asked.to(),
@@ -182,7 +182,7 @@ final class RejectRows {
     }
 
     /** A reset has a window of 0. */
-    private static byte[] reset(Packet asked, int flags, int sequence, int acknowledgment) {
+    static byte[] reset(Packet asked, int flags, int sequence, int acknowledgment) {
         Transport.Tcp from = (Transport.Tcp) asked.transport();
         ByteBuffer segment = ByteBuffer.allocate(20);
         segment.putShort((short) from.destinationPort()).putShort((short) from.sourcePort());
@@ -196,11 +196,16 @@ final class RejectRows {
     }
 
     private static byte[] unreachable(Packet asked) {
+        return asked.family() == Family.V4 ? error(asked, 3, 3, 0) : error(asked, 1, 4, 0);
+    }
+
+    /** An ICMP error of this host. */
+    static byte[] error(Packet asked, int type, int code, int rest) {
         boolean v4 = asked.family() == Family.V4;
         byte[] quoted = asked.network();
         int most = v4 ? 576 - 28 : 1280 - 48;
         Transport error = new Transport.Icmp(
-                asked.family(), v4 ? 3 : 1, v4 ? 3 : 4, 0, Arrays.copyOf(quoted, Math.min(quoted.length, most)));
+                asked.family(), type, code, rest, Arrays.copyOf(quoted, Math.min(quoted.length, most)));
         byte[] frame = answer(asked, error).frame();
         if (v4) { // with the precedence of network control
             frame[15] = (byte) 0xc0;

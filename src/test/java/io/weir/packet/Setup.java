@@ -28,6 +28,7 @@ import java.util.Set;
  * @param withheld targets that take no new connections, and whether they keep the datagrams of clients they have served; all others
  *     take some, also those without a slot of their own here
  * @param guards what clients are kept from
+ * @param names routes by server name
  */
 public record Setup(
         List<Listener> listeners,
@@ -41,7 +42,7 @@ public record Setup(
         int full,
         RateLimits limits,
         Map<Integer, Boolean> withheld,
-        Settings.Guards guards) {
+        Settings.Guards guards, List<SniRoute> names) {
 
     /** Jiffies in a second. So many that the run time of a test does not matter; tests age flows themselves. */
     public static final int HZ = 1_000_000;
@@ -109,6 +110,8 @@ public record Setup(
 
     public record SourceRoute(int proxy, IpAddress network, int bits, int group, boolean persistent) {}
 
+    public record SniRoute(int proxy, String name, int group, boolean persistent) {}
+
     /** The targets of a group in one family. */
     public record Slice(int group, Family family) {}
 
@@ -134,7 +137,7 @@ public record Setup(
                         Integer.MAX_VALUE,
                         RateLimits.NONE,
                         Map.of(),
-                        Settings.Guards.NONE)
+                        Settings.Guards.NONE, List.of())
                 .sending(GROUP, Role.TARGET);
     }
 
@@ -183,7 +186,7 @@ public record Setup(
                 full,
                 limits,
                 withheld,
-                guards);
+                guards, names);
     }
 
     public Setup with(Listener listener) {
@@ -201,11 +204,11 @@ public record Setup(
                 full,
                 limits,
                 withheld,
-                guards);
+                guards, names);
     }
 
     public Setup withListeners(List<Listener> others) {
-        return new Setup(others, routes, slots, seed, events, totals, buckets, crowded, full, limits, withheld, guards);
+        return new Setup(others, routes, slots, seed, events, totals, buckets, crowded, full, limits, withheld, guards, names);
     }
 
     public Setup with(SourceRoute route) {
@@ -223,37 +226,37 @@ public record Setup(
                 full,
                 limits,
                 withheld,
-                guards);
+                guards, names);
     }
 
     public Setup withEvents() {
         return new Setup(
-                listeners, routes, slots, seed, true, totals, buckets, crowded, full, limits, withheld, guards);
+                listeners, routes, slots, seed, true, totals, buckets, crowded, full, limits, withheld, guards, names);
     }
 
     public Setup withTotals() {
         return new Setup(
-                listeners, routes, slots, seed, events, true, buckets, crowded, full, limits, withheld, guards);
+                listeners, routes, slots, seed, events, true, buckets, crowded, full, limits, withheld, guards, names);
     }
 
     public Setup withBuckets(int count) {
         return new Setup(
-                listeners, routes, slots, seed, events, totals, count, crowded, full, limits, withheld, guards);
+                listeners, routes, slots, seed, events, totals, count, crowded, full, limits, withheld, guards, names);
     }
 
     public Setup withCrowded(int flows) {
         return new Setup(
-                listeners, routes, slots, seed, events, totals, buckets, flows, full, limits, withheld, guards);
+                listeners, routes, slots, seed, events, totals, buckets, flows, full, limits, withheld, guards, names);
     }
 
     public Setup withFull(int flows) {
         return new Setup(
-                listeners, routes, slots, seed, events, totals, buckets, crowded, flows, limits, withheld, guards);
+                listeners, routes, slots, seed, events, totals, buckets, crowded, flows, limits, withheld, guards, names);
     }
 
     public Setup withLimits(RateLimits others) {
         return new Setup(
-                listeners, routes, slots, seed, events, totals, buckets, crowded, full, others, withheld, guards);
+                listeners, routes, slots, seed, events, totals, buckets, crowded, full, others, withheld, guards, names);
     }
 
     /** @param keepsDatagrams of clients they have served */
@@ -280,12 +283,12 @@ public record Setup(
                 full,
                 limits,
                 Map.copyOf(others),
-                guards);
+                guards, names);
     }
 
     public Setup withGuards(Settings.Guards others) {
         return new Setup(
-                listeners, routes, slots, seed, events, totals, buckets, crowded, full, limits, withheld, others);
+                listeners, routes, slots, seed, events, totals, buckets, crowded, full, limits, withheld, others, names);
     }
 
     /** The targets of a family that take new connections of a group, or those that only keep their datagrams. */
@@ -298,6 +301,14 @@ public record Setup(
                         : taking ? !withheld.containsKey(target) : withheld.getOrDefault(target, false))
                 .sorted()
                 .toList();
+    }
+
+    public Setup withNames(SniRoute... others) {
+        return new Setup(listeners, routes, slots, seed, events, totals, buckets, crowded, full, limits, withheld, guards, List.of(others));
+    }
+
+    boolean hasNames(int proxy) {
+        return names.stream().anyMatch(route -> route.proxy() == proxy);
     }
 
     public boolean hasRoutes(int proxy) {

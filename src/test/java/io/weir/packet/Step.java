@@ -6,9 +6,11 @@ import io.weir.dataplane.Reason;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -22,10 +24,14 @@ public final class Step {
     private final Map<Reason, Long> reasons = new EnumMap<>(Reason.class);
     private final Map<Integer, Map<Count, Long>> targets = new TreeMap<>();
     private final Map<String, Long> connections = new TreeMap<>();
+    private final Hellos.Effects effects;
+    private final List<Hellos.Outcome> hellos = new ArrayList<>();
+    private List<Packet> fed = List.of();
     private long flows;
     private boolean checksumsWrong;
 
-    Step(Family family, byte[] frame, DataPath.Outcome outcome, Runnable done) {
+    Step(Family family, byte[] frame, DataPath.Outcome outcome, Hellos.Effects effects, Runnable done) {
+        this.effects = effects;
         this.family = family;
         this.frame = frame;
         this.outcome = outcome;
@@ -120,8 +126,38 @@ public final class Step {
 
     /** The packet was dropped, and this frame is sent in its place. */
     public void rejected(byte[] answer) {
-        noting(Reason.REJECTED);
+        answered(Reason.REJECTED, answer);
+    }
+
+    /** The packet ended here for this reason, and this frame is sent in its place. */
+    void answered(Reason reason, byte[] answer) {
+        noting(reason);
         check(Hook.Verdict.SENT, answer);
+    }
+
+    /** Expects that a hello is counted. */
+    Step reading(Hellos.Outcome hello) {
+        hellos.add(hello);
+        return this;
+    }
+
+    /** Expects that these segments come in at the clients' interface. */
+    Step feeding(List<Packet> segments) {
+        fed = segments;
+        return this;
+    }
+
+    /** The sequence number of the resulting segment: no row can foretell a cookie. */
+    int sequence() {
+        return Transport.Tcp.in(outcome.frame()).sequence();
+    }
+
+    static void assertFrames(List<byte[]> frames, List<Packet> packets) {
+        List<byte[]> expected = packets.stream().map(Packet::frame).toList();
+        assertThat(frames.stream().map(Dissector::text).toList()).as("what is made to come in")
+                .isEqualTo(expected.stream().map(Dissector::text).toList());
+        assertThat(frames.stream().map(HexFormat.of()::formatHex).toList())
+                .isEqualTo(expected.stream().map(HexFormat.of()::formatHex).toList());
     }
 
     private void check(Hook.Verdict verdict, byte[] expected) {
@@ -147,6 +183,8 @@ public final class Step {
         assertThat(outcome.changed().targets()).as("counters of targets").isEqualTo(targets);
         assertThat(outcome.changed().connections()).as("connections").isEqualTo(connections);
         assertThat(outcome.changed().flows()).as("flows").isEqualTo(flows);
+        assertThat(effects.counted()).as("hellos").isEqualTo(hellos);
+        assertFrames(effects.fed(), fed);
     }
 
     /** Each translated packet is counted for its target, except ICMP errors. */

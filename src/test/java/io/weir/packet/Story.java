@@ -28,6 +28,7 @@ public final class Story {
     private final Set<Reason> seen = EnumSet.noneOf(Reason.class);
     private Setup setup = Setup.usual();
     private Step open;
+    private boolean binds;
 
     Story(Family family, Hook hook, DataPath path) {
         this.family = family;
@@ -67,6 +68,24 @@ public final class Story {
 
     public void later(double seconds) {
         path.tables().age(seconds);
+        if (binds) {
+            path.hellos().age(seconds);
+        }
+    }
+
+    /** Gives the proxy the routes of {@link Tenants}. From now on each step also states what it does to hellos. */
+    void routeByName() {
+        binds = true;
+        path.forgetSums(true);
+        path.hellos().clear();
+        node(Tenants::added);
+    }
+
+    /** Lets the tick come round after some time. It must make these segments come in, and no others. */
+    void ticksAfter(double seconds, Packet... nudges) {
+        later(seconds);
+        path.hellos().tick();
+        Step.assertFrames(path.hellos().fed(), List.of(nudges));
     }
 
     public Packet tcp(Role from, Role to, int flags, int sequence, int acknowledgment) {
@@ -133,7 +152,7 @@ public final class Story {
         if (where == hook) {
             seen.addAll(outcome.changed().reasons().keySet());
         }
-        open = new Step(family, frame, outcome, () -> open = null);
+        open = new Step(family, frame, outcome, binds ? path.hellos().effects() : Hellos.Effects.NONE, () -> open = null);
         return open;
     }
 

@@ -20,6 +20,7 @@ public final class Surroundings implements AutoCloseable {
 
     private final Namespaces namespaces = new Namespaces("weirpkt");
     private final Map<Side, Integer> indices = new EnumMap<>(Side.class);
+    private Tap tap;
 
     public Surroundings() {
         try {
@@ -45,6 +46,14 @@ public final class Surroundings implements AutoCloseable {
 
     public int index(Side side) {
         return indices.get(side);
+    }
+
+    /** Listens at the clients' interface from the first call on. For a thread inside. */
+    Tap tap() {
+        if (tap == null) {
+            tap = new Tap(index(Side.CLIENTS));
+        }
+        return tap;
     }
 
     /** Runs a shell line in the namespace. */
@@ -127,6 +136,9 @@ public final class Surroundings implements AutoCloseable {
 
     @Override
     public void close() {
+        if (tap != null) {
+            tap.close();
+        }
         namespaces.close();
     }
 }

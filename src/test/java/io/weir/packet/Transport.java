@@ -3,6 +3,7 @@ package io.weir.packet;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 
 /** The payload of an IP packet: TCP, UDP, ICMP or other bytes. */
 public sealed interface Transport {
@@ -41,9 +42,28 @@ public sealed interface Transport {
             int flags,
             int sequence,
             int acknowledgment,
+            int window,
             byte[] options,
             byte[] data)
             implements Transport {
+
+        public Tcp(int sourcePort, int destinationPort, int flags, int sequence, int acknowledgment, byte[] options, byte[] data) {
+            this(sourcePort, destinationPort, flags, sequence, acknowledgment, 0xfaf0, options, data);
+        }
+
+        /** Reads the segment of a frame whose IP header has no options. */
+        static Tcp in(byte[] frame) {
+            ByteBuffer bytes = ByteBuffer.wrap(frame);
+            int network = bytes.getChar(12) == 0x8100 ? 18 : 14;
+            int at = network + (frame[network] >> 4 == 4 ? 20 : 40);
+            int data = at + (frame[at + 12] >> 4 & 15) * 4;
+            return new Tcp(bytes.getChar(at), bytes.getChar(at + 2), frame[at + 13] & 0xff, bytes.getInt(at + 4), bytes.getInt(at + 8),
+                    bytes.getChar(at + 14), Arrays.copyOfRange(frame, at + 20, data), Arrays.copyOfRange(frame, data, frame.length));
+        }
+
+        boolean has(int flag) {
+            return (flags & flag) != 0;
+        }
 
         @Override
         public int protocol() {
@@ -52,12 +72,12 @@ public sealed interface Transport {
 
         @Override
         public Transport from(int port) {
-            return new Tcp(port, destinationPort, flags, sequence, acknowledgment, options, data);
+            return new Tcp(port, destinationPort, flags, sequence, acknowledgment, window, options, data);
         }
 
         @Override
         public Transport to(int port) {
-            return new Tcp(sourcePort, port, flags, sequence, acknowledgment, options, data);
+            return new Tcp(sourcePort, port, flags, sequence, acknowledgment, window, options, data);
         }
 
         @Override
@@ -66,7 +86,7 @@ public sealed interface Transport {
             segment.putShort((short) sourcePort).putShort((short) destinationPort);
             segment.putInt(sequence).putInt(acknowledgment);
             segment.put((byte) ((20 + options.length) / 4 << 4)).put((byte) flags);
-            segment.putShort((short) 0xfaf0).putShort((short) 0).putShort((short) 0);
+            segment.putShort((short) window).putShort((short) 0).putShort((short) 0);
             segment.put(options).put(data);
             Checksum sum = new Checksum()
                     .addPseudoHeader(source, destination, TCP, segment.capacity())

@@ -1,0 +1,10 @@
+package io.weir.dataplane;
+
+/** Structs of delayed binding that only tests look into. */
+public final class HelloLayouts {
+
+    public static final Layout HELLO = Layout.of("hello");
+    public static final Layout SET = Layout.of("hello_set");
+
+    private HelloLayouts() {}
+}

@@ -1,0 +1,257 @@
+package io.weir.packet;
+
+import static io.weir.dataplane.Reason.HELLO_TAKEN;
+import static io.weir.dataplane.Reason.SYN_ANSWERED;
+import static io.weir.packet.Role.CLIENT;
+import static io.weir.packet.Role.TARGET;
+import static io.weir.packet.Role.VIP;
+import static io.weir.packet.Transport.ACK;
+import static io.weir.packet.Transport.PSH;
+import static io.weir.packet.Transport.RST;
+import static io.weir.packet.Transport.SYN;
+import io.weir.packet.Counters.Count;
+import io.weir.packet.Hellos.Outcome;
+import io.weir.packet.Transport.Tcp;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * A row's connection to a listener with SNI routes: its packets as each end knows them, and its usual steps. A row sets the fields
+ * in which it differs. Places in a stream count from its first byte.
+ */
+final class Caller {
+
+    private static final byte[] NOTHING = {};
+    private static final int OFFERED_SCALE = 8;
+
+    int port = CLIENT.port();
+    int isn = Story.CLIENT_ISN;
+    int window = 300;
+    SynOptions options = SynOptions.USUAL;
+    byte[] stream = ClientHello.of(Tenants.NAME);
+    Role vip = VIP;
+    Role target = TARGET;
+    int targetIsn = Story.TARGET_ISN;
+    int targetWindow = 1001;
+    SynOptions targetOptions = SynOptions.USUAL;
+    int offeredMss;
+    int cookie;
+
+    private final Story story;
+
+    Caller(Story story) {
+        this.story = story;
+        offeredMss = story.v4() ? 1460 : 1440;
+    }
+
+    /** A connection from the next port. */
+    Caller next() {
+        Caller next = new Caller(story);
+        next.port = port + 1;
+        return next;
+    }
+
+    /** A later connection from the same port. */
+    Caller successor() {
+        Caller next = new Caller(story);
+        next.port = port;
+        next.isn = isn + 5_000_000;
+        next.targetIsn = targetIsn + 7_000_000;
+        return next;
+    }
+
+    Caller saying(byte[] bytes, Role reached) {
+        stream = bytes;
+        target = reached;
+        return this;
+    }
+
+    Packet ofClient(int flags, int at, int acknowledgment, int room, byte[] tcpOptions, byte[] data) {
+        return Packet.between(story.family(), CLIENT, vip, new Tcp(port, vip.port(), flags, isn + 1 + at, acknowledgment, room, tcpOptions, data));
+    }
+
+    Packet syn() {
+        return ofClient(SYN, -1, 0, 64240, options.offered(), NOTHING);
+    }
+
+    Packet segment(int flags, int from, int to) {
+        return ofClient(flags, from, cookie + 1, window, NOTHING, from == to ? NOTHING : Arrays.copyOfRange(stream, from, to));
+    }
+
+    Packet bytes(int from, int to) {
+        return segment(from == to ? ACK : ACK | PSH, from, to);
+    }
+
+    Packet hello() {
+        return bytes(0, stream.length);
+    }
+
+    /** A segment that the data path writes in the client's name. */
+    Packet fed(int from, int to) {
+        return bytes(from, to).withIdentification(0);
+    }
+
+    /** The whole stream in such segments. */
+    List<Packet> replay(int size) {
+        return IntStream.iterate(0, at -> at == 0 || at < stream.length, at -> at + size)
+                .mapToObj(at -> fed(at, Math.min(stream.length, at + size))).toList();
+    }
+
+    /** The SYN that the data path writes in the client's name. */
+    Packet call() {
+        return ofClient(SYN, -1, 0, Math.min(0xffff, window << options.shift()), options.remembered(story.family()).written(), NOTHING)
+                .withIdentification(0);
+    }
+
+    Packet greeting() {
+        SynOptions offer = new SynOptions(offeredMss, options.sack(), options.scales() ? OFFERED_SCALE : SynOptions.ABSENT);
+        return RejectRows.answer(syn(), new Tcp(vip.port(), port, SYN | ACK, cookie, isn + 1, Hellos.ROOM, offer.written(), NOTHING));
+    }
+
+    byte[] reset() {
+        return RejectRows.reset(syn(), RST, cookie + 1, 0);
+    }
+
+    Packet ofTarget(int flags, int at, int acknowledged, int length) {
+        return Packet.between(story.family(), target, CLIENT, new Tcp(target.port(), port, flags, targetIsn + 1 + at, isn + 1 + acknowledged,
+                targetWindow, (flags & SYN) == 0 ? NOTHING : targetOptions.offered(), ClientHello.noise(length)));
+    }
+
+    Packet synAck() {
+        return ofTarget(SYN | ACK, -1, 0, 0);
+    }
+
+    /** A client's packet with the numbers that its target knows. */
+    Packet forTarget(Packet packet) {
+        Tcp tcp = (Tcp) packet.transport();
+        return packet.with(new Tcp(port, vip.port(), tcp.flags(), tcp.sequence(), tcp.acknowledgment() + (tcp.has(ACK) ? targetIsn - cookie : 0),
+                targetOptions.scales() ? tcp.window() : Math.min(0xffff, tcp.window() << options.shift()), tcp.options(), tcp.data()));
+    }
+
+    /** A target's packet with the numbers that its client knows. */
+    Packet forClient(Packet packet) {
+        Tcp tcp = (Tcp) packet.transport();
+        int room = options.scales() ? (tcp.window() << targetOptions.shift()) >> OFFERED_SCALE : tcp.window();
+        return packet.with(new Tcp(target.port(), port, tcp.flags(), tcp.sequence() - targetIsn + cookie, tcp.acknowledgment(),
+                Math.min(0xffff, room), tcp.options(), tcp.data()));
+    }
+
+    void isGreeted() {
+        isGreeted(syn());
+    }
+
+    void isGreeted(Packet syn) {
+        Step step = story.client(syn);
+        cookie = step.sequence();
+        step.answered(SYN_ANSWERED, greeting().frame());
+    }
+
+    /** The handshake with the data path. */
+    void opens() {
+        isGreeted();
+        story.client(bytes(0, 0)).dropped(HELLO_TAKEN);
+    }
+
+    /** Sends a segment after which the name is not known yet. */
+    void isAcknowledged(Packet segment, int upTo) {
+        int room = options.scales() ? ((Hellos.ROOM - upTo) >> OFFERED_SCALE) + 1 : Hellos.ROOM - upTo;
+        Tcp ack = new Tcp(vip.port(), port, ACK, cookie + 1, isn + 1 + upTo, room, NOTHING, NOTHING);
+        story.client(segment).answered(HELLO_TAKEN, RejectRows.answer(segment, ack).frame());
+    }
+
+    /** Expects that a packet has become the first SYN to the target. */
+    void calls(Step step) {
+        step.counting(target, Count.SYNS).sent(story.forwarded(call(), target));
+    }
+
+    void calls(Packet segment, Outcome outcome) {
+        calls(story.client(segment).reading(outcome));
+    }
+
+    /** Opens, and sends the hello in one segment. */
+    void calls() {
+        opens();
+        calls(hello(), Outcome.ROUTED);
+    }
+
+    /** Opens and sends the hello in two segments, of which the first is acknowledged; the target answers. */
+    void isOwed(int first) {
+        opens();
+        isAcknowledged(bytes(0, first), first);
+        calls(bytes(first, stream.length), Outcome.ROUTED);
+        replays(story.target(synAck()), replay(offeredMss));
+    }
+
+    Step confirmed(Step step) {
+        return step.counting(target, Count.HANDSHAKES).confirming(target);
+    }
+
+    /** Expects that a packet is taken and makes these come in, which then reach the target. */
+    void replays(Step step, List<Packet> segments) {
+        step.feeding(segments).dropped(HELLO_TAKEN);
+        segments.forEach(this::asks);
+    }
+
+    /** The target answers a connection of which nothing was acknowledged, and the two talk. */
+    void isAnswered() {
+        replays(confirmed(story.target(synAck())), replay(offeredMss));
+        talks();
+    }
+
+    /** The target acknowledges all that it was owed, and the two talk. */
+    void isSettled() {
+        Packet ack = ofTarget(ACK, 0, stream.length, 0);
+        hears(confirmed(story.target(ack)), ack);
+        talks();
+    }
+
+    void connects(Outcome outcome) {
+        opens();
+        calls(hello(), outcome);
+        isAnswered();
+    }
+
+    void connects() {
+        connects(Outcome.ROUTED);
+    }
+
+    /** The target's first 99 bytes. */
+    Packet response() {
+        return ofTarget(ACK | PSH, 0, stream.length, 99);
+    }
+
+    /** What the client says to them. */
+    Packet request() {
+        return ofClient(ACK | PSH, stream.length, cookie + 100, window, NOTHING, ClientHello.noise(33));
+    }
+
+    void talks() {
+        hears(response());
+        asks(request());
+    }
+
+    void asks(Packet packet) {
+        asks(story.client(packet), packet);
+    }
+
+    void asks(Step step, Packet packet) {
+        step.sent(story.forwarded(forTarget(packet), target));
+    }
+
+    void hears(Packet packet) {
+        hears(story.target(packet), packet);
+    }
+
+    void hears(Step step, Packet packet) {
+        story.leaves(step, story.returned(forClient(packet), vip, CLIENT));
+    }
+
+    /** The tick finds its time up, no sooner than after so many seconds. Returns the step of the segment that it makes. */
+    Step isNudgedAfter(double seconds) {
+        Packet nudge = fed(stream.length, stream.length);
+        story.ticksAfter(seconds - 0.1);
+        story.ticksAfter(0.1, nudge);
+        return story.client(nudge);
+    }
+}

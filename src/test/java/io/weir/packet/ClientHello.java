@@ -1,0 +1,95 @@
+package io.weir.packet;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.Stream;
+
+/** Writes ClientHellos (RFC 8446 section 4.1.2). */
+final class ClientHello {
+
+    static final int RECORD_MOST = 1 << 14;
+
+    private static final int KEY_SHARE = 51;
+    private static final int ENCRYPTED_HELLO = 0xfe0d;
+
+    private ClientHello() {}
+
+    /** A short one, which ends with its name. */
+    static byte[] of(String name) {
+        return records(message(name(name)), RECORD_MOST);
+    }
+
+    /** One of so many bytes, which ends with {@link Tenants#NAME}. */
+    static byte[] ofLength(int bytes) {
+        int second = bytes > RECORD_MOST + 5 ? 5 : 0;
+        return records(message(filler(bytes - of(Tenants.NAME).length - 4 - second), name(Tenants.NAME)), RECORD_MOST);
+    }
+
+    /**
+     * A message as browsers send it: GREASE (RFC 8701), a key share of this size and an encrypted hello, in any order. The last holds
+     * what looks like a name of another route.
+     */
+    static byte[] ofBrowser(String name, int keyShare, Random random) {
+        List<byte[]> extensions = new ArrayList<>(List.of(
+                extension(0x0a0a + 0x1010 * random.nextInt(8), new byte[0]),
+                extension(0xfafa, new byte[1]),
+                extension(43, new byte[] {4, 3, 4, 3, 3}),
+                extension(ENCRYPTED_HELLO, name(name.equals(Tenants.NAME) ? "inner.example.com" : Tenants.NAME)),
+                filler(keyShare),
+                name(name)));
+        Collections.shuffle(extensions, random);
+        return message(extensions.toArray(byte[][]::new));
+    }
+
+    /** Without extensions it lacks their length too, as before TLS 1.2. */
+    static byte[] message(byte[]... extensions) {
+        byte[] ciphers = {0x2a, 0x2a, 0x13, 1, 0x13, 2};
+        return join(new byte[] {1, 0}, vector(join(new byte[] {3, 3}, noise(32), new byte[] {32}, noise(32), vector(ciphers),
+                new byte[] {1, 0}, extensions.length == 0 ? new byte[0] : vector(join(extensions)))));
+    }
+
+    /** A message in records with at most so many of its bytes each. */
+    static byte[] records(byte[] message, int size) {
+        ByteArrayOutputStream records = new ByteArrayOutputStream();
+        for (int at = 0; at < message.length; at += size) {
+            records.writeBytes(new byte[] {22, 3, 1});
+            records.writeBytes(vector(Arrays.copyOfRange(message, at, Math.min(message.length, at + size))));
+        }
+        return records.toByteArray();
+    }
+
+    static byte[] name(String name) {
+        return extension(0, vector(join(new byte[1], vector(name.getBytes(ISO_8859_1)))));
+    }
+
+    static byte[] filler(int bytes) {
+        return extension(KEY_SHARE, noise(bytes));
+    }
+
+    /** Bytes without a period, so that one in a wrong place shows. */
+    static byte[] noise(int count) {
+        byte[] bytes = new byte[count];
+        new Random(count).nextBytes(bytes);
+        return bytes;
+    }
+
+    static byte[] join(byte[]... parts) {
+        ByteArrayOutputStream joined = new ByteArrayOutputStream();
+        Stream.of(parts).forEach(joined::writeBytes);
+        return joined.toByteArray();
+    }
+
+    private static byte[] extension(int type, byte[] body) {
+        return join(new byte[] {(byte) (type >> 8), (byte) type}, vector(body));
+    }
+
+    private static byte[] vector(byte[] body) {
+        return ByteBuffer.allocate(2 + body.length).putChar((char) body.length).put(body).array();
+    }
+}

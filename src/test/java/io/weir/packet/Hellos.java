@@ -1,0 +1,138 @@
+package io.weir.packet;
+
+import static io.weir.packet.Role.OTHER_CLIENT;
+import static io.weir.packet.Role.VIP;
+import static io.weir.packet.Transport.ACK;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import io.weir.dataplane.BpfObjects;
+import io.weir.dataplane.DelayedBinding;
+import io.weir.dataplane.Field;
+import io.weir.dataplane.HelloLayouts;
+import io.weir.dataplane.MapShape;
+import io.weir.dataplane.ServiceAbi;
+import io.weir.libbpf.BpfMap;
+import io.weir.libbpf.Cpus;
+import io.weir.libbpf.TestRun;
+import io.weir.model.IpAddress.Family;
+import io.weir.packet.Transport.Tcp;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/** Delayed binding of a {@link DataPath}: reads, ages and clears its tables, and runs its tick. */
+final class Hellos {
+
+    /** Bytes that are kept of a connection. */
+    static final int ROOM = 17408;
+
+    static final int PLACES = 4096;
+
+    private static final int WAYS = 16;
+    private static final Field WAITING = HelloLayouts.SET.field("waiting");
+    private static final Field TURNS = HelloLayouts.SET.field("turns");
+    private static final List<Field> TIMES = Stream.of("since", "due", "nudged").map(HelloLayouts.HELLO::field).toList();
+
+    /** enum hello_outcome, in its order. */
+    enum Outcome { ROUTED, UNKNOWN_NAME, NO_NAME, UNREADABLE, NOT_TLS, SILENT, INCOMPLETE, ABANDONED, EVICTED }
+
+    /** What a packet has caused besides its verdict. */
+    record Effects(List<Outcome> counted, List<byte[]> fed) {
+        static final Effects NONE = new Effects(List.of(), List.of());
+    }
+
+    private final BpfObjects objects;
+    private final Tap tap;
+    private final long[] counts = new long[Outcome.values().length];
+
+    Hellos(BpfObjects objects, Tap tap) {
+        this.objects = objects;
+        this.tap = tap;
+        DelayedBinding.start(objects);
+    }
+
+    Effects effects() {
+        return new Effects(counted(), fed());
+    }
+
+    /** The frames that were made to come in as a client's since the last call. */
+    List<byte[]> fed() {
+        return tap.take();
+    }
+
+    /** The hellos of the usual proxy that were counted since the last call. */
+    List<Outcome> counted() {
+        List<Outcome> counted = new ArrayList<>();
+        BpfMap map = objects.map(MapShape.HELLO_COUNTS);
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment value = arena.allocate(map.valueSize(), 8);
+            map.lookup(Installation.number(Setup.PROXY, arena), value);
+            for (int index = 0; index < counts.length; index++) {
+                long sum = 0;
+                for (long cpu = 0; cpu < Cpus.possible(); cpu++) {
+                    sum += ServiceAbi.HelloCounts.OUTCOMES.get(value.asSlice(cpu * map.cpuStride()), index);
+                }
+                counted.addAll(Collections.nCopies((int) (sum - counts[index]), Outcome.values()[index]));
+                counts[index] = sum;
+            }
+        }
+        return counted;
+    }
+
+    /** The places of the connections that wait. */
+    List<Integer> waiting() {
+        List<Integer> places = new ArrayList<>();
+        objects.map(MapShape.HELLO_SETS).forEach((key, set) -> {
+            for (int ways = WAITING.getInt(set); ways != 0; ways &= ways - 1) {
+                places.add(key.get(JAVA_INT, 0) * WAYS + Integer.numberOfTrailingZeros(ways));
+            }
+        });
+        return places;
+    }
+
+    void age(double seconds) {
+        rewrite(hello -> TIMES.forEach(time -> time.set(hello, time.get(hello) - (long) (seconds * Setup.HZ))));
+    }
+
+    /** The tick is a copy of any segment, and serves both families. */
+    void tick() {
+        byte[] frame = Packet.between(Family.V4, OTHER_CLIENT, VIP, new Tcp(1, 1, ACK, 0, 0, new byte[0], new byte[0])).frame();
+        objects.program(BpfObjects.TICK).run(new TestRun(frame, new byte[0], DataPath.LONGEST_MADE, 1, 0));
+    }
+
+    /** Forgets all connections, as if later ones had taken their places, and what targets have asked for. */
+    void clear() {
+        rewrite(hello -> HelloLayouts.HELLO.field("stage").set(hello, 0));
+        BpfMap sets = objects.map(MapShape.HELLO_SETS);
+        sets.forEach((key, set) -> {
+            if (TURNS.get(set) != 0) {
+                zero(sets, key.get(JAVA_INT, 0));
+            }
+        });
+        zero(objects.map(MapShape.LEAST_MSS), 2 * Setup.PROXY);
+        zero(objects.map(MapShape.LEAST_MSS), 2 * Setup.PROXY + 1);
+        effects();
+    }
+
+    private static void zero(BpfMap map, int index) {
+        try (Arena arena = Arena.ofConfined()) {
+            map.update(Installation.number(index, arena), arena.allocate(map.valueSize(), 8));
+        }
+    }
+
+    private void rewrite(Consumer<MemorySegment> change) {
+        BpfMap map = objects.map(MapShape.HELLOS);
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment hello = HelloLayouts.HELLO.allocate(arena);
+            for (int place : waiting()) {
+                MemorySegment key = Installation.number(place, arena);
+                map.lookup(key, hello);
+                change.accept(hello);
+                map.update(key, hello);
+            }
+        }
+    }
+}

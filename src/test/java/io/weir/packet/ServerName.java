@@ -1,0 +1,62 @@
+package io.weir.packet;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import java.io.ByteArrayOutputStream;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+
+/** Finds a server name the plain way, unlike the data path: first joins the records, then walks the message. */
+final class ServerName {
+
+    private ServerName() {}
+
+    /** @param stream a client's first bytes, which need not go on behind the name */
+    static Optional<String> in(byte[] stream) {
+        ByteBuffer hello = ByteBuffer.wrap(handshake(stream));
+        try {
+            int head = hello.getInt();
+            int end = 4 + (head & 0xffffff);
+            take(hello, 2 + 32);
+            take(hello, hello.get() & 0xff);
+            take(hello, hello.getChar());
+            take(hello, hello.get() & 0xff);
+            int extensionsEnd = endOfVector(hello);
+            while (hello.getChar() != 0) {
+                take(hello, hello.getChar());
+            }
+            int extensionEnd = endOfVector(hello);
+            int listEnd = endOfVector(hello);
+            int type = hello.get();
+            byte[] name = take(hello, hello.getChar());
+            boolean nested = hello.position() <= listEnd && listEnd <= extensionEnd && extensionEnd <= extensionsEnd && extensionsEnd <= end;
+            return head >> 24 == 1 && type == 0 && nested ? Optional.of(new String(name, ISO_8859_1)) : Optional.empty();
+        } catch (BufferUnderflowException ended) {
+            return Optional.empty();
+        }
+    }
+
+    private static byte[] handshake(byte[] stream) {
+        ByteArrayOutputStream joined = new ByteArrayOutputStream();
+        ByteBuffer records = ByteBuffer.wrap(stream);
+        while (records.remaining() >= 5 && records.get() == 22 && records.getChar() >> 8 == 3) {
+            int length = records.getChar();
+            if (length == 0 || length > 1 << 14) {
+                break;
+            }
+            joined.writeBytes(take(records, Math.min(length, records.remaining())));
+        }
+        return joined.toByteArray();
+    }
+
+    private static int endOfVector(ByteBuffer from) {
+        int length = from.getChar();
+        return from.position() + length;
+    }
+
+    private static byte[] take(ByteBuffer from, int count) {
+        byte[] bytes = new byte[count];
+        from.get(bytes);
+        return bytes;
+    }
+}

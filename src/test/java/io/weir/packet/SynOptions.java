@@ -1,0 +1,49 @@
+package io.weir.packet;
+
+import io.weir.model.IpAddress.Family;
+import java.nio.ByteBuffer;
+import java.util.stream.IntStream;
+
+/** What a SYN or SYN-ACK offers; {@link #ABSENT} for an option that it lacks. */
+record SynOptions(int mss, boolean sack, int scale) {
+
+    static final int ABSENT = -1;
+    static final SynOptions USUAL = new SynOptions(1460, true, 7);
+
+    boolean scales() {
+        return scale != ABSENT;
+    }
+
+    /** RFC 7323 section 2.3. */
+    int shift() {
+        return Math.clamp(scale, 0, 14);
+    }
+
+    /** As a host may write them: unaligned, around timestamps, and with an end of the list. */
+    byte[] offered() {
+        ByteBuffer bytes = ByteBuffer.allocate(20);
+        if (scales()) {
+            bytes.put(new byte[] {3, 3, (byte) scale});
+        }
+        bytes.put(new byte[] {8, 10, 2, 4, 1, 1, 3, 3, 4, 2}); // whose values look like options
+        if (mss != ABSENT) {
+            bytes.putInt(0x02040000 | mss);
+        }
+        if (sack) {
+            bytes.put(new byte[] {4, 2});
+        }
+        return bytes.array();
+    }
+
+    /** As the data path writes them. */
+    byte[] written() {
+        return ByteBuffer.allocate(12).putInt(0x02040000 | mss).putInt(sack ? 0x01010402 : 0x01010101)
+                .putInt(scales() ? 0x01030300 | shift() : 0x01010101).array();
+    }
+
+    /** What a cookie keeps of a client's. */
+    SynOptions remembered(Family family) {
+        int most = mss != ABSENT ? mss : family == Family.V4 ? 536 : 1220;
+        return new SynOptions(IntStream.of(1200, 1300, 1360, 1400, 1440, 1460, 8940).filter(size -> size <= most).max().orElse(536), sack, scale);
+    }
+}

@@ -1,0 +1,97 @@
+package io.weir.packet;
+
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import io.weir.libbpf.BpfMap;
+import io.weir.libbpf.BpfObject;
+import io.weir.libbpf.BpfProgram;
+import io.weir.libbpf.RingBuffer;
+import io.weir.libbpf.TcDirection;
+import io.weir.libbpf.TcFilter;
+import io.weir.libbpf.TestRun;
+import io.weir.testing.Clang;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/** Takes the frames that a program makes come in at an interface, which it does in a test run too. */
+final class Tap implements AutoCloseable {
+
+    private static final byte[] OBJECT = Clang.object("""
+            #include <linux/bpf.h>
+            #include <linux/pkt_cls.h>
+            #include <bpf/bpf_endian.h>
+            #include <bpf/bpf_helpers.h>
+            struct { __uint(type, BPF_MAP_TYPE_RINGBUF); __uint(max_entries, 1 << 23); } frames SEC(".maps");
+            struct frame { __u32 length; __be16 tag[2]; __u8 bytes[2048]; };
+            SEC("tc") int take(struct __sk_buff *context) {
+                struct frame *frame;
+                __u64 last = context->len - 1;
+                if (context->pkt_type) /* not for this host: the far end looks for routers */
+                    return TC_ACT_UNSPEC;
+                frame = bpf_ringbuf_reserve(&frames, sizeof(*frame), 0);
+                if (!frame)
+                    return TC_ACT_SHOT;
+                frame->length = context->len;
+                frame->tag[0] = context->vlan_present ? context->vlan_proto : 0;
+                frame->tag[1] = bpf_htons(context->vlan_tci);
+                bpf_skb_load_bytes(context, 0, frame->bytes, (last & 2047) + 1);
+                bpf_ringbuf_submit(frame, BPF_RB_NO_WAKEUP);
+                return TC_ACT_SHOT;
+            }
+            SEC("tc") int mark(struct __sk_buff *context) {
+                return bpf_clone_redirect(context, context->ifindex, BPF_F_INGRESS);
+            }
+            char weir_license[] SEC("license") = "GPL";
+            """);
+
+    private static final int MACS = 12;
+    private static final Duration PATIENCE = Duration.ofSeconds(20);
+
+    private final BpfProgram mark;
+    private final RingBuffer frames;
+    private final TestRun marker;
+
+    Tap(int interfaceIndex) {
+        marker = TestRun.skb(Arrays.copyOf(Side.CLIENTS.mac().bytes(), 64), interfaceIndex, interfaceIndex);
+        try (BpfObject object = BpfObject.open("tap", OBJECT)) {
+            object.load();
+            mark = object.program("mark").loaded();
+            try (BpfProgram take = object.program("take").loaded(); BpfMap ring = object.map("frames").loaded()) {
+                frames = new RingBuffer(ring);
+                TcFilter.createClsact(interfaceIndex);
+                new TcFilter(interfaceIndex, TcDirection.INGRESS, 1, 1).attach(take);
+            }
+        }
+    }
+
+    /** What has come since the last call. A busy processor puts its queue off, so this waits for a marker behind the frames. */
+    synchronized List<byte[]> take() {
+        List<byte[]> taken = new ArrayList<>();
+        mark.run(marker);
+        long since = System.nanoTime();
+        while (!taken.removeIf(frame -> Arrays.equals(frame, marker.packet()))) {
+            if (frames.consume(record -> taken.add(frame(record)), Integer.MAX_VALUE) == 0
+                    && System.nanoTime() - since > PATIENCE.toNanos()) {
+                throw new AssertionError("the marker has not come in");
+            }
+        }
+        return taken;
+    }
+
+    /** With the tag that the kernel keeps beside it. */
+    private static byte[] frame(MemorySegment record) {
+        byte[] tag = record.asSlice(4, record.get(JAVA_BYTE, 4) == 0 ? 0 : 4).toArray(JAVA_BYTE);
+        byte[] bytes = record.asSlice(8, record.get(JAVA_INT, 0)).toArray(JAVA_BYTE);
+        return ByteBuffer.allocate(tag.length + bytes.length).put(bytes, 0, MACS).put(tag).put(bytes, MACS, bytes.length - MACS).array();
+    }
+
+    @Override
+    public void close() {
+        frames.close();
+        mark.close();
+    }
+}

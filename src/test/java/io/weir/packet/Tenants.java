@@ -1,0 +1,56 @@
+package io.weir.packet;
+
+import static io.weir.dataplane.Reason.HELLO_TAKEN;
+import static io.weir.dataplane.Reason.SYN_ANSWERED;
+import static io.weir.packet.Role.OTHER_TARGET;
+import static io.weir.packet.Role.TARGET;
+import static io.weir.packet.Role.THIRD_TARGET;
+import io.weir.dataplane.Reason;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.BiConsumer;
+import java.util.stream.Stream;
+
+/** The SNI routes of the tests. {@link #NAME} goes to TARGET, its siblings to THIRD_TARGET, and the default is OTHER_TARGET. */
+final class Tenants {
+
+    static final String NAME = "shop.example.com";
+    static final int EXACT_GROUP = 2;
+    static final int WILD_GROUP = 3;
+
+    private Tenants() {}
+
+    static Setup added(Setup setup) {
+        return setup.sending(Setup.GROUP, OTHER_TARGET).sending(EXACT_GROUP, TARGET).sending(WILD_GROUP, THIRD_TARGET)
+                .withNames(route(NAME, EXACT_GROUP), route("*.example.com", WILD_GROUP),
+                        new Setup.SniRoute(Setup.OTHER_PROXY, "example.org", EXACT_GROUP, false));
+    }
+
+    static Setup.SniRoute route(String name, int group) {
+        return new Setup.SniRoute(Setup.PROXY, name, group, false);
+    }
+
+    /** Where a connection must go whose client has sent these bytes. */
+    static Role targetOf(byte[] stream) {
+        String name = ServerName.in(Arrays.copyOf(stream, Math.min(stream.length, Hellos.ROOM))).orElse("").toLowerCase(Locale.ROOT);
+        if (name.equals(NAME) || name.equals(NAME + ".")) {
+            return TARGET;
+        }
+        return name.length() < 255 && name.matches("[!-~&&[^.*]]+\\.example\\.com\\.?") ? THIRD_TARGET : OTHER_TARGET;
+    }
+
+    /** A row with these routes, in which a connection is greeted and its packets are taken. */
+    static Row row(String sentence, BiConsumer<Story, Caller> told, Reason... others) {
+        return Row.of(sentence, story -> {
+                    story.routeByName();
+                    told.accept(story, new Caller(story));
+                })
+                .counting(SYN_ANSWERED, Stream.concat(Stream.of(HELLO_TAKEN), Stream.of(others)).toArray(Reason[]::new));
+    }
+
+    /** The same, and once more with the target's packets at egress, where these other reasons must be counted too. */
+    static List<Row> everywhere(String sentence, BiConsumer<Story, Caller> told, Reason... others) {
+        return List.of(row(sentence, told, others), row(sentence + ", also at egress", told).at(Hook.EGRESS).counting(HELLO_TAKEN, others));
+    }
+}
