@@ -190,6 +190,7 @@ __noinline int sni_route_find(struct hello *hello)
 	if (!hello || !work)
 		return 0;
 	work->name.proxy = hello->proxy;
+	work->name.pad = 0;
 	name_copy(&work->name, hello, 0);
 	route = bpf_map_lookup_elem(&sni_routes, &work->name);
 	if (!route && hello->reader.first_label) {
