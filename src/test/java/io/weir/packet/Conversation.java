@@ -1,0 +1,222 @@
+package io.weir.packet;
+
+import static io.weir.packet.Role.CLIENT;
+import static io.weir.packet.Role.VIP;
+import static io.weir.packet.Transport.ACK;
+import static io.weir.packet.Transport.FIN;
+import static io.weir.packet.Transport.SYN;
+import static org.assertj.core.api.Assertions.assertThat;
+import io.weir.model.IpAddress.Family;
+import io.weir.packet.Transport.Tcp;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+
+/**
+ * A client and whichever target is called, with the data path between them, held against {@link HelloModel}. The test is their
+ * network: it decides what becomes of the packets under way.
+ */
+final class Conversation {
+
+    private static final byte[] RESPONSE = ClientHello.noise(90);
+
+    /** Where a packet is. FED: the data path has made it, and it never leaves the host. */
+    enum Leg { FROM_CLIENT, FED, TO_TARGET, FROM_TARGET, TO_CLIENT }
+
+    record Flight(Leg leg, byte[] frame) {}
+
+    private final DataPath path;
+    private final Random random;
+    private final Family family;
+    private final Hook hook;
+    private final int port;
+    private final byte[] stream;
+    private final HelloModel model;
+    private final TcpEnd client;
+    private final List<Flight> flights = new ArrayList<>();
+    private boolean greeted;
+    private Role chosen;
+    private TcpEnd target;
+    private boolean accepted;
+
+    Conversation(DataPath path, Random random, int port, byte[] stream) {
+        this.path = path;
+        this.random = random;
+        this.family = Family.values()[random.nextInt(2)];
+        this.hook = Hook.values()[random.nextInt(3)];
+        this.port = port;
+        this.stream = stream;
+        this.model = new HelloModel(stream);
+        this.client = new TcpEnd(port, VIP.port(), random.nextInt(), stream, RESPONSE);
+        ofClient(client.syn(SYN));
+    }
+
+    List<Flight> flights() {
+        return flights;
+    }
+
+    Role chosen() {
+        return chosen;
+    }
+
+    /** Bytes that the target has. */
+    int delivered() {
+        return accepted ? target.received() : 0;
+    }
+
+    boolean isClosed() {
+        return accepted && client.isClosed() && target.isClosed();
+    }
+
+    /** The client sends these bytes. */
+    void send(int from, int to) {
+        for (int at = from; at < to; at += 1400) {
+            ofClient(client.segment(at, Math.min(to, at + 1400)));
+        }
+    }
+
+    /** The client sends what is not acknowledged up to this place, in segments of any size. */
+    void clientRepeats(int end) {
+        if (!greeted) {
+            ofClient(client.syn(SYN));
+            return;
+        }
+        for (int at = client.acknowledged(); at < end; ) {
+            int to = Math.min(end, at + 1 + random.nextInt(1 + Math.min(1400, stream.length)));
+            send(at, to);
+            at = to;
+        }
+    }
+
+    /** The same of the target, which speaks at any time and closes behind the client. */
+    void targetRepeats() {
+        if (accepted) {
+            int end = RESPONSE.length + (delivered() > stream.length ? 1 : 0);
+            for (int at = target.acknowledged(); at < end; at += 50) {
+                ofTarget(target.segment(at, Math.min(end, at + 50)));
+            }
+        } else if (target != null) {
+            ofTarget(target.syn(SYN | ACK));
+        }
+    }
+
+    /** Time passes, for which no other connection may wait. */
+    void later(double seconds) {
+        settle(Leg.FED);
+        model.later(seconds);
+        path.hellos().age(seconds);
+        path.hellos().tick();
+        path.hellos().fed().forEach(this::feed);
+        settle(Leg.FED);
+        assertThat(chosen != null || !model.isOverdue()).as("called in time").isTrue();
+    }
+
+    /** Delivers all packets in their order, until none is left. */
+    void settle() {
+        settle(Leg.values());
+    }
+
+    /** The same on these legs alone. */
+    void settle(Leg... legs) {
+        for (List<Flight> next = take(legs); !next.isEmpty(); next = take(legs)) {
+            next.forEach(this::deliver);
+        }
+    }
+
+    List<Flight> take(Leg... legs) {
+        List<Flight> taken = flights.stream().filter(flight -> List.of(legs).contains(flight.leg())).toList();
+        flights.removeAll(taken);
+        return taken;
+    }
+
+    void feed(byte[] frame) {
+        flights.add(new Flight(Leg.FED, frame));
+    }
+
+    void deliver(Flight flight) {
+        switch (flight.leg()) {
+            case TO_CLIENT -> clientHears(checked(flight.frame(), VIP, CLIENT));
+            case TO_TARGET -> targetHears(checked(flight.frame(), CLIENT, chosen));
+            default -> {
+                Optional<Flight> result = cross(flight);
+                if (chosen == null) {
+                    judge(Tcp.in(flight.frame()), result);
+                }
+                result.ifPresent(flights::add);
+                path.hellos().fed().forEach(this::feed);
+            }
+        }
+    }
+
+    /** What the data path makes of a packet. Any thread may ask. */
+    Optional<Flight> cross(Flight flight) {
+        boolean reply = flight.leg() == Leg.FROM_TARGET;
+        DataPath.Passage passage = path.pass(reply ? hook : hook.forClients(), reply ? Side.SERVERS : Side.CLIENTS, flight.frame(), 0);
+        if (passage.verdict() == Hook.Verdict.DROPPED) {
+            return Optional.empty();
+        }
+        return Optional.of(new Flight(Tcp.in(passage.frame()).sourcePort() == port ? Leg.TO_TARGET : Leg.TO_CLIENT, passage.frame()));
+    }
+
+    private void judge(Tcp segment, Optional<Flight> result) {
+        if (segment.has(SYN)) {
+            assertThat(result.map(Flight::leg)).as("greeting").contains(Leg.TO_CLIENT);
+        } else if (!model.hears(client.place(segment.sequence()), segment.data().length, segment.has(FIN))) {
+            assertThat(result).as("what comes of a useless segment").isEmpty();
+        } else if (result.isPresent() && result.get().leg() == Leg.TO_TARGET) {
+            assertThat(model.mayCall()).as("may call with %d bytes", model.whole()).isTrue();
+            chosen = model.target();
+        } else {
+            assertThat(model.mustCall()).as("must call with %d bytes", model.whole()).isFalse();
+            assertThat(result.map(ack -> client.place(Tcp.in(ack.frame()).acknowledgment()))).as("acknowledged")
+                    .isEqualTo(segment.data().length > 0 ? Optional.of(model.whole()) : Optional.empty());
+        }
+    }
+
+    private void clientHears(Tcp segment) {
+        if (!greeted) {
+            greeted = true;
+            client.synchronize(segment);
+        }
+        if (client.receive(segment)) {
+            ofClient(client.ack());
+        }
+    }
+
+    private void targetHears(Tcp segment) {
+        if (!segment.has(SYN)) {
+            accepted = true;
+            if (target.receive(segment)) {
+                ofTarget(target.ack());
+            }
+            return;
+        }
+        if (target == null) {
+            target = new TcpEnd(chosen.port(), port, random.nextInt(), RESPONSE, stream);
+            target.synchronize(segment);
+        }
+        ofTarget(accepted ? target.ack() : target.syn(SYN | ACK));
+    }
+
+    /** The segment of a frame, which must have these ends and a right checksum. */
+    private Tcp checked(byte[] frame, Role from, Role to) {
+        Tcp segment = Tcp.in(frame);
+        Transport right = segment.from(from == CLIENT ? port : from.port()).to(to == CLIENT ? port : to.port());
+        byte[] expected = Packet.between(family, from, to, right).frame();
+        int addresses = family == Family.V4 ? 26 : 22;
+        if (!Arrays.equals(frame, addresses, frame.length, expected, addresses, expected.length)) {
+            throw new AssertionError("no sound segment from " + from + " to " + to + ": " + Dissector.text(frame));
+        }
+        return segment;
+    }
+
+    private void ofClient(Tcp segment) {
+        flights.add(new Flight(Leg.FROM_CLIENT, Packet.between(family, CLIENT, VIP, segment).frame()));
+    }
+
+    private void ofTarget(Tcp segment) {
+        flights.add(new Flight(Leg.FROM_TARGET, Packet.between(family, chosen, CLIENT, segment).frame()));
+    }
+}

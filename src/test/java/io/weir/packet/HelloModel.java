@@ -1,0 +1,70 @@
+package io.weir.packet;
+
+import static io.weir.packet.Role.OTHER_TARGET;
+import java.util.Arrays;
+import java.util.BitSet;
+
+/** When a connection must get its target, and which, by the segments that have reached the data path and by the time. */
+final class HelloModel {
+
+    private static final int GAPS = 7;
+
+    private final byte[] stream;
+    private BitSet kept = new BitSet();
+    private boolean begun;
+    private boolean closed;
+    private double age;
+
+    HelloModel(byte[] stream) {
+        this.stream = stream;
+    }
+
+    /** Returns whether the segment is of use. */
+    boolean hears(int from, int length, boolean fin) {
+        begun |= from == 0;
+        if (!begun || from > Hellos.ROOM + 1) {
+            return false;
+        }
+        closed |= fin;
+        BitSet more = (BitSet) kept.clone();
+        more.set(Math.min(from, Hellos.ROOM), Math.min(from + length, Hellos.ROOM));
+        int gaps = 0;
+        for (int at = more.nextSetBit(more.nextClearBit(0)); at >= 0; at = more.nextSetBit(more.nextClearBit(at))) {
+            gaps++;
+        }
+        if (gaps <= GAPS) {
+            kept = more;
+        }
+        return gaps <= GAPS;
+    }
+
+    void later(double seconds) {
+        age += begun ? seconds : 0;
+    }
+
+    /** Bytes that have come without a gap. */
+    int whole() {
+        return kept.nextClearBit(0);
+    }
+
+    boolean isOverdue() {
+        return age >= (kept.isEmpty() ? 3 : 10);
+    }
+
+    boolean mustCall() {
+        return isOverdue() || (closed && whole() == stream.length) || whole() == Hellos.ROOM || ServerName.in(read()).isPresent();
+    }
+
+    /** What can have no route may be seen through sooner. */
+    boolean mayCall() {
+        return mustCall() || (whole() > 0 && Tenants.targetOf(stream) == OTHER_TARGET);
+    }
+
+    Role target() {
+        return Tenants.targetOf(read());
+    }
+
+    private byte[] read() {
+        return Arrays.copyOf(stream, whole());
+    }
+}

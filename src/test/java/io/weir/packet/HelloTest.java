@@ -1,0 +1,314 @@
+package io.weir.packet;
+
+import static io.weir.packet.Role.OTHER_TARGET;
+import static org.assertj.core.api.Assertions.assertThat;
+import io.weir.dataplane.ObjectFiles;
+import io.weir.model.IpAddress.Family;
+import io.weir.packet.Hellos.Outcome;
+import io.weir.packet.Transport.Tcp;
+import io.weir.testing.KernelTest;
+import io.weir.testing.Seed;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Many connections to a listener with SNI routes. Each {@link Conversation} has a family and a hook by chance. */
+@KernelTest
+class HelloTest extends SurroundedTest {
+
+    private static final List<String> NAMES = List.of(Tenants.NAME, "WWW.example.com.", "example.org");
+
+    private static DataPath path;
+    private Story story;
+    private int connections;
+
+    @BeforeAll
+    static void load() {
+        path = surroundings.inside(() -> new DataPath(surroundings, ObjectFiles.shipped(), Row.ROOMY));
+    }
+
+    @AfterAll
+    static void unload() {
+        path.close();
+    }
+
+    @Test
+    void a_hello_may_be_cut_at_every_byte_and_come_in_either_order() {
+        times(1, random -> {
+            for (byte[] hello : List.of(ClientHello.ofLength(1800), ClientHello.records(ClientHello.ofBrowser(Tenants.NAME, 32, random), 7))) {
+                for (int cut = 1; cut < hello.length; cut++) {
+                    assertThat(arrives(random, hello, List.of(new Part(0, cut), new Part(cut, hello.length)))).isEqualTo(Outcome.ROUTED);
+                    assertThat(arrives(random, hello, List.of(new Part(cut, hello.length), new Part(0, cut)))).isEqualTo(Outcome.ROUTED);
+                }
+            }
+        });
+    }
+
+    @Test
+    void three_parts_may_come_again_overlap_and_overtake_each_other() {
+        times(1000, random -> {
+            byte[] hello = ofBrowser(random, 1216);
+            assertThat(arrives(random, hello, shuffled(random, hello))).isIn(Outcome.ROUTED, Outcome.UNKNOWN_NAME);
+        });
+    }
+
+    @Test
+    void records_may_have_any_size() {
+        times(1, random -> {
+            byte[] message = ClientHello.message(ClientHello.filler(40), ClientHello.name("a.example.com"));
+            for (int size = 1; size <= message.length; size++) {
+                byte[] hello = ClientHello.records(message, size);
+                assertThat(arrives(random, hello, shuffled(random, hello))).isEqualTo(Outcome.ROUTED);
+            }
+        });
+    }
+
+    @Test
+    void a_name_is_found_up_to_the_last_byte_that_is_kept() {
+        byte[] empties = ClientHello.join(Collections.nCopies(4300, ClientHello.filler(0)).toArray(byte[][]::new));
+        List<byte[]> hellos = List.of(ClientHello.ofLength(ClientHello.RECORD_MOST + 5), ClientHello.ofLength(Hellos.ROOM),
+                ClientHello.records(ClientHello.message(empties, ClientHello.name(Tenants.NAME)), ClientHello.RECORD_MOST),
+                ClientHello.records(ClientHello.message(ClientHello.filler(2780), ClientHello.name(Tenants.NAME)), 1));
+        times(10, random -> {
+            for (byte[] hello : hellos) {
+                assertThat(arrives(random, hello, shuffled(random, hello))).isEqualTo(Outcome.ROUTED);
+            }
+            assertThat(closes(open(random, ClientHello.ofLength(Hellos.ROOM + 1)), Hellos.ROOM + 1)).isEqualTo(Outcome.UNREADABLE);
+        });
+    }
+
+    @Test
+    void random_and_mutated_bytes_go_where_a_plain_parser_sends_them() {
+        Set<Outcome> seen = new HashSet<>();
+        times(4000, random -> {
+            byte[] bytes = mutated(random);
+            Conversation conversation = open(random, bytes);
+            shuffled(random, bytes).forEach(part -> conversation.send(part.from(), part.to()));
+            seen.add(closes(conversation, bytes.length));
+            assertThat(conversation.chosen()).isEqualTo(Tenants.targetOf(bytes));
+        });
+        assertThat(seen).containsExactlyInAnyOrder(Outcome.ROUTED, Outcome.UNKNOWN_NAME, Outcome.NO_NAME, Outcome.UNREADABLE, Outcome.NOT_TLS, Outcome.INCOMPLETE);
+    }
+
+    @Test
+    void connections_do_what_the_model_does_through_loss_copies_disorder_and_time() {
+        times(400, this::histories);
+    }
+
+    @Test
+    @Tag("slow")
+    void connections_do_what_the_model_does_in_many_more_histories() {
+        times(20_000, this::histories);
+    }
+
+    @Test
+    void no_byte_is_lost_unnoticed_between_a_client_and_the_answer_on_another_processor() {
+        times(15, random -> {
+            path.forgetFlowsAlone();
+            new BindingRace(path).run(random);
+        });
+    }
+
+    @Test
+    void a_flood_of_syns_and_guessed_cookies_takes_no_memory_and_harms_no_connection() {
+        times(1, random -> {
+            Caller established = new Caller(story);
+            Caller waiting = established.next();
+            established.connects();
+            waiting.opens();
+            Caller forger = new Caller(story);
+            for (forger.port = 30_000; forger.port < 45_000; forger.port++) {
+                forger.isn = 1_000_000 + random.nextInt(1 << 30);
+                forger.cookie = Tcp.in(pass(forger.syn())).sequence() + (1 << 30);
+                if (forger.port % 200 < 2) { // few: one guess in 2^24 is the cookie of the time before
+pass(forger.hello());
+}
+            }
+            assertThat(path.hellos().waiting()).hasSize(1);
+            assertThat(path.tables().read().halfOpen()).isEmpty();
+            established.talks();
+            waiting.calls(waiting.hello(), Outcome.ROUTED);
+            waiting.isAnswered();
+        });
+    }
+
+    @Test
+    void in_a_full_table_the_oldest_hellos_give_way_and_each_is_counted() {
+        times(1, random -> {
+            int silent = 4 * Hellos.PLACES;
+            holdPlaces(10_000, silent);
+            assertThat(path.hellos().waiting()).hasSize(Hellos.PLACES);
+            Caller caller = new Caller(story);
+            assertThat(path.hellos().counted()).hasSize(silent - Hellos.PLACES).containsOnly(Outcome.EVICTED);
+            caller.isGreeted();
+            caller.calls(story.client(caller.hello()).reading(Outcome.ROUTED).reading(Outcome.EVICTED));
+            holdPlaces(30_000, 500);
+            assertThat(path.hellos().counted()).hasSize(500);
+            caller.isAnswered();
+
+            path.hellos().age(3);
+            List<Integer> nudged = new ArrayList<>();
+            for (int tick = 0; tick < 20; tick++) {
+                path.hellos().tick();
+                path.hellos().fed().forEach(frame -> nudged.add(Tcp.in(frame).sourcePort()));
+            }
+            assertThat(Set.copyOf(nudged)).as("nudged by the ticks of a second").hasSize(Hellos.PLACES - 1).hasSameSizeAs(nudged);
+        });
+    }
+
+    private void holdPlaces(int firstPort, int count) {
+        Caller silent = new Caller(story);
+        for (silent.port = firstPort; silent.port < firstPort + count; silent.port++) {
+            silent.cookie = Tcp.in(pass(silent.syn())).sequence();
+            pass(silent.bytes(0, 0));
+        }
+    }
+
+    private static byte[] pass(Packet packet) {
+        return path.pass(Hook.XDP, Side.CLIENTS, packet.frame(), 0).frame();
+    }
+
+    /** Three connections of one port, each over what the last has left. The network mends before a handshake's time is up. */
+    private void histories(Random random) {
+        int port = nextPort();
+        for (int i = 0; i < 3; i++) {
+            byte[] bytes = random.nextInt(5) == 0 ? mutated(random) : ofBrowser(random, random.nextInt(5000));
+            Conversation conversation = new Conversation(path, random, port, bytes);
+            List<Conversation.Flight> flights = conversation.flights();
+            double loss = random.nextDouble(0.5);
+            double left = 12;
+            for (int steps = random.nextInt(150); steps > 0; steps--) {
+                if (!flights.isEmpty() && random.nextInt(8) > 0) {
+                    int index = random.nextInt(flights.size());
+                    Conversation.Flight flight = random.nextInt(6) == 0 ? flights.get(index) : flights.remove(index);
+                    if (random.nextDouble() > loss) {
+                        conversation.deliver(flight);
+                    }
+                } else if (random.nextBoolean()) {
+                    conversation.clientRepeats(Math.min(bytes.length + 1, random.nextInt(2 * bytes.length + 1)));
+                } else if (random.nextBoolean()) {
+                    conversation.targetRepeats();
+                } else {
+                    double seconds = 0.35 * (1 << random.nextInt(6)); // no sum is near a limit
+                    if (seconds < left) {
+                        left -= seconds;
+                        conversation.later(seconds);
+                    }
+                }
+            }
+            closes(conversation, bytes.length);
+        }
+    }
+
+    private record Part(int from, int to) {}
+
+    /** The target must get all bytes at once: no time passes, and nothing else is sent. */
+    private Outcome arrives(Random random, byte[] hello, List<Part> parts) {
+        Conversation conversation = open(random, hello);
+        parts.forEach(part -> conversation.send(part.from(), part.to()));
+        conversation.settle();
+        assertThat(conversation.delivered()).as("delivered of %s", parts).isEqualTo(hello.length);
+        assertThat(conversation.chosen()).isEqualTo(Tenants.targetOf(hello));
+        return countedOnce(conversation);
+    }
+
+    /** Without further losses, both streams must arrive to their ends. */
+    private static Outcome closes(Conversation conversation, int length) {
+        for (int round = 0; round < 20 && !conversation.isClosed(); round++) {
+            if (round > 1) {
+                conversation.later(1.05);
+            }
+            conversation.clientRepeats(length + 1);
+            conversation.settle();
+            conversation.targetRepeats();
+            conversation.settle();
+        }
+        assertThat(conversation.isClosed()).as("closed, with %d of %d bytes delivered", conversation.delivered(), length).isTrue();
+        return countedOnce(conversation);
+    }
+
+    private static Outcome countedOnce(Conversation conversation) {
+        List<Outcome> counted = path.hellos().counted();
+        assertThat(counted).hasSize(1);
+        assertThat(counted.getFirst() == Outcome.ROUTED).as("counted as routed").isEqualTo(conversation.chosen() != OTHER_TARGET);
+        return counted.getFirst();
+    }
+
+    private Conversation open(Random random, byte[] stream) {
+        Conversation conversation = new Conversation(path, random, nextPort(), stream);
+        conversation.settle();
+        return conversation;
+    }
+
+    /** Now and then looks for leaks, and does what expiry would. */
+    private int nextPort() {
+        if (++connections % 100 == 0) {
+            assertNothingWaits();
+            path.forgetFlowsAlone();
+        }
+        return 10_000 + connections;
+    }
+
+    private static void assertNothingWaits() {
+        assertThat(path.hellos().waiting()).as("hellos").isEmpty();
+        assertThat(path.tables().read().halfOpen()).as("half-open flows").isEmpty();
+    }
+
+    private static byte[] ofBrowser(Random random, int keyShare) {
+        return ClientHello.records(ClientHello.ofBrowser(NAMES.get(random.nextInt(NAMES.size())), keyShare, random),
+                random.nextBoolean() ? ClientHello.RECORD_MOST : random.nextInt(5, 300));
+    }
+
+    private static byte[] mutated(Random random) {
+        byte[] bytes = ofBrowser(random, 4);
+        for (int changes = random.nextInt(1, 4); changes > 0; changes--) {
+            int at = random.nextInt(bytes.length);
+            switch (random.nextInt(12)) {
+                case 0 -> random.nextBytes(bytes);
+                case 1 -> bytes = Arrays.copyOf(bytes, at + 1);
+                case 2 -> System.arraycopy(bytes, at + 1, bytes, at, bytes.length - at - 1);
+                case 3, 4 -> bytes[at] = 0;
+                case 5, 6 -> bytes[at]++;
+                case 7, 8 -> bytes[at]--;
+                default -> bytes[at] = (byte) random.nextInt();
+            }
+        }
+        return bytes;
+    }
+
+    /** Three parts that make the whole, and up to three more, in any order. */
+    private static List<Part> shuffled(Random random, byte[] bytes) {
+        Part middle = anyPart(random, bytes);
+        List<Part> parts = new ArrayList<>(List.of(new Part(0, middle.from()), middle, new Part(middle.to(), bytes.length)));
+        for (int more = random.nextInt(4); more > 0; more--) {
+            parts.add(random.nextBoolean() ? parts.get(random.nextInt(3)) : anyPart(random, bytes));
+        }
+        Collections.shuffle(parts, random);
+        return parts;
+    }
+
+    private static Part anyPart(Random random, byte[] bytes) {
+        int[] ends = random.ints(2, 0, bytes.length).sorted().toArray();
+        return new Part(ends[0], ends[1]);
+    }
+
+    private void times(int cases, Seed.Case one) {
+        surroundings.inside(() -> {
+            story = new Story(Family.V4, Hook.XDP, path);
+            story.routeByName();
+            Seed.times(cases, one);
+            if (connections > 0) {
+                assertNothingWaits();
+            }
+            return null;
+        });
+    }
+}

@@ -1,0 +1,98 @@
+package io.weir.packet;
+
+import static io.weir.packet.Transport.ACK;
+import static io.weir.packet.Transport.FIN;
+import static io.weir.packet.Transport.RST;
+import static io.weir.packet.Transport.SYN;
+import static org.assertj.core.api.Assertions.assertThat;
+import io.weir.packet.Transport.Tcp;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.BitSet;
+
+/**
+ * As much of TCP as shows whether a stream arrives: it never sends again what was acknowledged, and fails on any byte or number that
+ * the other end cannot have sent. A FIN has the place behind the last byte.
+ */
+final class TcpEnd {
+
+    private final int port;
+    private final int peerPort;
+    private final int isn;
+    private final byte[] says;
+    private final byte[] expects;
+    private final BitSet received = new BitSet();
+    private int peerIsn;
+    private int sent;
+    private int acknowledged;
+
+    TcpEnd(int port, int peerPort, int isn, byte[] says, byte[] expects) {
+        this.port = port;
+        this.peerPort = peerPort;
+        this.isn = isn;
+        this.says = says;
+        this.expects = expects;
+    }
+
+    Tcp syn(int flags) {
+        return new Tcp(port, peerPort, flags, isn, flags == SYN ? 0 : peerIsn + 1, SynOptions.USUAL.offered(), new byte[0]);
+    }
+
+    void synchronize(Tcp syn) {
+        peerIsn = syn.sequence();
+    }
+
+    /** With a SACK block for what has come behind a gap. */
+    Tcp segment(int from, int to) {
+        sent = Math.max(sent, to);
+        int block = received.nextSetBit(received());
+        byte[] sack = block < 0 ? new byte[0] : ByteBuffer.allocate(12).putInt(0x0101050a).putInt(peerIsn + 1 + block)
+                .putInt(peerIsn + 1 + received.nextClearBit(block)).array();
+        return new Tcp(port, peerPort, from < to && to > says.length ? ACK | FIN : ACK, isn + 1 + from, peerIsn + 1 + received(), sack,
+                Arrays.copyOfRange(says, Math.min(from, says.length), Math.min(to, says.length)));
+    }
+
+    Tcp ack() {
+        return segment(sent, sent);
+    }
+
+    /** Returns whether the segment has to be acknowledged. */
+    boolean receive(Tcp segment) {
+        int from = segment.sequence() - peerIsn - 1;
+        int to = from + segment.data().length;
+        assertThat(segment.flags() & (RST | ACK)).as("flags").isEqualTo(ACK);
+        assertThat(place(segment.acknowledgment())).as("acknowledged").isBetween(0, sent);
+        if (segment.has(SYN)) {
+            assertThat(from).as("place of a SYN").isEqualTo(-1);
+            return true;
+        }
+        assertThat(from).as("place").isBetween(0, expects.length + 1);
+        assertThat(from == to || Arrays.equals(segment.data(), 0, to - from, expects, from, to)).as("the bytes from %d on are right", from).isTrue();
+        for (int edge = 4; edge < segment.options().length; edge += 4) {
+            assertThat(place(ByteBuffer.wrap(segment.options()).getInt(edge))).as("SACK").isBetween(1, sent);
+        }
+        if (segment.has(FIN)) {
+            assertThat(to++).as("place of the FIN").isEqualTo(expects.length);
+        }
+        acknowledged = Math.max(acknowledged, place(segment.acknowledgment()));
+        received.set(from, to);
+        return from < to;
+    }
+
+    /** Of one of its own sequence numbers. */
+    int place(int sequence) {
+        return sequence - isn - 1;
+    }
+
+    int received() {
+        return received.nextClearBit(0);
+    }
+
+    int acknowledged() {
+        return acknowledged;
+    }
+
+    boolean isClosed() {
+        return acknowledged > says.length && received() > expects.length;
+    }
+}
