@@ -122,7 +122,8 @@ struct hello {
 	__u8 tries;   /* of this stage */
 	__u8 nudges;
 	__u8 closed;  /* the client's FIN has passed before the flow was confirmed */
-	__u8 pad[2];
+	__u8 reset;   /* the client was told that its target is silent, and may not have heard */
+	__u8 pad;
 	struct hello_reader reader;
 	struct span spans[HELLO_SPANS]; /* the first begins at 0, the others lie behind gaps */
 	__u8 name[2 * NAME_ROOM];

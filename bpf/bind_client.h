@@ -131,8 +131,12 @@ __noinline int bind_hear(hook_context *context, struct packet *packet, struct he
 	const struct settings *settings = settings_find();
 	struct hello_scratch *work = hello_scratch_find();
 
-	if (!packet || !hello || !settings || !work || hello->stage == STAGE_OVER)
+	if (!packet || !hello || !settings || !work)
 		return BIND_ON;
+	if (hello->stage == STAGE_OVER)
+		return hello->reset && !(work->in.flags & TCP_RST) ?
+			       bind_reset(context, packet, work, REASON_CONNECTION_UNKNOWN) :
+			       BIND_ON;
 	if (work->in.flags & TCP_RST) {
 		bool called = hello->stage != STAGE_READING;
 
@@ -151,6 +155,7 @@ __noinline int bind_hear(hook_context *context, struct packet *packet, struct he
 		return bind_take();
 	if (is_due(hello->since + settings->syn_timeout, now)) {
 		hello_end(hello, HELLO_ABANDONED);
+		hello->reset = true;
 		return bind_reset(context, packet, work, REASON_TARGET_SILENT);
 	}
 	if (hello->stage == STAGE_CALLING)
