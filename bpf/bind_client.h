@@ -37,7 +37,8 @@ __noinline int bind_greet(hook_context *context, struct packet *packet, __u32 no
 	struct hello_scratch *work = hello_scratch_find();
 	struct scratch *new = scratch_find();
 
-	if (!packet || !settings || !work || !new || !may_answer(context, packet))
+	if (!packet || !settings || !work || !new || !may_answer(context, packet) ||
+	    !segment_is_sound(context, packet))
 		return refuse(REASON_HELLO_DROPPED);
 	if (source_is_limited(LIMIT_LOOK))
 		return refuse(REASON_SOURCE_LIMITED);

@@ -114,7 +114,7 @@ __noinline int bind_splice(struct hello *hello, __u32 now)
 static __always_inline int bind_answered(hook_context *context, struct packet *packet, struct hello *hello,
 					 const struct hello_scratch *work, struct scratch *new, __u32 now)
 {
-	int reason = bind_splice(hello, now);
+	int reason = segment_is_sound(context, packet) ? bind_splice(hello, now) : REASON_HELLO_DROPPED;
 	bool smaller;
 
 	if (reason)
