@@ -4,6 +4,7 @@
 #define WEIR_BIND_CLIENT_H
 
 #include "bind.h"
+#include "peer.h"
 
 /*
  * A SYN may be forged, and ends no flow. But from now on the packets of its ends come here, until one has the cookie or shows that the
@@ -11,14 +12,14 @@
  */
 static __always_inline void contest(struct entry *entry, __u32 now)
 {
-	int place = flow_find(entry, BY_VIP, CONFIRMED | GUESTS, now);
+	int place = flow_find(entry, BY_VIP, CONFIRMED | GUESTS | SHADOWED, now);
 	struct flow *flow = place < 0 ? NULL : flow_at(place);
 
 	if (flow && is_in(CONFIRMED, flow->state)) {
 		flow_flag(flow, FLOW_CONTESTED, 0);
-	} else if (flow && record_copy(entry, place, BY_VIP | QUOTED, GUESTS, now)) {
+	} else if (flow && record_copy(entry, place, BY_VIP | QUOTED, GUESTS | SHADOWED, now)) {
 		entry->flow.flags |= FLOW_CONTESTED;
-		record_store(entry, place, GUESTS);
+		record_store(entry, place, GUESTS | SHADOWED);
 	}
 }
 
@@ -204,6 +205,18 @@ __noinline int stranger_examine(struct packet *packet, __u32 now)
 	return distance <= HELLO_ROOM ? STRANGER_EARLY : STRANGER_OTHER;
 }
 
+/* As earlier_finish(), for the records that are not confirmed here. A peer's would be promoted by the target's next packet. */
+static __always_inline void earlier_forget(struct hello *hello, struct entry *entry, __u32 now)
+{
+	if (record_read(entry, BY_VIP | QUOTED, GUESTS | SHADOWED, now)) {
+		if (entry->flow.state != FLOW_SHADOWED || entry_resolve(entry))
+			hello->earlier_target = entry->flow.target + 1;
+		entry->flow.state = FLOW_NONE;
+		record_write(entry, SHADOWED, now);
+	}
+	half_open_mark(entry, FLOW_NONE, now);
+}
+
 /* Gives a connection its hello. Returns the way. */
 __noinline int bind_begin(hook_context *context, struct packet *packet, __u32 way, __u32 now)
 {
@@ -225,7 +238,7 @@ __noinline int bind_begin(hook_context *context, struct packet *packet, __u32 wa
 	hello->since = now;
 	hello_wait(hello, now + SILENCE_SECONDS * settings->hz);
 	earlier_finish(hello, now);
-	half_open_mark(&new->entry, FLOW_NONE, now);
+	earlier_forget(hello, &new->entry, now);
 	if (packet->transport == packet->network + answer_header_length(packet)) /* a plain one can become any segment */
 		tick_start(context, settings, now);
 	return hello->way;
