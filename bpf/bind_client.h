@@ -174,6 +174,12 @@ static __always_inline bool is_of_hello(const struct hello *hello, const struct 
 	       (segment->flags & TCP_RST || (segment->flags & TCP_ACK && segment->acknowledgment == hello->cookie + 1));
 }
 
+/* Whether any other segment is dropped. Behind the target's answer that is its to judge, but an RST would end the half-open flow. */
+static __always_inline bool keeps_out(const struct hello *hello, const struct segment *segment)
+{
+	return hello->stage == STAGE_OWING ? segment->flags & TCP_RST : hello->stage != STAGE_OVER;
+}
+
 /* What a segment without a hello is. */
 enum stranger {
 	STRANGER_OTHER,
@@ -257,8 +263,7 @@ static __always_inline int bind_client(hook_context *context, struct packet *pac
 	if (!hello || !is_of_hello(hello, &work->in)) {
 		stranger = work->has_sni ? stranger_examine(packet, now) : STRANGER_OTHER;
 		if (stranger != STRANGER_NEW)
-			return stranger == STRANGER_EARLY ||
-					       (hello && (hello->stage == STAGE_READING || hello->stage == STAGE_CALLING)) ?
+			return stranger == STRANGER_EARLY || (hello && keeps_out(hello, &work->in)) ?
 				       refuse(REASON_HELLO_DROPPED) :
 				       BIND_ON;
 		if (source_is_limited(LIMIT_TAKE))
