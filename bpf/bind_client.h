@@ -187,6 +187,12 @@ enum stranger {
 	STRANGER_EARLY, /* may have overtaken that. Too little is proven to keep it */
 };
 
+/* Whether a flow's target may answer a segment of the next connection by an RST, which the client would believe. */
+static __always_inline bool may_be_forgotten(const struct flow *flow)
+{
+	return flow->state == FLOW_CLOSING || flow->state == FLOW_GUEST_CLOSING || flow->flags & FLOW_RESET;
+}
+
 __noinline int stranger_examine(struct packet *packet, __u32 now)
 {
 	const struct settings *settings = settings_find();
@@ -206,7 +212,7 @@ __noinline int stranger_examine(struct packet *packet, __u32 now)
 	/* Of one that has begun to end, last packets may still come behind the SYN of the next. */
 	if (flow && flow->flags == FLOW_CONTESTED && distance > HELLO_ROOM)
 		flow_flag(flow, 0, FLOW_CONTESTED);
-	if (flow && !(flow->flags & FLOW_CONTESTED && flow->flags & ~FLOW_CONTESTED))
+	if (flow && !(flow->flags & FLOW_CONTESTED && may_be_forgotten(flow)))
 		return STRANGER_OTHER;
 	return distance <= HELLO_ROOM ? STRANGER_EARLY : STRANGER_OTHER;
 }
