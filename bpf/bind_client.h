@@ -6,18 +6,30 @@
 #include "bind.h"
 #include "peer.h"
 
+/* Whether a SYN with this cookie is a late copy of one that has had its hello. Nothing is written, so it takes no lock. */
+__noinline int is_late_syn(struct flow_key *key, __u32 cookie)
+{
+	__u32 hash = ends_hash(key, 0);
+	const struct hello *hello = hello_at(hash, hello_find(key, hash));
+	const struct hello_scratch *work = hello_scratch_find();
+
+	return hello && work && hello->cookie == cookie && hello->first == work->in.sequence + 1;
+}
+
 /*
  * A SYN may be forged, and ends no flow. But from now on the packets of its ends come here, until one has the cookie or shows that the
  * flow goes on.
  */
-static __always_inline void contest(struct entry *entry, __u32 now)
+static __always_inline void contest(struct entry *entry, struct flow_key *key, __u32 cookie, __u32 now)
 {
 	int place = flow_find(entry, BY_VIP, CONFIRMED | GUESTS | SHADOWED, now);
 	struct flow *flow = place < 0 ? NULL : flow_at(place);
 
-	if (flow && is_in(CONFIRMED, flow->state)) {
+	if (!flow || is_late_syn(key, cookie))
+		return;
+	if (is_in(CONFIRMED, flow->state)) {
 		flow_flag(flow, FLOW_CONTESTED, 0);
-	} else if (flow && record_copy(entry, place, BY_VIP | QUOTED, GUESTS | SHADOWED, now)) {
+	} else if (record_copy(entry, place, BY_VIP | QUOTED, GUESTS | SHADOWED, now)) {
 		entry->flow.flags |= FLOW_CONTESTED;
 		record_store(entry, place, GUESTS | SHADOWED);
 	}
@@ -43,7 +55,6 @@ __noinline int bind_greet(hook_context *context, struct packet *packet, __u32 no
 		return refuse(REASON_HELLO_DROPPED);
 	if (source_is_limited(LIMIT_LOOK))
 		return refuse(REASON_SOURCE_LIMITED);
-	contest(&new->entry, now);
 	work->out = (struct segment){
 		.sequence = cookie_make(&packet->key, &work->in, settings),
 		.acknowledgment = work->in.sequence + 1,
@@ -54,6 +65,7 @@ __noinline int bind_greet(hook_context *context, struct packet *packet, __u32 no
 		.scale = work->in.scale == NO_SCALE ? NO_SCALE : SPLICE_SCALE,
 		.sack = work->in.sack,
 	};
+	contest(&new->entry, &packet->key, work->out.sequence, now);
 	return segment_answer(context, packet, REASON_SYN_ANSWERED);
 }
 
