@@ -121,7 +121,7 @@ struct hello {
 	__u8 outcome; /* enum hello_outcome, as far as reading tells */
 	__u8 tries;   /* of this stage */
 	__u8 nudges;
-	__u8 closed;  /* the client's FIN has passed before the flow was confirmed */
+	__u8 closed;  /* enum flow_flag: the FINs that have passed before the flow was confirmed */
 	__u8 reset;   /* the client was told that its target is silent, and may not have heard */
 	__u8 pad;
 	struct hello_reader reader;

@@ -277,7 +277,7 @@ static __always_inline int bind_client(hook_context *context, struct packet *pac
 	int stranger;
 
 	if (hello && hello->stage == STAGE_OWING && work->in.flags & TCP_FIN)
-		hello->closed = true;
+		hello->closed |= FLOW_FIN_CLIENT;
 	if (!hello || !is_of_hello(hello, &work->in)) {
 		stranger = work->has_sni ? stranger_examine(packet, now) : STRANGER_OTHER;
 		if (stranger != STRANGER_NEW)

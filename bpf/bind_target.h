@@ -73,9 +73,10 @@ static __always_inline __u32 mss_to_target(const struct flow *flow, __u32 mss)
 
 static __always_inline bool bind_confirm(struct scratch *new, __u8 flags, __u32 now)
 {
+	bool closing = flags == (FLOW_FIN_CLIENT | FLOW_FIN_TARGET);
 	int result;
 
-	new->word = word_with(flow_word(&new->entry.flow), FLOW_ESTABLISHED, flags);
+	new->word = word_with(flow_word(&new->entry.flow), closing ? FLOW_CLOSING : FLOW_ESTABLISHED, flags);
 	result = confirm(now);
 	return result == CONFIRM_DONE || result == CONFIRM_FULL;
 }
@@ -171,10 +172,12 @@ static __always_inline int bind_target(hook_context *context, struct packet *pac
 		return bind_answered(context, packet, hello, work, new, now);
 	} else if (!answered) {
 		return bind_refused(context, packet, hello, now);
-	} else if (flags & (TCP_RST | TCP_FIN) || (__s32)(work->in.acknowledgment - hello->first) >= hello->owed) {
-		closed = hello->closed ? FLOW_FIN_CLIENT : 0;
+	} else if (flags & TCP_RST || (__s32)(work->in.acknowledgment - hello->first) >= hello->owed) {
+		closed = hello->closed;
 		hello_end(hello, HELLO_ABANDONED);
 	} else {
+		if (flags & TCP_FIN) /* it may still read */
+			hello->closed |= FLOW_FIN_TARGET;
 		return BIND_ON;
 	}
 	bind_confirm(new, closed, now);

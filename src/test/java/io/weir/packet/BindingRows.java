@@ -130,6 +130,14 @@ final class BindingRows {
                 caller.hears(caller.confirmed(story.target(fin)), fin);
                 assertThat(story.path().tables().count(Tables.State.CLOSING)).isOne();
             }),
+            Tenants.row("a target that has closed its side still gets what it is owed", (story, caller) -> {
+                caller.isOwed(50);
+                caller.hears(caller.ofTarget(FIN | ACK, 0, 0, 0));
+                caller.replays(caller.isNudgedAfter(0.2), caller.replay(536));
+                caller.asks(caller.segment(FIN | ACK, caller.stream.length, caller.stream.length));
+                caller.isSettled();
+                assertThat(story.path().tables().count(Tables.State.CLOSING)).isOne();
+            }),
             Tenants.row("a hello that has given way while it called begins again with the client's repetition", (story, caller) -> {
                 caller.calls();
                 story.path().hellos().clear();
