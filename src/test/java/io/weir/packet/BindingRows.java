@@ -84,7 +84,7 @@ final class BindingRows {
             Tenants.everywhere("a target's small segments are told to this client, and offered to the next", (story, caller) -> {
                 caller.targetOptions = new SynOptions(1300, true, 7);
                 caller.saying(ClientHello.ofLength(1400), TARGET).calls();
-                Packet next = caller.ofClient(ACK, 1400, caller.cookie + 1, 0, new byte[0], new byte[0]).withIdentification(0);
+                Packet next = caller.ofClient(ACK, 0, caller.cookie + 1, 0, new byte[0], new byte[0]).withIdentification(0);
                 caller.confirmed(story.target(caller.synAck())).feeding(caller.replay(1300))
                         .answered(HELLO_TAKEN, story.v4() ? RejectRows.error(next, 3, 4, 1340) : RejectRows.error(next, 2, 0, 1360));
                 Caller later = caller.next();

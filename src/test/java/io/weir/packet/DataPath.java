@@ -129,7 +129,7 @@ public final class DataPath implements AutoCloseable {
     /** Delayed binding, which the first call loads. */
     Hellos hellos() {
         if (hellos == null) {
-            hellos = new Hellos(objects, surroundings.tap());
+            hellos = new Hellos(objects, tables, surroundings.tap());
         }
         return hellos;
     }

@@ -36,7 +36,10 @@ public final class DataPathTables implements AutoCloseable {
     private static final byte[] CLOCK = Clang.object("""
             #include <linux/bpf.h>
             #include <bpf/bpf_helpers.h>
-            SEC("tc") int clock(struct __sk_buff *context) { return bpf_jiffies64(); }
+            SEC("tc") int clock(struct __sk_buff *context) {
+                __u64 now = bpf_jiffies64();
+                return bpf_skb_store_bytes(context, 0, &now, sizeof(now), 0);
+            }
             char weir_license[] SEC("license") = "GPL";
             """);
 
@@ -75,7 +78,12 @@ public final class DataPathTables implements AutoCloseable {
 
     /** The kernel's jiffies, unsigned. */
     public long now() {
-        return Integer.toUnsignedLong(clock.run(TestRun.packet(new byte[64])).action());
+        return jiffies() & 0xffffffffL;
+    }
+
+    /** The same with all 64 bits. */
+    long jiffies() {
+        return MemorySegment.ofArray(clock.run(TestRun.packet(new byte[64])).packet()).get(JAVA_LONG.withByteAlignment(1), 0);
     }
 
     /** Reads all tables. */

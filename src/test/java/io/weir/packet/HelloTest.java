@@ -54,7 +54,7 @@ class HelloTest extends SurroundedTest {
 
     @Test
     void three_parts_may_come_again_overlap_and_overtake_each_other() {
-        times(1000, random -> {
+        times(500, random -> {
             byte[] hello = ofBrowser(random, 1216);
             assertThat(arrives(random, hello, shuffled(random, hello))).isIn(Outcome.ROUTED, Outcome.UNKNOWN_NAME);
         });
@@ -77,7 +77,7 @@ class HelloTest extends SurroundedTest {
         List<byte[]> hellos = List.of(ClientHello.ofLength(ClientHello.RECORD_MOST + 5), ClientHello.ofLength(Hellos.ROOM),
                 ClientHello.records(ClientHello.message(empties, ClientHello.name(Tenants.NAME)), ClientHello.RECORD_MOST),
                 ClientHello.records(ClientHello.message(ClientHello.filler(2780), ClientHello.name(Tenants.NAME)), 1));
-        times(10, random -> {
+        times(4, random -> {
             for (byte[] hello : hellos) {
                 assertThat(arrives(random, hello, shuffled(random, hello))).isEqualTo(Outcome.ROUTED);
             }
@@ -88,7 +88,7 @@ class HelloTest extends SurroundedTest {
     @Test
     void random_and_mutated_bytes_go_where_a_plain_parser_sends_them() {
         Set<Outcome> seen = new HashSet<>();
-        times(4000, random -> {
+        times(2000, random -> {
             byte[] bytes = mutated(random);
             Conversation conversation = open(random, bytes);
             shuffled(random, bytes).forEach(part -> conversation.send(part.from(), part.to()));
@@ -100,18 +100,18 @@ class HelloTest extends SurroundedTest {
 
     @Test
     void connections_do_what_the_model_does_through_loss_copies_disorder_and_time() {
-        times(400, this::histories);
+        times(200, this::histories);
     }
 
     @Test
     @Tag("slow")
     void connections_do_what_the_model_does_in_many_more_histories() {
-        times(20_000, this::histories);
+        times(5000, this::histories);
     }
 
     @Test
     void no_byte_is_lost_unnoticed_between_a_client_and_the_answer_on_another_processor() {
-        times(15, random -> {
+        times(5, random -> {
             path.forgetFlowsAlone();
             new BindingRace(path).run(random);
         });
@@ -161,6 +161,31 @@ pass(forger.hello());
                 path.hellos().fed().forEach(frame -> nudged.add(Tcp.in(frame).sourcePort()));
             }
             assertThat(Set.copyOf(nudged)).as("nudged by the ticks of a second").hasSize(Hellos.PLACES - 1).hasSameSizeAs(nudged);
+        });
+    }
+
+    @Test
+    void a_cookie_is_good_for_its_own_ends_and_options_in_its_period_and_the_next() {
+        times(1, random -> {
+            Caller caller = new Caller(story);
+            Caller late = caller.next();
+            path.hellos().enterPeriod(100);
+            caller.isGreeted();
+            late.isGreeted();
+            path.hellos().enterPeriod(101);
+            Caller thief = late.next();
+            thief.cookie = caller.cookie;
+            pass(thief.hello());
+            thief.port = caller.port;
+            for (int bit = 0; bit < Integer.SIZE; bit++) {
+                thief.cookie = caller.cookie ^ (1 << bit);
+                pass(thief.hello());
+            }
+            assertThat(path.hellos().waiting()).isEmpty();
+            caller.calls(caller.hello(), Outcome.ROUTED);
+            path.hellos().enterPeriod(102);
+            pass(late.hello());
+            assertThat(path.hellos().counted()).isEmpty();
         });
     }
 

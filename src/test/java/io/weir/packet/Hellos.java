@@ -9,6 +9,7 @@ import io.weir.dataplane.DelayedBinding;
 import io.weir.dataplane.Field;
 import io.weir.dataplane.HelloLayouts;
 import io.weir.dataplane.MapShape;
+import io.weir.dataplane.NodeAbi;
 import io.weir.dataplane.ServiceAbi;
 import io.weir.libbpf.BpfMap;
 import io.weir.libbpf.Cpus;
@@ -32,6 +33,7 @@ final class Hellos {
     static final int PLACES = 4096;
 
     private static final int WAYS = 16;
+    private static final int COOKIE_SECONDS = 32;
     private static final Field WAITING = HelloLayouts.SET.field("waiting");
     private static final Field TURNS = HelloLayouts.SET.field("turns");
     private static final List<Field> TIMES = Stream.of("since", "due", "nudged").map(HelloLayouts.HELLO::field).toList();
@@ -45,10 +47,12 @@ final class Hellos {
     }
 
     private final BpfObjects objects;
+    private final DataPathTables tables;
     private final Tap tap;
     private final long[] counts = new long[Outcome.values().length];
 
-    Hellos(BpfObjects objects, Tap tap) {
+    Hellos(BpfObjects objects, DataPathTables tables, Tap tap) {
+        this.tables = tables;
         this.objects = objects;
         this.tap = tap;
         DelayedBinding.start(objects);
@@ -95,6 +99,16 @@ final class Hellos {
 
     void age(double seconds) {
         rewrite(hello -> TIMES.forEach(time -> time.set(hello, time.get(hello) - (long) (seconds * Setup.HZ))));
+    }
+
+    /** Changes the length of a second so that the kernel's clock stands in the middle of this period of cookies. */
+    void enterPeriod(int period) {
+        BpfMap map = objects.map(MapShape.SETTINGS);
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment settings = map.element(arena);
+            NodeAbi.Settings.HZ.set(settings, (long) (tables.jiffies() / (COOKIE_SECONDS * (period + 0.5))));
+            map.update(Installation.number(0, arena), settings);
+        }
     }
 
     /** The tick is a copy of any segment, and serves both families. */
