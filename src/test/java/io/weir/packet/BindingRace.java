@@ -2,6 +2,7 @@ package io.weir.packet;
 
 import static io.weir.dataplane.Reason.HELLO_DROPPED;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.weir.packet.Hellos.Outcome;
 import io.weir.packet.Transport.Tcp;
 import java.util.ArrayList;
@@ -65,31 +66,39 @@ final class BindingRace {
 
     private void round() {
         AtomicInteger arrived = new AtomicInteger();
-        List<CompletableFuture<List<Conversation.Flight>>> sides = List.of(side(Conversation.Leg.FROM_CLIENT, arrived), side(Conversation.Leg.FROM_TARGET, arrived));
+        List<CompletableFuture<List<Conversation.Flight>>> sides =
+                List.of(side(Conversation.Leg.FROM_CLIENT, arrived), side(Conversation.Leg.FROM_TARGET, arrived));
         for (CompletableFuture<List<Conversation.Flight>> side : sides) {
             for (Conversation.Flight flight : side.join()) {
                 Tcp segment = Tcp.in(flight.frame());
-                all.get(Math.max(segment.sourcePort(), segment.destinationPort()) - FIRST_PORT).flights().add(flight);
+                all.get(Math.max(segment.sourcePort(), segment.destinationPort()) - FIRST_PORT)
+                        .flights()
+                        .add(flight);
             }
         }
         all.forEach(one -> one.settle(Conversation.Leg.FED, Conversation.Leg.TO_TARGET));
     }
 
     private CompletableFuture<List<Conversation.Flight>> side(Conversation.Leg leg, AtomicInteger arrived) {
-        List<List<Conversation.Flight>> packets = all.stream().map(one -> one.take(leg)).toList();
-        return CompletableFuture.supplyAsync(() -> {
-            List<Conversation.Flight> results = new ArrayList<>();
-            for (int i = 0; i < CONNECTIONS; i++) {
-                arrived.incrementAndGet();
-                for (int spin = 0; spin < SPINS && arrived.get() < 2 * (i + 1); spin++) {
-                    Thread.onSpinWait();
-                }
-                for (Conversation.Flight flight : packets.get(i)) {
-                    all.get(i).cross(flight).ifPresent(results::add);
-                }
-            }
-            path.hellos().fed().forEach(frame -> results.add(new Conversation.Flight(Conversation.Leg.FED, frame)));
-            return results;
-        }, work -> new Thread(work).start()); // which inherits the namespace
+        List<List<Conversation.Flight>> packets =
+                all.stream().map(one -> one.take(leg)).toList();
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    List<Conversation.Flight> results = new ArrayList<>();
+                    for (int i = 0; i < CONNECTIONS; i++) {
+                        arrived.incrementAndGet();
+                        for (int spin = 0; spin < SPINS && arrived.get() < 2 * (i + 1); spin++) {
+                            Thread.onSpinWait();
+                        }
+                        for (Conversation.Flight flight : packets.get(i)) {
+                            all.get(i).cross(flight).ifPresent(results::add);
+                        }
+                    }
+                    path.hellos()
+                            .fed()
+                            .forEach(frame -> results.add(new Conversation.Flight(Conversation.Leg.FED, frame)));
+                    return results;
+                },
+                work -> new Thread(work).start()); // which inherits the namespace
     }
 }

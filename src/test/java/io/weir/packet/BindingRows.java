@@ -12,6 +12,7 @@ import static io.weir.packet.Transport.FIN;
 import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.SYN;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.weir.dataplane.Reason;
 import io.weir.model.ControlPlane.Rate;
 import io.weir.model.ControlPlane.RateLimits;
@@ -26,198 +27,269 @@ final class BindingRows {
     private BindingRows() {}
 
     static List<Row> all() {
-        return Stream.of(answers(), losses(), refusals(), limits()).flatMap(List::stream).toList();
+        return Stream.of(answers(), losses(), refusals(), limits())
+                .flatMap(List::stream)
+                .toList();
     }
 
     private static List<Row> answers() {
         return Stream.of(
-            Tenants.everywhere("the target's answer brings it the hello, and what came behind that", (story, caller) -> {
-                int hello = caller.stream.length;
-                caller.calls();
-                caller.stream = ClientHello.join(caller.stream, ClientHello.noise(1400));
-                story.client(caller.bytes(hello, hello + 1400)).dropped(HELLO_TAKEN);
-                caller.isAnswered();
-                assertThat(story.path().hellos().waiting()).isEmpty();
-            }),
-            Tenants.everywhere("bytes that were acknowledged here are sent until the target has them all", (story, caller) -> {
-                caller.saying(ClientHello.ofLength(1801), TARGET).isOwed(1400);
-                caller.replays(story.target(caller.synAck()), caller.replay(caller.offeredMss));
-                caller.hears(caller.ofTarget(ACK, 0, 1399, 0));
-                caller.replays(caller.isNudgedAfter(0.2), caller.replay(story.v4() ? 536 : 1220));
-                caller.replays(caller.isNudgedAfter(0.4), caller.replay(story.v4() ? 536 : 1220));
-                Packet ack = caller.ofTarget(ACK, 0, 1400, 0);
-                caller.hears(caller.confirmed(story.target(ack)), ack);
-                story.ticksAfter(60);
-            }),
-            Tenants.everywhere("a SYN-ACK that is sent again reaches the client, which acknowledges it", (story, caller) -> {
-                caller.connects();
-                caller.hears(caller.synAck());
-                caller.talks();
-            }),
-            Tenants.everywhere("a target's RST for another SYN refuses nothing", (story, caller) -> {
-                caller.calls();
-                story.target(caller.ofTarget(RST | ACK, 0, 1, 0)).dropped(HELLO_DROPPED);
-                caller.isAnswered();
-            }, HELLO_DROPPED),
-            Tenants.everywhere("a SYN-ACK for another SYN is reset", (story, caller) -> {
-                caller.calls();
-                Packet stale = caller.ofTarget(SYN | ACK, -1, 500, 0);
-                story.target(stale).answered(HELLO_TAKEN, RejectRows.reset(stale, RST, caller.isn + 501, 0));
-                caller.isAnswered();
-            }),
-            Tenants.everywhere("a target's refusal reaches the client with the very number that it waits for", (story, caller) -> {
-                caller.next().connects();
-                caller.calls();
-                caller.targetIsn = -1;
-                caller.targetWindow = 0;
-                Packet refusal = caller.ofTarget(RST | ACK, 0, 0, 0);
-                caller.hears(story.target(refusal).counting(Count.HANDSHAKE_RESETS), refusal);
-                assertThat(story.halfOpen(CLIENT, VIP, Transport.TCP)).isEmpty();
-                story.ticksAfter(60);
-            }),
-            Tenants.everywhere("a target that resets is owed nothing any more", (story, caller) -> {
-                caller.isOwed(50);
-                Packet reset = caller.ofTarget(RST, 0, 0, 0);
-                caller.hears(caller.confirmed(story.target(reset)).counting(Count.EARLY_RESETS), reset);
-                story.ticksAfter(60);
-            }),
-            Tenants.everywhere("a target's small segments are told to this client, and offered to the next", (story, caller) -> {
-                caller.targetOptions = new SynOptions(1300, true, 7);
-                caller.saying(ClientHello.ofLength(1400), TARGET).calls();
-                Packet next = caller.ofClient(ACK, 0, caller.cookie + 1, 0, new byte[0], new byte[0]).withIdentification(0);
-                caller.confirmed(story.target(caller.synAck())).feeding(caller.replay(1300))
-                        .answered(HELLO_TAKEN, story.v4() ? RejectRows.error(next, 3, 4, 1340) : RejectRows.error(next, 2, 0, 1360));
-                Caller later = caller.next();
-                later.offeredMss = 1300;
-                later.isGreeted();
-            })).flatMap(List::stream).toList();
+                        Tenants.everywhere(
+                                "the target's answer brings it the hello, and what came behind that",
+                                (story, caller) -> {
+                                    int hello = caller.stream.length;
+                                    caller.calls();
+                                    caller.stream = ClientHello.join(caller.stream, ClientHello.noise(1400));
+                                    story.client(caller.bytes(hello, hello + 1400))
+                                            .dropped(HELLO_TAKEN);
+                                    caller.isAnswered();
+                                    assertThat(story.path().hellos().waiting()).isEmpty();
+                                }),
+                        Tenants.everywhere(
+                                "bytes that were acknowledged here are sent until the target has them all",
+                                (story, caller) -> {
+                                    caller.saying(ClientHello.ofLength(1801), TARGET)
+                                            .isOwed(1400);
+                                    caller.replays(story.target(caller.synAck()), caller.replay(caller.offeredMss));
+                                    caller.hears(caller.ofTarget(ACK, 0, 1399, 0));
+                                    caller.replays(caller.isNudgedAfter(0.2), caller.replay(story.v4() ? 536 : 1220));
+                                    caller.replays(caller.isNudgedAfter(0.4), caller.replay(story.v4() ? 536 : 1220));
+                                    Packet ack = caller.ofTarget(ACK, 0, 1400, 0);
+                                    caller.hears(caller.confirmed(story.target(ack)), ack);
+                                    story.ticksAfter(60);
+                                }),
+                        Tenants.everywhere(
+                                "a SYN-ACK that is sent again reaches the client, which acknowledges it",
+                                (story, caller) -> {
+                                    caller.connects();
+                                    caller.hears(caller.synAck());
+                                    caller.talks();
+                                }),
+                        Tenants.everywhere(
+                                "a target's RST for another SYN refuses nothing",
+                                (story, caller) -> {
+                                    caller.calls();
+                                    story.target(caller.ofTarget(RST | ACK, 0, 1, 0))
+                                            .dropped(HELLO_DROPPED);
+                                    caller.isAnswered();
+                                },
+                                HELLO_DROPPED),
+                        Tenants.everywhere("a SYN-ACK for another SYN is reset", (story, caller) -> {
+                            caller.calls();
+                            Packet stale = caller.ofTarget(SYN | ACK, -1, 500, 0);
+                            story.target(stale)
+                                    .answered(HELLO_TAKEN, RejectRows.reset(stale, RST, caller.isn + 501, 0));
+                            caller.isAnswered();
+                        }),
+                        Tenants.everywhere(
+                                "a target's refusal reaches the client with the very number that it waits for",
+                                (story, caller) -> {
+                                    caller.next().connects();
+                                    caller.calls();
+                                    caller.targetIsn = -1;
+                                    caller.targetWindow = 0;
+                                    Packet refusal = caller.ofTarget(RST | ACK, 0, 0, 0);
+                                    caller.hears(story.target(refusal).counting(Count.HANDSHAKE_RESETS), refusal);
+                                    assertThat(story.halfOpen(CLIENT, VIP, Transport.TCP))
+                                            .isEmpty();
+                                    story.ticksAfter(60);
+                                }),
+                        Tenants.everywhere("a target that resets is owed nothing any more", (story, caller) -> {
+                            caller.isOwed(50);
+                            Packet reset = caller.ofTarget(RST, 0, 0, 0);
+                            caller.hears(caller.confirmed(story.target(reset)).counting(Count.EARLY_RESETS), reset);
+                            story.ticksAfter(60);
+                        }),
+                        Tenants.everywhere(
+                                "a target's small segments are told to this client, and offered to the next",
+                                (story, caller) -> {
+                                    caller.targetOptions = new SynOptions(1300, true, 7);
+                                    caller.saying(ClientHello.ofLength(1400), TARGET)
+                                            .calls();
+                                    Packet next = caller.ofClient(
+                                                    ACK, 0, caller.cookie + 1, 0, new byte[0], new byte[0])
+                                            .withIdentification(0);
+                                    caller.confirmed(story.target(caller.synAck()))
+                                            .feeding(caller.replay(1300))
+                                            .answered(
+                                                    HELLO_TAKEN,
+                                                    story.v4()
+                                                            ? RejectRows.error(next, 3, 4, 1340)
+                                                            : RejectRows.error(next, 2, 0, 1360));
+                                    Caller later = caller.next();
+                                    later.offeredMss = 1300;
+                                    later.isGreeted();
+                                }))
+                .flatMap(List::stream)
+                .toList();
     }
 
     private static List<Row> losses() {
         return List.of(
-            Tenants.row("a hello does for a lost ACK, but a later segment does not", (story, caller) -> {
-                caller.isGreeted();
-                story.client(caller.bytes(50, 60)).dropped(HELLO_DROPPED);
-                caller.calls(caller.hello(), Outcome.ROUTED);
-                caller.isAnswered();
-            }, HELLO_DROPPED),
-            Tenants.row("bytes behind seven gaps are kept, and those behind an eighth come again", (story, caller) -> {
-                caller.opens();
-                for (int at = 10; at <= 70; at += 10) {
-                    caller.isAcknowledged(caller.bytes(at, at + 5), 0);
-                }
-                story.client(caller.bytes(80, 85)).dropped(HELLO_DROPPED);
-                caller.isAcknowledged(caller.bytes(0, 20), 25);
-                caller.isAcknowledged(caller.bytes(22, 80), 80);
-            }, HELLO_DROPPED),
-            Tenants.row("the target gets the name that was read, whatever is sent in its place later", (story, caller) -> {
-                caller.calls();
-                story.client(caller.saying(ClientHello.of("evil.example.com"), TARGET).hello()).dropped(HELLO_TAKEN);
-                caller.saying(ClientHello.of(Tenants.NAME), TARGET).isAnswered();
-            }),
-            Tenants.row("without the tick, the client's own repetition calls again: elsewhere, if the target has left", (story, caller) -> {
-                caller.calls();
-                story.node(setup -> setup.sending(Tenants.EXACT_GROUP, THIRD_TARGET).withholding(false, TARGET));
-                story.later(1);
-                caller.target = THIRD_TARGET;
-                caller.calls(story.client(caller.hello()));
-                caller.isAnswered();
-            }),
-            Tenants.row("a FIN that passes while bytes are owed counts when the target closes", (story, caller) -> {
-                caller.isOwed(50);
-                caller.asks(caller.segment(FIN | ACK, caller.stream.length, caller.stream.length));
-                Packet fin = caller.ofTarget(FIN | ACK, 0, caller.stream.length + 1, 0);
-                caller.hears(caller.confirmed(story.target(fin)), fin);
-                assertThat(story.path().tables().count(Tables.State.CLOSING)).isOne();
-            }),
-            Tenants.row("a target that has closed its side still gets what it is owed", (story, caller) -> {
-                caller.isOwed(50);
-                caller.hears(caller.ofTarget(FIN | ACK, 0, 0, 0));
-                caller.replays(caller.isNudgedAfter(0.2), caller.replay(536));
-                caller.asks(caller.segment(FIN | ACK, caller.stream.length, caller.stream.length));
-                caller.isSettled();
-                assertThat(story.path().tables().count(Tables.State.CLOSING)).isOne();
-            }),
-            Tenants.row("a hello that has given way while it called begins again with the client's repetition", (story, caller) -> {
-                caller.calls();
-                story.path().hellos().clear();
-                story.target(caller.synAck()).dropped(HELLO_DROPPED);
-                caller.calls(caller.hello(), Outcome.ROUTED);
-                caller.isAnswered();
-            }, HELLO_DROPPED),
-            Tenants.row("one that has given way behind the target's answer is not missed", (story, caller) -> {
-                caller.isOwed(50);
-                story.path().hellos().clear();
-                caller.isSettled();
-            }));
+                Tenants.row(
+                        "a hello does for a lost ACK, but a later segment does not",
+                        (story, caller) -> {
+                            caller.isGreeted();
+                            story.client(caller.bytes(50, 60)).dropped(HELLO_DROPPED);
+                            caller.calls(caller.hello(), Outcome.ROUTED);
+                            caller.isAnswered();
+                        },
+                        HELLO_DROPPED),
+                Tenants.row(
+                        "bytes behind seven gaps are kept, and those behind an eighth come again",
+                        (story, caller) -> {
+                            caller.opens();
+                            for (int at = 10; at <= 70; at += 10) {
+                                caller.isAcknowledged(caller.bytes(at, at + 5), 0);
+                            }
+                            story.client(caller.bytes(80, 85)).dropped(HELLO_DROPPED);
+                            caller.isAcknowledged(caller.bytes(0, 20), 25);
+                            caller.isAcknowledged(caller.bytes(22, 80), 80);
+                        },
+                        HELLO_DROPPED),
+                Tenants.row(
+                        "the target gets the name that was read, whatever is sent in its place later",
+                        (story, caller) -> {
+                            caller.calls();
+                            story.client(caller.saying(ClientHello.of("evil.example.com"), TARGET)
+                                            .hello())
+                                    .dropped(HELLO_TAKEN);
+                            caller.saying(ClientHello.of(Tenants.NAME), TARGET).isAnswered();
+                        }),
+                Tenants.row(
+                        "without the tick, the client's own repetition calls again: elsewhere, if the target has left",
+                        (story, caller) -> {
+                            caller.calls();
+                            story.node(setup -> setup.sending(Tenants.EXACT_GROUP, THIRD_TARGET)
+                                    .withholding(false, TARGET));
+                            story.later(1);
+                            caller.target = THIRD_TARGET;
+                            caller.calls(story.client(caller.hello()));
+                            caller.isAnswered();
+                        }),
+                Tenants.row("a FIN that passes while bytes are owed counts when the target closes", (story, caller) -> {
+                    caller.isOwed(50);
+                    caller.asks(caller.segment(FIN | ACK, caller.stream.length, caller.stream.length));
+                    Packet fin = caller.ofTarget(FIN | ACK, 0, caller.stream.length + 1, 0);
+                    caller.hears(caller.confirmed(story.target(fin)), fin);
+                    assertThat(story.path().tables().count(Tables.State.CLOSING))
+                            .isOne();
+                }),
+                Tenants.row("a target that has closed its side still gets what it is owed", (story, caller) -> {
+                    caller.isOwed(50);
+                    caller.hears(caller.ofTarget(FIN | ACK, 0, 0, 0));
+                    caller.replays(caller.isNudgedAfter(0.2), caller.replay(536));
+                    caller.asks(caller.segment(FIN | ACK, caller.stream.length, caller.stream.length));
+                    caller.isSettled();
+                    assertThat(story.path().tables().count(Tables.State.CLOSING))
+                            .isOne();
+                }),
+                Tenants.row(
+                        "a hello that has given way while it called begins again with the client's repetition",
+                        (story, caller) -> {
+                            caller.calls();
+                            story.path().hellos().clear();
+                            story.target(caller.synAck()).dropped(HELLO_DROPPED);
+                            caller.calls(caller.hello(), Outcome.ROUTED);
+                            caller.isAnswered();
+                        },
+                        HELLO_DROPPED),
+                Tenants.row("one that has given way behind the target's answer is not missed", (story, caller) -> {
+                    caller.isOwed(50);
+                    story.path().hellos().clear();
+                    caller.isSettled();
+                }));
     }
 
     private static List<Row> refusals() {
         return List.of(
-            Tenants.row("a silent target is called ever more rarely, and then the client is reset as often as it asks", (story, caller) -> {
-                caller.calls();
-                for (int pause = 1; pause <= 8; pause *= 2) {
-                    caller.isNudgedAfter(pause).sent(story.forwarded(caller.call()));
-                }
-                caller.isNudgedAfter(15.25).answered(Reason.TARGET_SILENT, caller.reset());
-                story.client(caller.hello()).answered(CONNECTION_UNKNOWN, caller.reset());
-                story.ticksAfter(60);
-            }, Reason.TARGET_SILENT, CONNECTION_UNKNOWN),
-            Tenants.row("the client is reset if its target never takes what it is owed", (story, caller) -> {
-                caller.isOwed(50);
-                story.later(Setup.SYN_SECONDS + 1);
-                story.client(caller.bytes(50, 60)).answered(Reason.TARGET_SILENT, caller.reset());
-                story.ticksAfter(60);
-            }, Reason.TARGET_SILENT),
-            Tenants.row("a client's RST reaches the target that is being called", (story, caller) -> {
-                caller.calls();
-                caller.asks(caller.segment(RST, caller.stream.length, caller.stream.length));
-                assertThat(story.halfOpen(CLIENT, VIP, Transport.TCP)).isEmpty();
-                story.ticksAfter(60);
-            }),
-            Tenants.row("a name without a target waits for one, and never gets another tenant's", (story, caller) -> {
-                story.node(setup -> setup.sending(Tenants.EXACT_GROUP));
-                caller.opens();
-                story.client(caller.hello()).reading(Outcome.ROUTED).dropped(Reason.NO_TARGET);
-                story.node(Tenants::added);
-                caller.calls(caller.isNudgedAfter(1));
-                caller.isAnswered();
-            }, Reason.NO_TARGET),
-            Tenants.row("with :reject its client is reset, while other names are served", (story, caller) -> {
-                RejectRows.nobody(story);
-                caller.next().connects();
-                story.node(setup -> Tenants.added(setup).sending(Tenants.EXACT_GROUP));
-                caller.opens();
-                story.client(caller.hello()).reading(Outcome.ROUTED).rejected(caller.reset());
-                story.ticksAfter(60);
-            }, Reason.REJECTED));
+                Tenants.row(
+                        "a silent target is called ever more rarely, and then the client is reset as often as it asks",
+                        (story, caller) -> {
+                            caller.calls();
+                            for (int pause = 1; pause <= 8; pause *= 2) {
+                                caller.isNudgedAfter(pause).sent(story.forwarded(caller.call()));
+                            }
+                            caller.isNudgedAfter(15.25).answered(Reason.TARGET_SILENT, caller.reset());
+                            story.client(caller.hello()).answered(CONNECTION_UNKNOWN, caller.reset());
+                            story.ticksAfter(60);
+                        },
+                        Reason.TARGET_SILENT,
+                        CONNECTION_UNKNOWN),
+                Tenants.row(
+                        "the client is reset if its target never takes what it is owed",
+                        (story, caller) -> {
+                            caller.isOwed(50);
+                            story.later(Setup.SYN_SECONDS + 1);
+                            story.client(caller.bytes(50, 60)).answered(Reason.TARGET_SILENT, caller.reset());
+                            story.ticksAfter(60);
+                        },
+                        Reason.TARGET_SILENT),
+                Tenants.row("a client's RST reaches the target that is being called", (story, caller) -> {
+                    caller.calls();
+                    caller.asks(caller.segment(RST, caller.stream.length, caller.stream.length));
+                    assertThat(story.halfOpen(CLIENT, VIP, Transport.TCP)).isEmpty();
+                    story.ticksAfter(60);
+                }),
+                Tenants.row(
+                        "a name without a target waits for one, and never gets another tenant's",
+                        (story, caller) -> {
+                            story.node(setup -> setup.sending(Tenants.EXACT_GROUP));
+                            caller.opens();
+                            story.client(caller.hello()).reading(Outcome.ROUTED).dropped(Reason.NO_TARGET);
+                            story.node(Tenants::added);
+                            caller.calls(caller.isNudgedAfter(1));
+                            caller.isAnswered();
+                        },
+                        Reason.NO_TARGET),
+                Tenants.row(
+                        "with :reject its client is reset, while other names are served",
+                        (story, caller) -> {
+                            RejectRows.nobody(story);
+                            caller.next().connects();
+                            story.node(setup -> Tenants.added(setup).sending(Tenants.EXACT_GROUP));
+                            caller.opens();
+                            story.client(caller.hello()).reading(Outcome.ROUTED).rejected(caller.reset());
+                            story.ticksAfter(60);
+                        },
+                        Reason.REJECTED));
     }
 
     private static List<Row> limits() {
         return List.of(
-            Tenants.row("only a proven client uses up its limit, and is not greeted beyond it", (story, caller) -> {
-                story.node(setup -> setup.withLimits(RateLimits.ofSources(new Rate(1, 1))));
-                caller.next().isGreeted();
-                caller.connects();
-                story.client(caller.next().syn()).dropped(Reason.SOURCE_LIMITED);
-                story.later(1);
-                caller.next().connects();
-            }, Reason.SOURCE_LIMITED),
-            Tenants.row("a hello beyond its target's limit waits for its turn", (story, caller) -> {
-                story.node(setup -> setup.withLimits(RateLimits.ofTargets(new Rate(1, 1))));
-                caller.next().connects();
-                caller.opens();
-                story.client(caller.hello()).reading(Outcome.ROUTED).dropped(Reason.TARGET_LIMITED);
-                caller.calls(caller.isNudgedAfter(1));
-                caller.isAnswered();
-            }, Reason.TARGET_LIMITED),
-            Tenants.row("a limit of handshakes holds back the answer to a call", (story, caller) -> {
-                story.node(setup -> setup.withLimits(RateLimits.ofTargets(new Rate(1, 1, Rate.Count.HANDSHAKES))));
-                caller.calls();
-                caller.next().connects();
-                story.target(caller.synAck()).dropped(Reason.TARGET_LIMITED);
-                story.later(1);
-                caller.isAnswered();
-            }, Reason.TARGET_LIMITED));
+                Tenants.row(
+                        "only a proven client uses up its limit, and is not greeted beyond it",
+                        (story, caller) -> {
+                            story.node(setup -> setup.withLimits(RateLimits.ofSources(new Rate(1, 1))));
+                            caller.next().isGreeted();
+                            caller.connects();
+                            story.client(caller.next().syn()).dropped(Reason.SOURCE_LIMITED);
+                            story.later(1);
+                            caller.next().connects();
+                        },
+                        Reason.SOURCE_LIMITED),
+                Tenants.row(
+                        "a hello beyond its target's limit waits for its turn",
+                        (story, caller) -> {
+                            story.node(setup -> setup.withLimits(RateLimits.ofTargets(new Rate(1, 1))));
+                            caller.next().connects();
+                            caller.opens();
+                            story.client(caller.hello()).reading(Outcome.ROUTED).dropped(Reason.TARGET_LIMITED);
+                            caller.calls(caller.isNudgedAfter(1));
+                            caller.isAnswered();
+                        },
+                        Reason.TARGET_LIMITED),
+                Tenants.row(
+                        "a limit of handshakes holds back the answer to a call",
+                        (story, caller) -> {
+                            story.node(setup ->
+                                    setup.withLimits(RateLimits.ofTargets(new Rate(1, 1, Rate.Count.HANDSHAKES))));
+                            caller.calls();
+                            caller.next().connects();
+                            story.target(caller.synAck()).dropped(Reason.TARGET_LIMITED);
+                            story.later(1);
+                            caller.isAnswered();
+                        },
+                        Reason.TARGET_LIMITED));
     }
 }

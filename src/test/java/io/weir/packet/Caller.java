@@ -9,6 +9,7 @@ import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.PSH;
 import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.SYN;
+
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Hellos.Outcome;
 import io.weir.packet.Transport.Tcp;
@@ -68,7 +69,11 @@ final class Caller {
     }
 
     Packet ofClient(int flags, int at, int acknowledgment, int room, byte[] tcpOptions, byte[] data) {
-        return Packet.between(story.family(), CLIENT, vip, new Tcp(port, vip.port(), flags, isn + 1 + at, acknowledgment, room, tcpOptions, data));
+        return Packet.between(
+                story.family(),
+                CLIENT,
+                vip,
+                new Tcp(port, vip.port(), flags, isn + 1 + at, acknowledgment, room, tcpOptions, data));
     }
 
     Packet syn() {
@@ -76,7 +81,8 @@ final class Caller {
     }
 
     Packet segment(int flags, int from, int to) {
-        return ofClient(flags, from, cookie + 1, window, NOTHING, from == to ? NOTHING : Arrays.copyOfRange(stream, from, to));
+        return ofClient(
+                flags, from, cookie + 1, window, NOTHING, from == to ? NOTHING : Arrays.copyOfRange(stream, from, to));
     }
 
     Packet bytes(int from, int to) {
@@ -95,18 +101,27 @@ final class Caller {
     /** The whole stream in such segments. */
     List<Packet> replay(int size) {
         return IntStream.iterate(0, at -> at == 0 || at < stream.length, at -> at + size)
-                .mapToObj(at -> fed(at, Math.min(stream.length, at + size))).toList();
+                .mapToObj(at -> fed(at, Math.min(stream.length, at + size)))
+                .toList();
     }
 
     /** The SYN that the data path writes in the client's name. */
     Packet call() {
-        return ofClient(SYN, -1, 0, Math.min(0xffff, window << options.shift()), options.remembered(story.family()).written(), NOTHING)
+        return ofClient(
+                        SYN,
+                        -1,
+                        0,
+                        Math.min(0xffff, window << options.shift()),
+                        options.remembered(story.family()).written(),
+                        NOTHING)
                 .withIdentification(0);
     }
 
     Packet greeting() {
-        SynOptions offer = new SynOptions(offeredMss, options.sack(), options.scales() ? OFFERED_SCALE : SynOptions.ABSENT);
-        return RejectRows.answer(syn(), new Tcp(vip.port(), port, SYN | ACK, cookie, isn + 1, Hellos.ROOM, offer.written(), NOTHING));
+        SynOptions offer =
+                new SynOptions(offeredMss, options.sack(), options.scales() ? OFFERED_SCALE : SynOptions.ABSENT);
+        return RejectRows.answer(
+                syn(), new Tcp(vip.port(), port, SYN | ACK, cookie, isn + 1, Hellos.ROOM, offer.written(), NOTHING));
     }
 
     byte[] reset() {
@@ -114,8 +129,19 @@ final class Caller {
     }
 
     Packet ofTarget(int flags, int at, int acknowledged, int length) {
-        return Packet.between(story.family(), target, CLIENT, new Tcp(target.port(), port, flags, targetIsn + 1 + at, isn + 1 + acknowledged,
-                targetWindow, (flags & SYN) == 0 ? NOTHING : targetOptions.offered(), ClientHello.noise(length)));
+        return Packet.between(
+                story.family(),
+                target,
+                CLIENT,
+                new Tcp(
+                        target.port(),
+                        port,
+                        flags,
+                        targetIsn + 1 + at,
+                        isn + 1 + acknowledged,
+                        targetWindow,
+                        (flags & SYN) == 0 ? NOTHING : targetOptions.offered(),
+                        ClientHello.noise(length)));
     }
 
     Packet synAck() {
@@ -125,16 +151,30 @@ final class Caller {
     /** A client's packet with the numbers that its target knows. */
     Packet forTarget(Packet packet) {
         Tcp tcp = (Tcp) packet.transport();
-        return packet.with(new Tcp(port, vip.port(), tcp.flags(), tcp.sequence(), tcp.acknowledgment() + (tcp.has(ACK) ? targetIsn - cookie : 0),
-                targetOptions.scales() ? tcp.window() : Math.min(0xffff, tcp.window() << options.shift()), tcp.options(), tcp.data()));
+        return packet.with(new Tcp(
+                port,
+                vip.port(),
+                tcp.flags(),
+                tcp.sequence(),
+                tcp.acknowledgment() + (tcp.has(ACK) ? targetIsn - cookie : 0),
+                targetOptions.scales() ? tcp.window() : Math.min(0xffff, tcp.window() << options.shift()),
+                tcp.options(),
+                tcp.data()));
     }
 
     /** A target's packet with the numbers that its client knows. */
     Packet forClient(Packet packet) {
         Tcp tcp = (Tcp) packet.transport();
         int room = options.scales() ? (tcp.window() << targetOptions.shift()) >> OFFERED_SCALE : tcp.window();
-        return packet.with(new Tcp(target.port(), port, tcp.flags(), tcp.sequence() - targetIsn + cookie, tcp.acknowledgment(),
-                Math.min(0xffff, room), tcp.options(), tcp.data()));
+        return packet.with(new Tcp(
+                target.port(),
+                port,
+                tcp.flags(),
+                tcp.sequence() - targetIsn + cookie,
+                tcp.acknowledgment(),
+                Math.min(0xffff, room),
+                tcp.options(),
+                tcp.data()));
     }
 
     void isGreeted() {
@@ -157,7 +197,8 @@ final class Caller {
     void isAcknowledged(Packet segment, int upTo) {
         int room = options.scales() ? ((Hellos.ROOM - upTo) >> OFFERED_SCALE) + 1 : Hellos.ROOM - upTo;
         Tcp ack = new Tcp(vip.port(), port, ACK, cookie + 1, isn + 1 + upTo, room, NOTHING, NOTHING);
-        story.client(segment).answered(HELLO_TAKEN, RejectRows.answer(segment, ack).frame());
+        story.client(segment)
+                .answered(HELLO_TAKEN, RejectRows.answer(segment, ack).frame());
     }
 
     /** Expects that a packet has become the first SYN to the target. */

@@ -1,6 +1,7 @@
 package io.weir.packet;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -50,8 +51,16 @@ final class ClientHello {
     /** Without extensions it lacks their length too, as before TLS 1.2. */
     static byte[] message(byte[]... extensions) {
         byte[] ciphers = {0x2a, 0x2a, 0x13, 1, 0x13, 2};
-        return join(new byte[] {1, 0}, vector(join(new byte[] {3, 3}, noise(32), new byte[] {32}, noise(32), vector(ciphers),
-                new byte[] {1, 0}, extensions.length == 0 ? new byte[0] : vector(join(extensions)))));
+        return join(
+                new byte[] {1, 0},
+                vector(join(
+                        new byte[] {3, 3},
+                        noise(32),
+                        new byte[] {32},
+                        noise(32),
+                        vector(ciphers),
+                        new byte[] {1, 0},
+                        extensions.length == 0 ? new byte[0] : vector(join(extensions)))));
     }
 
     /** A message in records with at most so many of its bytes each. */
@@ -90,6 +99,9 @@ final class ClientHello {
     }
 
     private static byte[] vector(byte[] body) {
-        return ByteBuffer.allocate(2 + body.length).putChar((char) body.length).put(body).array();
+        return ByteBuffer.allocate(2 + body.length)
+                .putChar((char) body.length)
+                .put(body)
+                .array();
     }
 }

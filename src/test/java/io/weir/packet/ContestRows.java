@@ -10,6 +10,7 @@ import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.FIN;
 import static io.weir.packet.Transport.RST;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.weir.dataplane.Reason;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Hellos.Outcome;
@@ -27,103 +28,121 @@ final class ContestRows {
 
     private static List<Row> reuse() {
         return List.of(
-            Tenants.row("a port is used again for another name while its flow closes", (story, caller) -> {
-                caller.connects();
-                closes(caller);
-                Caller next = caller.successor().saying(ClientHello.of("a.example.com"), THIRD_TARGET);
-                next.isGreeted();
-                caller.asks(caller.bytes(0, 0));
-                story.client(next.bytes(50, 60)).dropped(HELLO_DROPPED);
-                next.calls(story.client(next.hello()).reading(Outcome.ROUTED).ending(TARGET));
-                next.isAnswered();
-            }, HELLO_DROPPED),
-            Tenants.row("a proven handshake ends an established flow, at its target too", (story, caller) -> {
-                caller.connects();
-                Caller next = caller.successor();
-                next.isGreeted();
-                story.client(next.bytes(0, 0)).ending(TARGET).dropped(HELLO_TAKEN);
-                displaces(story, next, caller);
-            }),
-            Tenants.row("it ends a peer's flow in the same way", (story, caller) -> {
-                SpliceRows.isCarriedByPeer(story, caller);
-                Caller next = caller.successor();
-                next.opens();
-                displaces(story, next, caller);
-                assertThat(story.path().tables().read().shadows()).isEmpty();
-            }),
-            Tenants.row("also one that has become this node's since the SYN", (story, caller) -> {
-                SpliceRows.isCarriedByPeer(story, caller);
-                Caller next = caller.successor();
-                next.isGreeted();
-                caller.hears(story.target(caller.response()).promoting(TARGET), caller.response());
-                story.client(next.bytes(0, 0)).ending(TARGET).dropped(HELLO_TAKEN);
-                displaces(story, next, caller);
-            }, Reason.PROMOTED),
-            Tenants.row("it ends a guest in the same way", (story, caller) -> {
-                SpliceRows.becomesGuest(story, caller);
-                story.node(setup -> setup.withFull(Row.ROOMY));
-                Caller next = caller.successor();
-                next.opens();
-                displaces(story, next, caller);
-            }, Reason.TABLE_FULL),
-            Tenants.row("it takes the place of a hello, of which no byte is left", (story, caller) -> {
-                caller.saying(ClientHello.of("a-longer-name.example.com"), THIRD_TARGET).opens();
-                caller.isAcknowledged(caller.bytes(0, caller.stream.length - 1), caller.stream.length - 1);
-                Caller next = caller.successor();
-                next.isGreeted();
-                next.calls(story.client(next.hello()).reading(Outcome.ROUTED).reading(Outcome.ABANDONED));
-                next.isAnswered();
-            }),
-            Tenants.row("behind the last SNI route a plain connection replaces a spliced one", (story, caller) -> {
-                caller.connects();
-                story.node(setup -> setup.withNames().sending(Setup.GROUP, TARGET));
-                closes(caller);
-                Packet syn = story.syn(CLIENT, VIP);
-                story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
-                story.answers(story.synAck(TARGET, CLIENT));
-                Packet ack = story.tcp(CLIENT, VIP, ACK);
-                caller.confirmed(story.client(ack)).ending(TARGET).sent(story.forwarded(ack));
-                story.answers(story.tcp(TARGET, CLIENT, ACK));
-            }));
+                Tenants.row(
+                        "a port is used again for another name while its flow closes",
+                        (story, caller) -> {
+                            caller.connects();
+                            closes(caller);
+                            Caller next = caller.successor().saying(ClientHello.of("a.example.com"), THIRD_TARGET);
+                            next.isGreeted();
+                            caller.asks(caller.bytes(0, 0));
+                            story.client(next.bytes(50, 60)).dropped(HELLO_DROPPED);
+                            next.calls(story.client(next.hello())
+                                    .reading(Outcome.ROUTED)
+                                    .ending(TARGET));
+                            next.isAnswered();
+                        },
+                        HELLO_DROPPED),
+                Tenants.row("a proven handshake ends an established flow, at its target too", (story, caller) -> {
+                    caller.connects();
+                    Caller next = caller.successor();
+                    next.isGreeted();
+                    story.client(next.bytes(0, 0)).ending(TARGET).dropped(HELLO_TAKEN);
+                    displaces(story, next, caller);
+                }),
+                Tenants.row("it ends a peer's flow in the same way", (story, caller) -> {
+                    SpliceRows.isCarriedByPeer(story, caller);
+                    Caller next = caller.successor();
+                    next.opens();
+                    displaces(story, next, caller);
+                    assertThat(story.path().tables().read().shadows()).isEmpty();
+                }),
+                Tenants.row(
+                        "also one that has become this node's since the SYN",
+                        (story, caller) -> {
+                            SpliceRows.isCarriedByPeer(story, caller);
+                            Caller next = caller.successor();
+                            next.isGreeted();
+                            caller.hears(story.target(caller.response()).promoting(TARGET), caller.response());
+                            story.client(next.bytes(0, 0)).ending(TARGET).dropped(HELLO_TAKEN);
+                            displaces(story, next, caller);
+                        },
+                        Reason.PROMOTED),
+                Tenants.row(
+                        "it ends a guest in the same way",
+                        (story, caller) -> {
+                            SpliceRows.becomesGuest(story, caller);
+                            story.node(setup -> setup.withFull(Row.ROOMY));
+                            Caller next = caller.successor();
+                            next.opens();
+                            displaces(story, next, caller);
+                        },
+                        Reason.TABLE_FULL),
+                Tenants.row("it takes the place of a hello, of which no byte is left", (story, caller) -> {
+                    caller.saying(ClientHello.of("a-longer-name.example.com"), THIRD_TARGET)
+                            .opens();
+                    caller.isAcknowledged(caller.bytes(0, caller.stream.length - 1), caller.stream.length - 1);
+                    Caller next = caller.successor();
+                    next.isGreeted();
+                    next.calls(
+                            story.client(next.hello()).reading(Outcome.ROUTED).reading(Outcome.ABANDONED));
+                    next.isAnswered();
+                }),
+                Tenants.row("behind the last SNI route a plain connection replaces a spliced one", (story, caller) -> {
+                    caller.connects();
+                    story.node(setup -> setup.withNames().sending(Setup.GROUP, TARGET));
+                    closes(caller);
+                    Packet syn = story.syn(CLIENT, VIP);
+                    story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
+                    story.answers(story.synAck(TARGET, CLIENT));
+                    Packet ack = story.tcp(CLIENT, VIP, ACK);
+                    caller.confirmed(story.client(ack)).ending(TARGET).sent(story.forwarded(ack));
+                    story.answers(story.tcp(TARGET, CLIENT, ACK));
+                }));
     }
 
     private static List<Row> forgeries() {
         return List.of(
-            Tenants.row("a forged SYN, ACK and RST leave a spliced flow alone", (story, caller) -> {
-                caller.connects();
-                Caller forger = caller.successor();
-                forger.isGreeted();
-                forger.cookie += 1 << 30;
-                caller.asks(forger.hello());
-                caller.asks(forger.segment(RST, 0, 0));
-                story.later(Setup.CLOSING_SECONDS + 1);
-                caller.talks();
-                assertThat(story.path().tables().count(Tables.State.ESTABLISHED)).isOne();
-            }),
-            Tenants.row("they leave a hello alone at each of its stages", (story, caller) -> {
-                caller.opens();
-                caller.isAcknowledged(caller.bytes(0, 50), 50);
-                forges(story, caller, ACK, FIN | ACK, RST);
-                caller.calls(caller.bytes(50, caller.stream.length), Outcome.ROUTED);
-                forges(story, caller, ACK, FIN | ACK, RST);
-                caller.replays(story.target(caller.synAck()), caller.replay(caller.offeredMss));
-                forges(story, caller, RST);
-                caller.isSettled();
-            }, HELLO_DROPPED),
-            Tenants.row("a forged SYN costs a half-closed connection no packet", (story, caller) -> {
-                caller.connects();
-                caller.hears(caller.ofTarget(FIN | ACK, 0, 50, 0));
-                story.path().hellos().clear();
-                caller.successor().isGreeted();
-                caller.asks(caller.bytes(50, 60));
-            }),
-            Tenants.row("late copies of a connection's own SYN and hello do not begin it again", (story, caller) -> {
-                caller.connects();
-                caller.isGreeted();
-                story.path().hellos().clear();
-                caller.asks(caller.hello());
-                caller.talks();
-            }));
+                Tenants.row("a forged SYN, ACK and RST leave a spliced flow alone", (story, caller) -> {
+                    caller.connects();
+                    Caller forger = caller.successor();
+                    forger.isGreeted();
+                    forger.cookie += 1 << 30;
+                    caller.asks(forger.hello());
+                    caller.asks(forger.segment(RST, 0, 0));
+                    story.later(Setup.CLOSING_SECONDS + 1);
+                    caller.talks();
+                    assertThat(story.path().tables().count(Tables.State.ESTABLISHED))
+                            .isOne();
+                }),
+                Tenants.row(
+                        "they leave a hello alone at each of its stages",
+                        (story, caller) -> {
+                            caller.opens();
+                            caller.isAcknowledged(caller.bytes(0, 50), 50);
+                            forges(story, caller, ACK, FIN | ACK, RST);
+                            caller.calls(caller.bytes(50, caller.stream.length), Outcome.ROUTED);
+                            forges(story, caller, ACK, FIN | ACK, RST);
+                            caller.replays(story.target(caller.synAck()), caller.replay(caller.offeredMss));
+                            forges(story, caller, RST);
+                            caller.isSettled();
+                        },
+                        HELLO_DROPPED),
+                Tenants.row("a forged SYN costs a half-closed connection no packet", (story, caller) -> {
+                    caller.connects();
+                    caller.hears(caller.ofTarget(FIN | ACK, 0, 50, 0));
+                    story.path().hellos().clear();
+                    caller.successor().isGreeted();
+                    caller.asks(caller.bytes(50, 60));
+                }),
+                Tenants.row(
+                        "late copies of a connection's own SYN and hello do not begin it again", (story, caller) -> {
+                            caller.connects();
+                            caller.isGreeted();
+                            story.path().hellos().clear();
+                            caller.asks(caller.hello());
+                            caller.talks();
+                        }));
     }
 
     static void closes(Caller caller) {

@@ -6,6 +6,7 @@ import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.FIN;
 import static io.weir.packet.Transport.SYN;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Transport.Tcp;
 import java.util.ArrayList;
@@ -23,7 +24,13 @@ final class Conversation {
     private static final byte[] RESPONSE = ClientHello.noise(90);
 
     /** Where a packet is. FED: the data path has made it, and it never leaves the host. */
-    enum Leg { FROM_CLIENT, FED, TO_TARGET, FROM_TARGET, TO_CLIENT }
+    enum Leg {
+        FROM_CLIENT,
+        FED,
+        TO_TARGET,
+        FROM_TARGET,
+        TO_CLIENT
+    }
 
     record Flight(Leg leg, byte[] frame) {}
 
@@ -126,7 +133,9 @@ final class Conversation {
     }
 
     List<Flight> take(Leg... legs) {
-        List<Flight> taken = flights.stream().filter(flight -> List.of(legs).contains(flight.leg())).toList();
+        List<Flight> taken = flights.stream()
+                .filter(flight -> List.of(legs).contains(flight.leg()))
+                .toList();
         flights.removeAll(taken);
         return taken;
     }
@@ -153,11 +162,13 @@ final class Conversation {
     /** What the data path makes of a packet. Any thread may ask. */
     Optional<Flight> cross(Flight flight) {
         boolean reply = flight.leg() == Leg.FROM_TARGET;
-        DataPath.Passage passage = path.pass(reply ? hook : hook.forClients(), reply ? Side.SERVERS : Side.CLIENTS, flight.frame(), 0);
+        DataPath.Passage passage =
+                path.pass(reply ? hook : hook.forClients(), reply ? Side.SERVERS : Side.CLIENTS, flight.frame(), 0);
         if (passage.verdict() == Hook.Verdict.DROPPED) {
             return Optional.empty();
         }
-        return Optional.of(new Flight(Tcp.in(passage.frame()).sourcePort() == port ? Leg.TO_TARGET : Leg.TO_CLIENT, passage.frame()));
+        return Optional.of(new Flight(
+                Tcp.in(passage.frame()).sourcePort() == port ? Leg.TO_TARGET : Leg.TO_CLIENT, passage.frame()));
     }
 
     private void judge(Tcp segment, Optional<Flight> result) {
@@ -166,11 +177,16 @@ final class Conversation {
         } else if (!model.hears(client.place(segment.sequence()), segment.data().length, segment.has(FIN))) {
             assertThat(result).as("what comes of a useless segment").isEmpty();
         } else if (result.isPresent() && result.get().leg() == Leg.TO_TARGET) {
-            assertThat(model.mayCall()).as("may call with %d bytes", model.whole()).isTrue();
+            assertThat(model.mayCall())
+                    .as("may call with %d bytes", model.whole())
+                    .isTrue();
             chosen = model.target();
         } else {
-            assertThat(model.mustCall()).as("must call with %d bytes", model.whole()).isFalse();
-            assertThat(result.map(ack -> client.place(Tcp.in(ack.frame()).acknowledgment()))).as("acknowledged")
+            assertThat(model.mustCall())
+                    .as("must call with %d bytes", model.whole())
+                    .isFalse();
+            assertThat(result.map(ack -> client.place(Tcp.in(ack.frame()).acknowledgment())))
+                    .as("acknowledged")
                     .isEqualTo(segment.data().length > 0 ? Optional.of(model.whole()) : Optional.empty());
         }
     }
@@ -213,10 +229,12 @@ final class Conversation {
     }
 
     private void ofClient(Tcp segment) {
-        flights.add(new Flight(Leg.FROM_CLIENT, Packet.between(family, CLIENT, VIP, segment).frame()));
+        flights.add(new Flight(
+                Leg.FROM_CLIENT, Packet.between(family, CLIENT, VIP, segment).frame()));
     }
 
     private void ofTarget(Tcp segment) {
-        flights.add(new Flight(Leg.FROM_TARGET, Packet.between(family, chosen, CLIENT, segment).frame()));
+        flights.add(new Flight(
+                Leg.FROM_TARGET, Packet.between(family, chosen, CLIENT, segment).frame()));
     }
 }

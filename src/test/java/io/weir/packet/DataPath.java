@@ -214,7 +214,8 @@ public final class DataPath implements AutoCloseable {
             case INGRESS -> BpfObjects.INGRESS;
             case EGRESS -> BpfObjects.EGRESS;
         };
-        return objects.program(program).run(new TestRun(frame, run.context(), Math.max(run.room(), LONGEST_MADE), 1, run.flags()));
+        return objects.program(program)
+                .run(new TestRun(frame, run.context(), Math.max(run.room(), LONGEST_MADE), 1, run.flags()));
     }
 
     public Counters counters() {

@@ -83,7 +83,8 @@ public final class DataPathTables implements AutoCloseable {
 
     /** The same with all 64 bits. */
     long jiffies() {
-        return MemorySegment.ofArray(clock.run(TestRun.packet(new byte[64])).packet()).get(JAVA_LONG.withByteAlignment(1), 0);
+        return MemorySegment.ofArray(clock.run(TestRun.packet(new byte[64])).packet())
+                .get(JAVA_LONG.withByteAlignment(1), 0);
     }
 
     /** Reads all tables. */

@@ -8,6 +8,7 @@ import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.FIN;
 import static io.weir.packet.Transport.SYN;
+
 import io.weir.dataplane.Reason;
 import io.weir.model.IpAddress;
 import io.weir.packet.Counters.Count;
@@ -23,69 +24,111 @@ final class HelloFormRows {
 
     static List<Row> all() {
         return List.of(
-            Tenants.row("neither ECN nor data with the SYN are accepted", (story, caller) -> {
-                caller.isGreeted(caller.ofClient(SYN | ECN_SETUP, -1, 0, 1000, caller.options.offered(), caller.stream));
-                caller.calls(caller.hello(), Outcome.ROUTED);
-                caller.isAnswered();
-            }),
-            Tenants.row("broken options of a SYN are none", (story, caller) -> {
-                caller.options = new SynOptions(SynOptions.ABSENT, false, SynOptions.ABSENT);
-                for (byte[] broken : new byte[][] {{9, 0, 4, 2}, {9, 1, 4, 2}, {0, 3, 3, 7}, {1, 1, 3, 3}, {3, 4, 7, 7}, {1, 2, 4, 5}}) {
-                    caller.port++;
-                    caller.isGreeted(caller.ofClient(SYN, -1, 0, 1000, broken, new byte[] {7}));
+                Tenants.row("neither ECN nor data with the SYN are accepted", (story, caller) -> {
+                    caller.isGreeted(
+                            caller.ofClient(SYN | ECN_SETUP, -1, 0, 1000, caller.options.offered(), caller.stream));
                     caller.calls(caller.hello(), Outcome.ROUTED);
-                }
-            }).counting(SYN_ANSWERED),
-            Tenants.row("a hello is read behind IP options, and without the padding of its frame", (story, caller) -> {
-                caller.isGreeted(RejectRows.odd(caller.syn()));
-                story.at(story.hook(), Side.CLIENTS, ClientHello.join(caller.bytes(0, 0).frame(), new byte[6])).dropped(HELLO_TAKEN);
-                caller.calls(RejectRows.odd(caller.hello()), Outcome.ROUTED);
-                caller.isAnswered();
-            }),
-            Tenants.row("a damaged SYN, hello or SYN-ACK is not believed: no end could tell afterwards", (story, caller) -> {
-                story.at(story.hook(), Side.CLIENTS, damaged(caller.syn())).dropped(HELLO_DROPPED);
-                caller.opens();
-                story.at(story.hook(), Side.CLIENTS, damaged(caller.hello())).dropped(HELLO_DROPPED);
-                caller.calls(caller.hello(), Outcome.ROUTED);
-                story.at(story.hook(), Side.SERVERS, damaged(caller.synAck())).dropped(HELLO_DROPPED);
-                caller.isAnswered();
-            }, HELLO_DROPPED),
-            Tenants.row("segments that the kernel has joined are read as one, and sent on in the target's size", (story, caller) -> {
-                caller.saying(ClientHello.ofLength(3333), TARGET).opens();
-                caller.calls(story.at(Hook.INGRESS, Side.CLIENTS, caller.hello().frame(), 1400).reading(Outcome.ROUTED));
-                caller.isAnswered();
-            }).at(Hook.INGRESS),
-            Tenants.row("of a hello in fragments the first is acknowledged, so that the rest comes again", (story, caller) -> {
-                caller.opens();
-                List<Packet> pieces = caller.segment(ACK | FIN, 0, caller.stream.length).pieces(80);
-                caller.isAcknowledged(pieces.getFirst(), 60);
-                story.client(pieces.getLast()).dropped(CONNECTION_UNKNOWN);
-                caller.calls(caller.bytes(60, caller.stream.length), Outcome.ROUTED);
-                caller.replays(story.target(caller.synAck()), caller.replay(caller.offeredMss));
-                caller.isSettled();
-            }, CONNECTION_UNKNOWN),
-            // A test run does not show the outermost tag, which the kernel keeps beside a packet.
-            Tenants.row("what is sent in a client's name has its tag", (story, caller) -> {
-                caller.isGreeted(caller.syn().tagged(7));
-                caller.calls(caller.hello().tagged(7), Outcome.ROUTED);
-                replaysTagged(story, caller, 7);
-            }),
-            Tenants.row("or both of its tags", (story, caller) -> {
-                caller.isGreeted();
-                story.client(caller.syn().tagged(7, 8)).answered(SYN_ANSWERED, caller.greeting().tagged(8).frame());
-                story.client(caller.hello().tagged(7, 8)).reading(Outcome.ROUTED).counting(Count.SYNS)
-                        .rewritten(Reason.VLAN, caller.call().tagged(8).toward(TARGET));
-                replaysTagged(story, caller, 7, 8);
-            }, Reason.VLAN),
-            Tenants.row("a SYN from an address of many hosts is not greeted", (story, caller) ->
-                story.client(caller.syn().outOf(IpAddress.parse(story.v4() ? "224.0.0.1" : "ff02::1"), 1)).dropped(HELLO_DROPPED))
-                .counting(HELLO_DROPPED));
+                    caller.isAnswered();
+                }),
+                Tenants.row("broken options of a SYN are none", (story, caller) -> {
+                            caller.options = new SynOptions(SynOptions.ABSENT, false, SynOptions.ABSENT);
+                            for (byte[] broken : new byte[][] {
+                                {9, 0, 4, 2}, {9, 1, 4, 2}, {0, 3, 3, 7}, {1, 1, 3, 3}, {3, 4, 7, 7}, {1, 2, 4, 5}
+                            }) {
+                                caller.port++;
+                                caller.isGreeted(caller.ofClient(SYN, -1, 0, 1000, broken, new byte[] {7}));
+                                caller.calls(caller.hello(), Outcome.ROUTED);
+                            }
+                        })
+                        .counting(SYN_ANSWERED),
+                Tenants.row(
+                        "a hello is read behind IP options, and without the padding of its frame", (story, caller) -> {
+                            caller.isGreeted(RejectRows.odd(caller.syn()));
+                            story.at(
+                                            story.hook(),
+                                            Side.CLIENTS,
+                                            ClientHello.join(caller.bytes(0, 0).frame(), new byte[6]))
+                                    .dropped(HELLO_TAKEN);
+                            caller.calls(RejectRows.odd(caller.hello()), Outcome.ROUTED);
+                            caller.isAnswered();
+                        }),
+                Tenants.row(
+                        "a damaged SYN, hello or SYN-ACK is not believed: no end could tell afterwards",
+                        (story, caller) -> {
+                            story.at(story.hook(), Side.CLIENTS, damaged(caller.syn()))
+                                    .dropped(HELLO_DROPPED);
+                            caller.opens();
+                            story.at(story.hook(), Side.CLIENTS, damaged(caller.hello()))
+                                    .dropped(HELLO_DROPPED);
+                            caller.calls(caller.hello(), Outcome.ROUTED);
+                            story.at(story.hook(), Side.SERVERS, damaged(caller.synAck()))
+                                    .dropped(HELLO_DROPPED);
+                            caller.isAnswered();
+                        },
+                        HELLO_DROPPED),
+                Tenants.row(
+                                "segments that the kernel has joined are read as one, and sent on in the target's size",
+                                (story, caller) -> {
+                                    caller.saying(ClientHello.ofLength(3333), TARGET)
+                                            .opens();
+                                    caller.calls(story.at(
+                                                    Hook.INGRESS,
+                                                    Side.CLIENTS,
+                                                    caller.hello().frame(),
+                                                    1400)
+                                            .reading(Outcome.ROUTED));
+                                    caller.isAnswered();
+                                })
+                        .at(Hook.INGRESS),
+                Tenants.row(
+                        "of a hello in fragments the first is acknowledged, so that the rest comes again",
+                        (story, caller) -> {
+                            caller.opens();
+                            List<Packet> pieces = caller.segment(ACK | FIN, 0, caller.stream.length)
+                                    .pieces(80);
+                            caller.isAcknowledged(pieces.getFirst(), 60);
+                            story.client(pieces.getLast()).dropped(CONNECTION_UNKNOWN);
+                            caller.calls(caller.bytes(60, caller.stream.length), Outcome.ROUTED);
+                            caller.replays(story.target(caller.synAck()), caller.replay(caller.offeredMss));
+                            caller.isSettled();
+                        },
+                        CONNECTION_UNKNOWN),
+                // A test run does not show the outermost tag, which the kernel keeps beside a packet.
+                Tenants.row("what is sent in a client's name has its tag", (story, caller) -> {
+                    caller.isGreeted(caller.syn().tagged(7));
+                    caller.calls(caller.hello().tagged(7), Outcome.ROUTED);
+                    replaysTagged(story, caller, 7);
+                }),
+                Tenants.row(
+                        "or both of its tags",
+                        (story, caller) -> {
+                            caller.isGreeted();
+                            story.client(caller.syn().tagged(7, 8))
+                                    .answered(
+                                            SYN_ANSWERED,
+                                            caller.greeting().tagged(8).frame());
+                            story.client(caller.hello().tagged(7, 8))
+                                    .reading(Outcome.ROUTED)
+                                    .counting(Count.SYNS)
+                                    .rewritten(
+                                            Reason.VLAN, caller.call().tagged(8).toward(TARGET));
+                            replaysTagged(story, caller, 7, 8);
+                        },
+                        Reason.VLAN),
+                Tenants.row(
+                                "a SYN from an address of many hosts is not greeted",
+                                (story, caller) -> story.client(caller.syn()
+                                                .outOf(IpAddress.parse(story.v4() ? "224.0.0.1" : "ff02::1"), 1))
+                                        .dropped(HELLO_DROPPED))
+                        .counting(HELLO_DROPPED));
     }
 
     private static void replaysTagged(Story story, Caller caller, Integer... tags) {
         int length = caller.stream.length;
         story.ticksAfter(1, caller.fed(length, length).tagged(tags));
-        caller.confirmed(story.target(caller.synAck())).feeding(List.of(caller.fed(0, length).tagged(tags))).dropped(HELLO_TAKEN);
+        caller.confirmed(story.target(caller.synAck()))
+                .feeding(List.of(caller.fed(0, length).tagged(tags)))
+                .dropped(HELLO_TAKEN);
     }
 
     private static byte[] damaged(Packet packet) {

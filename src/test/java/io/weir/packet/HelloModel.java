@@ -1,6 +1,7 @@
 package io.weir.packet;
 
 import static io.weir.packet.Role.OTHER_TARGET;
+
 import java.util.Arrays;
 import java.util.BitSet;
 
@@ -52,7 +53,10 @@ final class HelloModel {
     }
 
     boolean mustCall() {
-        return isOverdue() || (closed && whole() == stream.length) || whole() == Hellos.ROOM || ServerName.in(read()).isPresent();
+        return isOverdue()
+                || (closed && whole() == stream.length)
+                || whole() == Hellos.ROOM
+                || ServerName.in(read()).isPresent();
     }
 
     /** What can have no route may be seen through sooner. */

@@ -14,6 +14,7 @@ import static io.weir.packet.Transport.PSH;
 import static io.weir.packet.Transport.RST;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Hellos.Outcome;
 import io.weir.packet.Transport.Tcp;
@@ -34,123 +35,199 @@ final class HelloRows {
 
     private static List<Row> names() {
         return List.of(
-            named("an exact name wins over a wildcard, in any case and with a final dot", Outcome.ROUTED, TARGET,
-                Tenants.NAME, "SHOP.Example.COM", "shop.example.com."),
-            named("a wildcard stands for any one label", Outcome.ROUTED, THIRD_TARGET,
-                "a.example.com", "shopp.example.com", "XN--Z.EXAMPLE.com.", "a".repeat(63) + ".example.com"),
-            named("a wildcard stands for neither none nor two, and another proxy's name does not count", Outcome.UNKNOWN_NAME, OTHER_TARGET,
-                "example.com", ".example.com", "a.shop.example.com", "shop.example.co", "shop.example.com.a", "shop", "example.org"),
-            named("an impossible name has no route", Outcome.UNKNOWN_NAME, OTHER_TARGET,
-                "shop.example.com\0", "shop.example.com..", "*.example.com", "a b.example.com", "ä.example.com", ".", "a".repeat(256) + Tenants.NAME),
-            Tenants.row("the longest name is told from one that differs in its last letter", (story, caller) -> {
-                String stem = ("a".repeat(62) + ".").repeat(4);
-                story.node(setup -> setup.withNames(Tenants.route(stem + "x", Tenants.EXACT_GROUP)));
-                caller.saying(ClientHello.of(stem + "x."), TARGET).connects();
-                caller.next().saying(ClientHello.of(stem + "y"), OTHER_TARGET).connects(Outcome.UNKNOWN_NAME);
-            }));
+                named(
+                        "an exact name wins over a wildcard, in any case and with a final dot",
+                        Outcome.ROUTED,
+                        TARGET,
+                        Tenants.NAME,
+                        "SHOP.Example.COM",
+                        "shop.example.com."),
+                named(
+                        "a wildcard stands for any one label",
+                        Outcome.ROUTED,
+                        THIRD_TARGET,
+                        "a.example.com",
+                        "shopp.example.com",
+                        "XN--Z.EXAMPLE.com.",
+                        "a".repeat(63) + ".example.com"),
+                named(
+                        "a wildcard stands for neither none nor two, and another proxy's name does not count",
+                        Outcome.UNKNOWN_NAME,
+                        OTHER_TARGET,
+                        "example.com",
+                        ".example.com",
+                        "a.shop.example.com",
+                        "shop.example.co",
+                        "shop.example.com.a",
+                        "shop",
+                        "example.org"),
+                named(
+                        "an impossible name has no route",
+                        Outcome.UNKNOWN_NAME,
+                        OTHER_TARGET,
+                        "shop.example.com\0",
+                        "shop.example.com..",
+                        "*.example.com",
+                        "a b.example.com",
+                        "ä.example.com",
+                        ".",
+                        "a".repeat(256) + Tenants.NAME),
+                Tenants.row("the longest name is told from one that differs in its last letter", (story, caller) -> {
+                    String stem = ("a".repeat(62) + ".").repeat(4);
+                    story.node(setup -> setup.withNames(Tenants.route(stem + "x", Tenants.EXACT_GROUP)));
+                    caller.saying(ClientHello.of(stem + "x."), TARGET).connects();
+                    caller.next()
+                            .saying(ClientHello.of(stem + "y"), OTHER_TARGET)
+                            .connects(Outcome.UNKNOWN_NAME);
+                }));
     }
 
     private static List<Row> nameless() {
         int end = ClientHello.of(Tenants.NAME).length - Tenants.NAME.length();
         return List.of(
-            leading("a hello without a name goes to the default target", Outcome.NO_NAME, OTHER_TARGET, List.of(
-                ClientHello.records(ClientHello.message(), 999),
-                ClientHello.records(ClientHello.message(new byte[0]), 999),
-                ClientHello.records(ClientHello.message(ClientHello.filler(9)), 999))),
-            leading("so does a hello whose types or lengths lie", Outcome.UNREADABLE, OTHER_TARGET, List.of(
-                ClientHello.of(""), spoiled(3, 65), spoiled(4, 0), spoiled(4, 50), spoiled(5, 2), spoiled(8, 90),
-                spoiled(end - 1, 17), spoiled(end - 3, 1), spoiled(end - 4, 20), spoiled(end - 6, 22))),
-            leading("so does what is no TLS, from its first byte", Outcome.NOT_TLS, OTHER_TARGET, List.of(
-                "GET / HTTP/1.1\r\n".getBytes(ISO_8859_1), new byte[] {'G'}, spoiled(1, 2))),
-            Tenants.row("a silent client gets the default target after three seconds, which may speak first", (story, caller) -> {
-                caller.saying(new byte[0], OTHER_TARGET).opens();
-                caller.calls(caller.isNudgedAfter(3).reading(Outcome.SILENT));
-                caller.isAnswered();
-                story.ticksAfter(60);
-            }),
-            Tenants.row("half a hello gets it after ten seconds, however it trickles", (story, caller) -> {
-                caller.saying(Arrays.copyOf(caller.stream, 60), OTHER_TARGET).opens();
-                caller.isAcknowledged(caller.bytes(0, 30), 30);
-                story.ticksAfter(6);
-                caller.isAcknowledged(caller.bytes(30, 60), 60);
-                caller.calls(caller.isNudgedAfter(4).reading(Outcome.INCOMPLETE));
-                caller.replays(story.target(caller.synAck()), caller.replay(60));
-                caller.isSettled();
-            }),
-            closing("a FIN with the hello reaches the target with it", end + Tenants.NAME.length(), Outcome.ROUTED, TARGET),
-            closing("a FIN within the hello ends the wait", end, Outcome.INCOMPLETE, OTHER_TARGET),
-            closing("so does a FIN in place of a hello", 0, Outcome.SILENT, OTHER_TARGET),
-            Tenants.row("a client that resets before its hello troubles no target, nor does a late copy", (story, caller) -> {
-                caller.opens();
-                story.client(caller.segment(RST, 0, 0)).reading(Outcome.ABANDONED).dropped(HELLO_TAKEN);
-                story.client(caller.hello()).answered(CONNECTION_UNKNOWN, caller.reset());
-                story.ticksAfter(60);
-            }, CONNECTION_UNKNOWN),
-            Tenants.row("a hello whose listener hears nothing any more is given up", (story, caller) -> {
-                caller.opens();
-                for (int i = 0; i < 5; i++) {
-                    story.ticksAfter(3, caller.fed(0, 0));
-                    story.ticksAfter(0.5);
-                }
-                story.ticksAfter(1);
-                assertThat(story.path().hellos().counted()).containsExactly(Outcome.ABANDONED);
-                assertThat(story.path().hellos().waiting()).isEmpty();
-            }));
+                leading(
+                        "a hello without a name goes to the default target",
+                        Outcome.NO_NAME,
+                        OTHER_TARGET,
+                        List.of(
+                                ClientHello.records(ClientHello.message(), 999),
+                                ClientHello.records(ClientHello.message(new byte[0]), 999),
+                                ClientHello.records(ClientHello.message(ClientHello.filler(9)), 999))),
+                leading(
+                        "so does a hello whose types or lengths lie",
+                        Outcome.UNREADABLE,
+                        OTHER_TARGET,
+                        List.of(
+                                ClientHello.of(""),
+                                spoiled(3, 65),
+                                spoiled(4, 0),
+                                spoiled(4, 50),
+                                spoiled(5, 2),
+                                spoiled(8, 90),
+                                spoiled(end - 1, 17),
+                                spoiled(end - 3, 1),
+                                spoiled(end - 4, 20),
+                                spoiled(end - 6, 22))),
+                leading(
+                        "so does what is no TLS, from its first byte",
+                        Outcome.NOT_TLS,
+                        OTHER_TARGET,
+                        List.of("GET / HTTP/1.1\r\n".getBytes(ISO_8859_1), new byte[] {'G'}, spoiled(1, 2))),
+                Tenants.row(
+                        "a silent client gets the default target after three seconds, which may speak first",
+                        (story, caller) -> {
+                            caller.saying(new byte[0], OTHER_TARGET).opens();
+                            caller.calls(caller.isNudgedAfter(3).reading(Outcome.SILENT));
+                            caller.isAnswered();
+                            story.ticksAfter(60);
+                        }),
+                Tenants.row("half a hello gets it after ten seconds, however it trickles", (story, caller) -> {
+                    caller.saying(Arrays.copyOf(caller.stream, 60), OTHER_TARGET)
+                            .opens();
+                    caller.isAcknowledged(caller.bytes(0, 30), 30);
+                    story.ticksAfter(6);
+                    caller.isAcknowledged(caller.bytes(30, 60), 60);
+                    caller.calls(caller.isNudgedAfter(4).reading(Outcome.INCOMPLETE));
+                    caller.replays(story.target(caller.synAck()), caller.replay(60));
+                    caller.isSettled();
+                }),
+                closing(
+                        "a FIN with the hello reaches the target with it",
+                        end + Tenants.NAME.length(),
+                        Outcome.ROUTED,
+                        TARGET),
+                closing("a FIN within the hello ends the wait", end, Outcome.INCOMPLETE, OTHER_TARGET),
+                closing("so does a FIN in place of a hello", 0, Outcome.SILENT, OTHER_TARGET),
+                Tenants.row(
+                        "a client that resets before its hello troubles no target, nor does a late copy",
+                        (story, caller) -> {
+                            caller.opens();
+                            story.client(caller.segment(RST, 0, 0))
+                                    .reading(Outcome.ABANDONED)
+                                    .dropped(HELLO_TAKEN);
+                            story.client(caller.hello()).answered(CONNECTION_UNKNOWN, caller.reset());
+                            story.ticksAfter(60);
+                        },
+                        CONNECTION_UNKNOWN),
+                Tenants.row("a hello whose listener hears nothing any more is given up", (story, caller) -> {
+                    caller.opens();
+                    for (int i = 0; i < 5; i++) {
+                        story.ticksAfter(3, caller.fed(0, 0));
+                        story.ticksAfter(0.5);
+                    }
+                    story.ticksAfter(1);
+                    assertThat(story.path().hellos().counted()).containsExactly(Outcome.ABANDONED);
+                    assertThat(story.path().hellos().waiting()).isEmpty();
+                }));
     }
 
     private static List<Row> routes() {
         return List.of(
-            Tenants.row("the name comes before a source route, and that before the default target", (story, caller) -> {
-                story.node(setup -> setup.with(new Setup.SourceRoute(Setup.PROXY, CLIENT.address(story.family()), story.family().bits(), Tenants.WILD_GROUP, false)));
-                caller.connects();
-                caller.next().saying(ClientHello.of("example.net"), THIRD_TARGET).connects(Outcome.UNKNOWN_NAME);
-            }),
-            Tenants.row("an SNI route spreads a client's connections, unless it is persistent", (story, caller) -> {
-                story.node(setup -> setup.sending(Tenants.EXACT_GROUP, TARGET, THIRD_TARGET));
-                assertThat(chosen(story, caller)).containsExactlyInAnyOrder(TARGET.port(), THIRD_TARGET.port());
-                story.node(setup -> setup.withNames(new Setup.SniRoute(Setup.PROXY, Tenants.NAME, Tenants.EXACT_GROUP, true)));
-                assertThat(chosen(story, caller)).hasSize(1);
-            }),
-            Tenants.row("a listener without an address reads names too", (story, caller) -> {
-                caller.vip = Role.ANYWHERE;
-                caller.connects();
-            }),
-            Tenants.row("a hello gets the route that there is when its name is read", (story, caller) -> {
-                caller.opens();
-                story.node(setup -> setup.withNames(Tenants.route(Tenants.NAME, Tenants.WILD_GROUP)));
-                caller.target = THIRD_TARGET;
-                caller.calls(caller.hello(), Outcome.ROUTED);
-                caller.isAnswered();
-            }),
-            Tenants.row("connections that have a target outlive the last SNI route", (story, caller) -> {
-                Caller calling = caller.next();
-                Caller owed = calling.next();
-                caller.connects();
-                calling.calls();
-                owed.isOwed(50);
-                story.node(Setup::withNames);
-                caller.talks();
-                story.client(calling.hello()).dropped(HELLO_TAKEN);
-                calling.isAnswered();
-                owed.isSettled();
-            }),
-            Row.of("a plain handshake is completed after the first SNI route has come", story -> {
-                Packet syn = story.syn(CLIENT, VIP);
-                story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
-                story.routeByName();
-                story.answers(story.synAck(TARGET, CLIENT));
-                Packet ack = story.tcp(CLIENT, VIP, ACK);
-                story.client(ack).counting(Count.HANDSHAKES).confirming(TARGET).sent(story.forwarded(ack));
-            }).everywhere(),
-            Row.of("neither datagrams nor connections of another proxy are read", story -> {
-                story.routeByName();
-                story.node(setup -> setup.withNames(Tenants.route(Tenants.NAME, Tenants.EXACT_GROUP))
-                        .with(Setup.vip(OTHER_VIP, story.family(), Setup.OTHER_PROXY, Setup.GROUP)));
-                Packet datagram = story.udp(CLIENT, VIP).with(new Transport.Udp(CLIENT.port(), VIP.port(), true, ClientHello.of(Tenants.NAME)));
-                story.client(datagram).sent(story.forwarded(datagram, OTHER_TARGET));
-                Packet syn = story.syn(CLIENT, OTHER_VIP);
-                story.client(syn).counting(OTHER_TARGET, Count.SYNS).sent(story.forwarded(syn, OTHER_TARGET));
-            }));
+                Tenants.row(
+                        "the name comes before a source route, and that before the default target", (story, caller) -> {
+                            story.node(setup -> setup.with(new Setup.SourceRoute(
+                                    Setup.PROXY,
+                                    CLIENT.address(story.family()),
+                                    story.family().bits(),
+                                    Tenants.WILD_GROUP,
+                                    false)));
+                            caller.connects();
+                            caller.next()
+                                    .saying(ClientHello.of("example.net"), THIRD_TARGET)
+                                    .connects(Outcome.UNKNOWN_NAME);
+                        }),
+                Tenants.row("an SNI route spreads a client's connections, unless it is persistent", (story, caller) -> {
+                    story.node(setup -> setup.sending(Tenants.EXACT_GROUP, TARGET, THIRD_TARGET));
+                    assertThat(chosen(story, caller)).containsExactlyInAnyOrder(TARGET.port(), THIRD_TARGET.port());
+                    story.node(setup ->
+                            setup.withNames(new Setup.SniRoute(Setup.PROXY, Tenants.NAME, Tenants.EXACT_GROUP, true)));
+                    assertThat(chosen(story, caller)).hasSize(1);
+                }),
+                Tenants.row("a listener without an address reads names too", (story, caller) -> {
+                    caller.vip = Role.ANYWHERE;
+                    caller.connects();
+                }),
+                Tenants.row("a hello gets the route that there is when its name is read", (story, caller) -> {
+                    caller.opens();
+                    story.node(setup -> setup.withNames(Tenants.route(Tenants.NAME, Tenants.WILD_GROUP)));
+                    caller.target = THIRD_TARGET;
+                    caller.calls(caller.hello(), Outcome.ROUTED);
+                    caller.isAnswered();
+                }),
+                Tenants.row("connections that have a target outlive the last SNI route", (story, caller) -> {
+                    Caller calling = caller.next();
+                    Caller owed = calling.next();
+                    caller.connects();
+                    calling.calls();
+                    owed.isOwed(50);
+                    story.node(Setup::withNames);
+                    caller.talks();
+                    story.client(calling.hello()).dropped(HELLO_TAKEN);
+                    calling.isAnswered();
+                    owed.isSettled();
+                }),
+                Row.of("a plain handshake is completed after the first SNI route has come", story -> {
+                            Packet syn = story.syn(CLIENT, VIP);
+                            story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
+                            story.routeByName();
+                            story.answers(story.synAck(TARGET, CLIENT));
+                            Packet ack = story.tcp(CLIENT, VIP, ACK);
+                            story.client(ack)
+                                    .counting(Count.HANDSHAKES)
+                                    .confirming(TARGET)
+                                    .sent(story.forwarded(ack));
+                        })
+                        .everywhere(),
+                Row.of("neither datagrams nor connections of another proxy are read", story -> {
+                    story.routeByName();
+                    story.node(setup -> setup.withNames(Tenants.route(Tenants.NAME, Tenants.EXACT_GROUP))
+                            .with(Setup.vip(OTHER_VIP, story.family(), Setup.OTHER_PROXY, Setup.GROUP)));
+                    Packet datagram = story.udp(CLIENT, VIP)
+                            .with(new Transport.Udp(CLIENT.port(), VIP.port(), true, ClientHello.of(Tenants.NAME)));
+                    story.client(datagram).sent(story.forwarded(datagram, OTHER_TARGET));
+                    Packet syn = story.syn(CLIENT, OTHER_VIP);
+                    story.client(syn).counting(OTHER_TARGET, Count.SYNS).sent(story.forwarded(syn, OTHER_TARGET));
+                }));
     }
 
     /** The ports of the targets that a client's next connections get. */
@@ -159,7 +236,10 @@ final class HelloRows {
         for (int i = 0; i < 10; i++) {
             caller.port++;
             caller.opens();
-            ports.add(Tcp.in(story.path().pass(story.hook(), Side.CLIENTS, caller.hello().frame(), 0).frame()).destinationPort());
+            ports.add(Tcp.in(story.path()
+                            .pass(story.hook(), Side.CLIENTS, caller.hello().frame(), 0)
+                            .frame())
+                    .destinationPort());
             assertThat(story.path().hellos().counted()).containsExactly(Outcome.ROUTED);
         }
         return ports;
@@ -184,7 +264,8 @@ final class HelloRows {
     }
 
     private static Row named(String sentence, Outcome outcome, Role target, String... names) {
-        return leading(sentence, outcome, target, Stream.of(names).map(ClientHello::of).toList());
+        return leading(
+                sentence, outcome, target, Stream.of(names).map(ClientHello::of).toList());
     }
 
     private static Row leading(String sentence, Outcome outcome, Role target, List<byte[]> streams) {

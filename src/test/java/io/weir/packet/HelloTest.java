@@ -2,6 +2,7 @@ package io.weir.packet;
 
 import static io.weir.packet.Role.OTHER_TARGET;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.weir.dataplane.ObjectFiles;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Hellos.Outcome;
@@ -43,10 +44,14 @@ class HelloTest extends SurroundedTest {
     @Test
     void a_hello_may_be_cut_at_every_byte_and_come_in_either_order() {
         times(1, random -> {
-            for (byte[] hello : List.of(ClientHello.ofLength(1800), ClientHello.records(ClientHello.ofBrowser(Tenants.NAME, 32, random), 7))) {
+            for (byte[] hello : List.of(
+                    ClientHello.ofLength(1800),
+                    ClientHello.records(ClientHello.ofBrowser(Tenants.NAME, 32, random), 7))) {
                 for (int cut = 1; cut < hello.length; cut++) {
-                    assertThat(arrives(random, hello, List.of(new Part(0, cut), new Part(cut, hello.length)))).isEqualTo(Outcome.ROUTED);
-                    assertThat(arrives(random, hello, List.of(new Part(cut, hello.length), new Part(0, cut)))).isEqualTo(Outcome.ROUTED);
+                    assertThat(arrives(random, hello, List.of(new Part(0, cut), new Part(cut, hello.length))))
+                            .isEqualTo(Outcome.ROUTED);
+                    assertThat(arrives(random, hello, List.of(new Part(cut, hello.length), new Part(0, cut))))
+                            .isEqualTo(Outcome.ROUTED);
                 }
             }
         });
@@ -73,15 +78,20 @@ class HelloTest extends SurroundedTest {
 
     @Test
     void a_name_is_found_up_to_the_last_byte_that_is_kept() {
-        byte[] empties = ClientHello.join(Collections.nCopies(4300, ClientHello.filler(0)).toArray(byte[][]::new));
-        List<byte[]> hellos = List.of(ClientHello.ofLength(ClientHello.RECORD_MOST + 5), ClientHello.ofLength(Hellos.ROOM),
-                ClientHello.records(ClientHello.message(empties, ClientHello.name(Tenants.NAME)), ClientHello.RECORD_MOST),
+        byte[] empties = ClientHello.join(
+                Collections.nCopies(4300, ClientHello.filler(0)).toArray(byte[][]::new));
+        List<byte[]> hellos = List.of(
+                ClientHello.ofLength(ClientHello.RECORD_MOST + 5),
+                ClientHello.ofLength(Hellos.ROOM),
+                ClientHello.records(
+                        ClientHello.message(empties, ClientHello.name(Tenants.NAME)), ClientHello.RECORD_MOST),
                 ClientHello.records(ClientHello.message(ClientHello.filler(2780), ClientHello.name(Tenants.NAME)), 1));
         times(4, random -> {
             for (byte[] hello : hellos) {
                 assertThat(arrives(random, hello, shuffled(random, hello))).isEqualTo(Outcome.ROUTED);
             }
-            assertThat(closes(open(random, ClientHello.ofLength(Hellos.ROOM + 1)), Hellos.ROOM + 1)).isEqualTo(Outcome.UNREADABLE);
+            assertThat(closes(open(random, ClientHello.ofLength(Hellos.ROOM + 1)), Hellos.ROOM + 1))
+                    .isEqualTo(Outcome.UNREADABLE);
         });
     }
 
@@ -95,7 +105,14 @@ class HelloTest extends SurroundedTest {
             seen.add(closes(conversation, bytes.length));
             assertThat(conversation.chosen()).isEqualTo(Tenants.targetOf(bytes));
         });
-        assertThat(seen).containsExactlyInAnyOrder(Outcome.ROUTED, Outcome.UNKNOWN_NAME, Outcome.NO_NAME, Outcome.UNREADABLE, Outcome.NOT_TLS, Outcome.INCOMPLETE);
+        assertThat(seen)
+                .containsExactlyInAnyOrder(
+                        Outcome.ROUTED,
+                        Outcome.UNKNOWN_NAME,
+                        Outcome.NO_NAME,
+                        Outcome.UNREADABLE,
+                        Outcome.NOT_TLS,
+                        Outcome.INCOMPLETE);
     }
 
     @Test
@@ -129,8 +146,8 @@ class HelloTest extends SurroundedTest {
                 forger.isn = 1_000_000 + random.nextInt(1 << 30);
                 forger.cookie = Tcp.in(pass(forger.syn())).sequence() + (1 << 30);
                 if (forger.port % 200 < 2) { // few: one guess in 2^24 is the cookie of the time before
-pass(forger.hello());
-}
+                    pass(forger.hello());
+                }
             }
             assertThat(path.hellos().waiting()).hasSize(1);
             assertThat(path.tables().read().halfOpen()).isEmpty();
@@ -160,7 +177,10 @@ pass(forger.hello());
                 path.hellos().tick();
                 path.hellos().fed().forEach(frame -> nudged.add(Tcp.in(frame).sourcePort()));
             }
-            assertThat(Set.copyOf(nudged)).as("nudged by the ticks of a second").hasSize(Hellos.PLACES - 1).hasSameSizeAs(nudged);
+            assertThat(Set.copyOf(nudged))
+                    .as("nudged by the ticks of a second")
+                    .hasSize(Hellos.PLACES - 1)
+                    .hasSameSizeAs(nudged);
         });
     }
 
@@ -256,14 +276,18 @@ pass(forger.hello());
             conversation.targetRepeats();
             conversation.settle();
         }
-        assertThat(conversation.isClosed()).as("closed, with %d of %d bytes delivered", conversation.delivered(), length).isTrue();
+        assertThat(conversation.isClosed())
+                .as("closed, with %d of %d bytes delivered", conversation.delivered(), length)
+                .isTrue();
         return countedOnce(conversation);
     }
 
     private static Outcome countedOnce(Conversation conversation) {
         List<Outcome> counted = path.hellos().counted();
         assertThat(counted).hasSize(1);
-        assertThat(counted.getFirst() == Outcome.ROUTED).as("counted as routed").isEqualTo(conversation.chosen() != OTHER_TARGET);
+        assertThat(counted.getFirst() == Outcome.ROUTED)
+                .as("counted as routed")
+                .isEqualTo(conversation.chosen() != OTHER_TARGET);
         return counted.getFirst();
     }
 
@@ -288,7 +312,8 @@ pass(forger.hello());
     }
 
     private static byte[] ofBrowser(Random random, int keyShare) {
-        return ClientHello.records(ClientHello.ofBrowser(NAMES.get(random.nextInt(NAMES.size())), keyShare, random),
+        return ClientHello.records(
+                ClientHello.ofBrowser(NAMES.get(random.nextInt(NAMES.size())), keyShare, random),
                 random.nextBoolean() ? ClientHello.RECORD_MOST : random.nextInt(5, 300));
     }
 
@@ -312,7 +337,8 @@ pass(forger.hello());
     /** Three parts that make the whole, and up to three more, in any order. */
     private static List<Part> shuffled(Random random, byte[] bytes) {
         Part middle = anyPart(random, bytes);
-        List<Part> parts = new ArrayList<>(List.of(new Part(0, middle.from()), middle, new Part(middle.to(), bytes.length)));
+        List<Part> parts =
+                new ArrayList<>(List.of(new Part(0, middle.from()), middle, new Part(middle.to(), bytes.length)));
         for (int more = random.nextInt(4); more > 0; more--) {
             parts.add(random.nextBoolean() ? parts.get(random.nextInt(3)) : anyPart(random, bytes));
         }

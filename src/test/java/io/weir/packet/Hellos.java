@@ -4,6 +4,7 @@ import static io.weir.packet.Role.OTHER_CLIENT;
 import static io.weir.packet.Role.VIP;
 import static io.weir.packet.Transport.ACK;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
+
 import io.weir.dataplane.BpfObjects;
 import io.weir.dataplane.DelayedBinding;
 import io.weir.dataplane.Field;
@@ -36,10 +37,21 @@ final class Hellos {
     private static final int COOKIE_SECONDS = 32;
     private static final Field WAITING = HelloLayouts.SET.field("waiting");
     private static final Field TURNS = HelloLayouts.SET.field("turns");
-    private static final List<Field> TIMES = Stream.of("since", "due", "nudged").map(HelloLayouts.HELLO::field).toList();
+    private static final List<Field> TIMES =
+            Stream.of("since", "due", "nudged").map(HelloLayouts.HELLO::field).toList();
 
     /** enum hello_outcome, in its order. */
-    enum Outcome { ROUTED, UNKNOWN_NAME, NO_NAME, UNREADABLE, NOT_TLS, SILENT, INCOMPLETE, ABANDONED, EVICTED }
+    enum Outcome {
+        ROUTED,
+        UNKNOWN_NAME,
+        NO_NAME,
+        UNREADABLE,
+        NOT_TLS,
+        SILENT,
+        INCOMPLETE,
+        ABANDONED,
+        EVICTED
+    }
 
     /** What a packet has caused besides its verdict. */
     record Effects(List<Outcome> counted, List<byte[]> fed) {
@@ -113,7 +125,8 @@ final class Hellos {
 
     /** The tick is a copy of any segment, and serves both families. */
     void tick() {
-        byte[] frame = Packet.between(Family.V4, OTHER_CLIENT, VIP, new Tcp(1, 1, ACK, 0, 0, new byte[0], new byte[0])).frame();
+        byte[] frame = Packet.between(Family.V4, OTHER_CLIENT, VIP, new Tcp(1, 1, ACK, 0, 0, new byte[0], new byte[0]))
+                .frame();
         objects.program(BpfObjects.TICK).run(new TestRun(frame, new byte[0], DataPath.LONGEST_MADE, 1, 0));
     }
 

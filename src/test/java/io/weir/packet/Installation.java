@@ -277,8 +277,10 @@ final class Installation {
                         service,
                         (setup.hasRoutes(listener.proxy()) ? ServiceAbi.SERVICE_ROUTES : 0)
                                 | (listener.persistent() ? ServiceAbi.SERVICE_PERSISTENT : 0)
-                                | (protocol == Protocol.TCP && setup.hasNames(listener.proxy()) ? ServiceAbi.SERVICE_SNI : 0)
-| (listener.pickUp() ? ServiceAbi.SERVICE_PICK_UP : 0)
+                                | (protocol == Protocol.TCP && setup.hasNames(listener.proxy())
+                                        ? ServiceAbi.SERVICE_SNI
+                                        : 0)
+                                | (listener.pickUp() ? ServiceAbi.SERVICE_PICK_UP : 0)
                                 | (listener.rejects() ? ServiceAbi.SERVICE_REJECT : 0)
                                 | (listener.ports().isOnePort() ? 0 : ServiceAbi.SERVICE_SAME_PORT));
                 if (listener.ports().isOnePort()) {

@@ -28,7 +28,12 @@ final class Rows {
                         IcmpRows.all(),
                         ChoiceRows.all(),
                         RecordRows.all(),
-                        HelloRows.all(), BindingRows.all(), HelloFormRows.all(), SpliceRows.all(), ContestRows.all(), ClockRows.all())
+                        HelloRows.all(),
+                        BindingRows.all(),
+                        HelloFormRows.all(),
+                        SpliceRows.all(),
+                        ContestRows.all(),
+                        ClockRows.all())
                 .flatMap(List::stream)
                 .toList();
     }

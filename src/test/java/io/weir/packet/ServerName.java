@@ -1,6 +1,7 @@
 package io.weir.packet;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import java.io.ByteArrayOutputStream;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -29,8 +30,13 @@ final class ServerName {
             int listEnd = endOfVector(hello);
             int type = hello.get();
             byte[] name = take(hello, hello.getChar());
-            boolean nested = hello.position() <= listEnd && listEnd <= extensionEnd && extensionEnd <= extensionsEnd && extensionsEnd <= end;
-            return head >> 24 == 1 && type == 0 && nested ? Optional.of(new String(name, ISO_8859_1)) : Optional.empty();
+            boolean nested = hello.position() <= listEnd
+                    && listEnd <= extensionEnd
+                    && extensionEnd <= extensionsEnd
+                    && extensionsEnd <= end;
+            return head >> 24 == 1 && type == 0 && nested
+                    ? Optional.of(new String(name, ISO_8859_1))
+                    : Optional.empty();
         } catch (BufferUnderflowException ended) {
             return Optional.empty();
         }

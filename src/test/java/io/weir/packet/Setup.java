@@ -42,7 +42,8 @@ public record Setup(
         int full,
         RateLimits limits,
         Map<Integer, Boolean> withheld,
-        Settings.Guards guards, List<SniRoute> names) {
+        Settings.Guards guards,
+        List<SniRoute> names) {
 
     /** Jiffies in a second. So many that the run time of a test does not matter; tests age flows themselves. */
     public static final int HZ = 1_000_000;
@@ -137,7 +138,8 @@ public record Setup(
                         Integer.MAX_VALUE,
                         RateLimits.NONE,
                         Map.of(),
-                        Settings.Guards.NONE, List.of())
+                        Settings.Guards.NONE,
+                        List.of())
                 .sending(GROUP, Role.TARGET);
     }
 
@@ -186,7 +188,8 @@ public record Setup(
                 full,
                 limits,
                 withheld,
-                guards, names);
+                guards,
+                names);
     }
 
     public Setup with(Listener listener) {
@@ -204,11 +207,13 @@ public record Setup(
                 full,
                 limits,
                 withheld,
-                guards, names);
+                guards,
+                names);
     }
 
     public Setup withListeners(List<Listener> others) {
-        return new Setup(others, routes, slots, seed, events, totals, buckets, crowded, full, limits, withheld, guards, names);
+        return new Setup(
+                others, routes, slots, seed, events, totals, buckets, crowded, full, limits, withheld, guards, names);
     }
 
     public Setup with(SourceRoute route) {
@@ -226,7 +231,8 @@ public record Setup(
                 full,
                 limits,
                 withheld,
-                guards, names);
+                guards,
+                names);
     }
 
     public Setup withEvents() {
@@ -251,12 +257,14 @@ public record Setup(
 
     public Setup withFull(int flows) {
         return new Setup(
-                listeners, routes, slots, seed, events, totals, buckets, crowded, flows, limits, withheld, guards, names);
+                listeners, routes, slots, seed, events, totals, buckets, crowded, flows, limits, withheld, guards,
+                names);
     }
 
     public Setup withLimits(RateLimits others) {
         return new Setup(
-                listeners, routes, slots, seed, events, totals, buckets, crowded, full, others, withheld, guards, names);
+                listeners, routes, slots, seed, events, totals, buckets, crowded, full, others, withheld, guards,
+                names);
     }
 
     /** @param keepsDatagrams of clients they have served */
@@ -283,12 +291,14 @@ public record Setup(
                 full,
                 limits,
                 Map.copyOf(others),
-                guards, names);
+                guards,
+                names);
     }
 
     public Setup withGuards(Settings.Guards others) {
         return new Setup(
-                listeners, routes, slots, seed, events, totals, buckets, crowded, full, limits, withheld, others, names);
+                listeners, routes, slots, seed, events, totals, buckets, crowded, full, limits, withheld, others,
+                names);
     }
 
     /** The targets of a family that take new connections of a group, or those that only keep their datagrams. */
@@ -304,7 +314,20 @@ public record Setup(
     }
 
     public Setup withNames(SniRoute... others) {
-        return new Setup(listeners, routes, slots, seed, events, totals, buckets, crowded, full, limits, withheld, guards, List.of(others));
+        return new Setup(
+                listeners,
+                routes,
+                slots,
+                seed,
+                events,
+                totals,
+                buckets,
+                crowded,
+                full,
+                limits,
+                withheld,
+                guards,
+                List.of(others));
     }
 
     boolean hasNames(int proxy) {

@@ -7,6 +7,7 @@ import static io.weir.packet.Role.SERVER_ROUTER;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.VIP;
 import static io.weir.packet.Transport.ACK;
+
 import io.weir.dataplane.Reason;
 import io.weir.model.Flow;
 import io.weir.packet.Counters.Count;
@@ -24,95 +25,151 @@ final class SpliceRows {
 
     static List<Row> all() {
         return Stream.of(
-            Tenants.everywhere("each end reads the other's windows right, whatever their SYNs offer", (story, caller) -> {
-                for (int scale : new int[] {SynOptions.ABSENT, 0, 7, 15}) {
-                    for (int ofTarget : new int[] {SynOptions.ABSENT, 0, 8, 14}) {
-                        caller.options = new SynOptions(1460, true, scale);
-                        caller.targetOptions = new SynOptions(1460, true, ofTarget);
-                        windows(caller);
-                    }
-                }
-            }),
-            List.of(Tenants.row("the target is offered what the client has offered, and no larger segments", (story, caller) -> {
-                for (int mss : new int[] {SynOptions.ABSENT, 536, 1220, 1359, 1360, 1439, 1440, 1460, 65535}) {
-                    for (int others = 0; others < 4; others++) {
-                        caller.port++;
-                        caller.options = new SynOptions(mss, others % 2 == 0, others < 2 ? mss % 15 : SynOptions.ABSENT);
-                        caller.calls();
-                    }
-                }
-            })),
-            Tenants.everywhere("sequence numbers of both ends wrap around, within the hello too", (story, caller) -> {
-                for (int isn : new int[] {-1, -2, -30, -80, Integer.MAX_VALUE - 30, 0xffffff - 30}) {
-                    caller.port++;
-                    caller.isn = isn;
-                    caller.targetIsn = isn;
-                    caller.isOwed(50);
-                    caller.isSettled();
-                }
-            }),
-            Tenants.everywhere("a target may choose the very number of the cookie", (story, caller) -> {
-                caller.calls();
-                caller.targetIsn = caller.cookie;
-                caller.isAnswered();
-            }),
-            Tenants.everywhere("a client's SACK blocks are translated wherever they stand, a target's are not", SpliceRows::sacks),
-            Tenants.everywhere("an ICMP error quotes the sequence number that its receiver has sent", (story, caller) -> {
-                caller.targetOptions = new SynOptions(1460, true, 8);
-                caller.connects();
-                Packet request = caller.forTarget(caller.request());
-                for (int quoted : new int[] {8, 20, 999}) {
-                    IcmpRows.asks(story, ROUTER, caller.forClient(caller.response()).outOf(VIP), caller.response(), quoted);
-                    IcmpRows.answers(story, SERVER_ROUTER, request.toward(TARGET), request, quoted);
-                }
-            }),
-            Tenants.everywhere("of a spliced segment in fragments only the first has numbers", (story, caller) -> {
-                caller.connects();
-                List<Packet> asked = story.forwarded(caller.forTarget(caller.request())).pieces(32);
-                List<Packet> heard = story.returned(caller.forClient(caller.response())).pieces(64);
-                for (int i = 0; i < 2; i++) {
-                    story.client(caller.request().pieces(32).get(i)).sent(asked.get(i));
-                    story.leaves(story.target(caller.response().pieces(64).get(i)), heard.get(i));
-                }
-            }),
-            Tenants.everywhere("a flow stays spliced behind both FINs", (story, caller) -> {
-                caller.connects();
-                ContestRows.closes(caller);
-                caller.talks();
-            }),
-            Tenants.everywhere("in a full table a spliced flow is a guest until there is room", (story, caller) -> {
-                becomesGuest(story, caller);
-                story.path().hellos().clear();
-                caller.asks(story.client(caller.hello()).noting(Reason.TABLE_FULL), caller.hello());
-                caller.hears(story.target(caller.response()).noting(Reason.TABLE_FULL), caller.response());
-                story.node(setup -> setup.withFull(Row.ROOMY));
-                caller.asks(story.client(caller.request()).confirming(TARGET), caller.request());
-                caller.talks();
-            }, Reason.TABLE_FULL),
-            List.of(
-                Tenants.row("a peer's spliced flow goes on here with its client's packet", (story, caller) -> {
-                    isCarriedByPeer(story, caller);
-                    caller.asks(story.client(caller.request()).promoting(TARGET), caller.request());
-                    caller.talks();
-                }).counting(Reason.PROMOTED),
-                Tenants.row("or with its target's, also where there is no SNI route", (story, caller) -> {
-                    story.node(Setup::withNames);
-                    isCarriedByPeer(story, caller);
-                    caller.hears(story.target(caller.response()).promoting(TARGET), caller.response());
-                    caller.talks();
-                }).everywhere().counting(Reason.PROMOTED))).flatMap(List::stream).toList();
+                        Tenants.everywhere(
+                                "each end reads the other's windows right, whatever their SYNs offer",
+                                (story, caller) -> {
+                                    for (int scale : new int[] {SynOptions.ABSENT, 0, 7, 15}) {
+                                        for (int ofTarget : new int[] {SynOptions.ABSENT, 0, 8, 14}) {
+                                            caller.options = new SynOptions(1460, true, scale);
+                                            caller.targetOptions = new SynOptions(1460, true, ofTarget);
+                                            windows(caller);
+                                        }
+                                    }
+                                }),
+                        List.of(Tenants.row(
+                                "the target is offered what the client has offered, and no larger segments",
+                                (story, caller) -> {
+                                    for (int mss :
+                                            new int[] {SynOptions.ABSENT, 536, 1220, 1359, 1360, 1439, 1440, 1460, 65535
+                                            }) {
+                                        for (int others = 0; others < 4; others++) {
+                                            caller.port++;
+                                            caller.options = new SynOptions(
+                                                    mss, others % 2 == 0, others < 2 ? mss % 15 : SynOptions.ABSENT);
+                                            caller.calls();
+                                        }
+                                    }
+                                })),
+                        Tenants.everywhere(
+                                "sequence numbers of both ends wrap around, within the hello too", (story, caller) -> {
+                                    for (int isn :
+                                            new int[] {-1, -2, -30, -80, Integer.MAX_VALUE - 30, 0xffffff - 30}) {
+                                        caller.port++;
+                                        caller.isn = isn;
+                                        caller.targetIsn = isn;
+                                        caller.isOwed(50);
+                                        caller.isSettled();
+                                    }
+                                }),
+                        Tenants.everywhere("a target may choose the very number of the cookie", (story, caller) -> {
+                            caller.calls();
+                            caller.targetIsn = caller.cookie;
+                            caller.isAnswered();
+                        }),
+                        Tenants.everywhere(
+                                "a client's SACK blocks are translated wherever they stand, a target's are not",
+                                SpliceRows::sacks),
+                        Tenants.everywhere(
+                                "an ICMP error quotes the sequence number that its receiver has sent",
+                                (story, caller) -> {
+                                    caller.targetOptions = new SynOptions(1460, true, 8);
+                                    caller.connects();
+                                    Packet request = caller.forTarget(caller.request());
+                                    for (int quoted : new int[] {8, 20, 999}) {
+                                        IcmpRows.asks(
+                                                story,
+                                                ROUTER,
+                                                caller.forClient(caller.response())
+                                                        .outOf(VIP),
+                                                caller.response(),
+                                                quoted);
+                                        IcmpRows.answers(story, SERVER_ROUTER, request.toward(TARGET), request, quoted);
+                                    }
+                                }),
+                        Tenants.everywhere(
+                                "of a spliced segment in fragments only the first has numbers", (story, caller) -> {
+                                    caller.connects();
+                                    List<Packet> asked = story.forwarded(caller.forTarget(caller.request()))
+                                            .pieces(32);
+                                    List<Packet> heard = story.returned(caller.forClient(caller.response()))
+                                            .pieces(64);
+                                    for (int i = 0; i < 2; i++) {
+                                        story.client(caller.request().pieces(32).get(i))
+                                                .sent(asked.get(i));
+                                        story.leaves(
+                                                story.target(caller.response()
+                                                        .pieces(64)
+                                                        .get(i)),
+                                                heard.get(i));
+                                    }
+                                }),
+                        Tenants.everywhere("a flow stays spliced behind both FINs", (story, caller) -> {
+                            caller.connects();
+                            ContestRows.closes(caller);
+                            caller.talks();
+                        }),
+                        Tenants.everywhere(
+                                "in a full table a spliced flow is a guest until there is room",
+                                (story, caller) -> {
+                                    becomesGuest(story, caller);
+                                    story.path().hellos().clear();
+                                    caller.asks(story.client(caller.hello()).noting(Reason.TABLE_FULL), caller.hello());
+                                    caller.hears(
+                                            story.target(caller.response()).noting(Reason.TABLE_FULL),
+                                            caller.response());
+                                    story.node(setup -> setup.withFull(Row.ROOMY));
+                                    caller.asks(story.client(caller.request()).confirming(TARGET), caller.request());
+                                    caller.talks();
+                                },
+                                Reason.TABLE_FULL),
+                        List.of(
+                                Tenants.row(
+                                                "a peer's spliced flow goes on here with its client's packet",
+                                                (story, caller) -> {
+                                                    isCarriedByPeer(story, caller);
+                                                    caller.asks(
+                                                            story.client(caller.request())
+                                                                    .promoting(TARGET),
+                                                            caller.request());
+                                                    caller.talks();
+                                                })
+                                        .counting(Reason.PROMOTED),
+                                Tenants.row(
+                                                "or with its target's, also where there is no SNI route",
+                                                (story, caller) -> {
+                                                    story.node(Setup::withNames);
+                                                    isCarriedByPeer(story, caller);
+                                                    caller.hears(
+                                                            story.target(caller.response())
+                                                                    .promoting(TARGET),
+                                                            caller.response());
+                                                    caller.talks();
+                                                })
+                                        .everywhere()
+                                        .counting(Reason.PROMOTED)))
+                .flatMap(List::stream)
+                .toList();
     }
 
     static void becomesGuest(Story story, Caller caller) {
         story.node(setup -> setup.withFull(0));
         caller.calls();
-        story.target(caller.synAck()).counting(Count.HANDSHAKES).noting(Reason.TABLE_FULL).feeding(caller.replay(caller.offeredMss)).dropped(HELLO_TAKEN);
+        story.target(caller.synAck())
+                .counting(Count.HANDSHAKES)
+                .noting(Reason.TABLE_FULL)
+                .feeding(caller.replay(caller.offeredMss))
+                .dropped(HELLO_TAKEN);
     }
 
     static void isCarriedByPeer(Story story, Caller caller) {
         caller.cookie = 0x1234_5678;
         Flow.Splice splice = new Flow.Splice(caller.cookie - caller.targetIsn, caller.targetOptions.scale() + 1);
-        story.path().shadows().put(PeerFlows.PEER, List.of(PeerFlows.flow(story.family(), CLIENT, VIP, TARGET, Transport.TCP).withSplice(Optional.of(splice))));
+        story.path()
+                .shadows()
+                .put(
+                        PeerFlows.PEER,
+                        List.of(PeerFlows.flow(story.family(), CLIENT, VIP, TARGET, Transport.TCP)
+                                .withSplice(Optional.of(splice))));
     }
 
     private static void windows(Caller caller) {
@@ -129,14 +186,24 @@ final class SpliceRows {
         caller.connects();
         for (int blocks = 1; blocks <= 4; blocks++) {
             for (int at : new int[] {0, 1, 2, 3, 38 - 8 * blocks}) {
-                Packet sent = caller.ofClient(ACK, 200, caller.cookie + 1, 9, sack(at, blocks, caller.cookie), new byte[9]);
-                Packet got = caller.ofClient(ACK, 200, caller.targetIsn + 1, 9, sack(at, blocks, caller.targetIsn), new byte[9]);
+                Packet sent =
+                        caller.ofClient(ACK, 200, caller.cookie + 1, 9, sack(at, blocks, caller.cookie), new byte[9]);
+                Packet got = caller.ofClient(
+                        ACK, 200, caller.targetIsn + 1, 9, sack(at, blocks, caller.targetIsn), new byte[9]);
                 story.client(sent).sent(story.forwarded(got));
             }
         }
         byte[] tooLong = Arrays.copyOf(sack(2, 2, caller.cookie), 12);
         caller.asks(caller.ofClient(ACK, 200, caller.cookie + 1, 9, tooLong, new byte[9]));
-        caller.hears(caller.response().with(new Tcp(TARGET.port(), caller.port, ACK, caller.targetIsn + 1, caller.isn + 1, sack(2, 1, caller.isn), new byte[0])));
+        caller.hears(caller.response()
+                .with(new Tcp(
+                        TARGET.port(),
+                        caller.port,
+                        ACK,
+                        caller.targetIsn + 1,
+                        caller.isn + 1,
+                        sack(2, 1, caller.isn),
+                        new byte[0])));
     }
 
     /** Options with so many blocks behind so many NOPs. */

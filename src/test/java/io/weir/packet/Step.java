@@ -154,7 +154,8 @@ public final class Step {
 
     static void assertFrames(List<byte[]> frames, List<Packet> packets) {
         List<byte[]> expected = packets.stream().map(Packet::frame).toList();
-        assertThat(frames.stream().map(Dissector::text).toList()).as("what is made to come in")
+        assertThat(frames.stream().map(Dissector::text).toList())
+                .as("what is made to come in")
                 .isEqualTo(expected.stream().map(Dissector::text).toList());
         assertThat(frames.stream().map(HexFormat.of()::formatHex).toList())
                 .isEqualTo(expected.stream().map(HexFormat.of()::formatHex).toList());

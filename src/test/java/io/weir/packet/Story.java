@@ -152,7 +152,8 @@ public final class Story {
         if (where == hook) {
             seen.addAll(outcome.changed().reasons().keySet());
         }
-        open = new Step(family, frame, outcome, binds ? path.hellos().effects() : Hellos.Effects.NONE, () -> open = null);
+        open = new Step(
+                family, frame, outcome, binds ? path.hellos().effects() : Hellos.Effects.NONE, () -> open = null);
         return open;
     }
 

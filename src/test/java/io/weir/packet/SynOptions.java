@@ -37,13 +37,22 @@ record SynOptions(int mss, boolean sack, int scale) {
 
     /** As the data path writes them. */
     byte[] written() {
-        return ByteBuffer.allocate(12).putInt(0x02040000 | mss).putInt(sack ? 0x01010402 : 0x01010101)
-                .putInt(scales() ? 0x01030300 | shift() : 0x01010101).array();
+        return ByteBuffer.allocate(12)
+                .putInt(0x02040000 | mss)
+                .putInt(sack ? 0x01010402 : 0x01010101)
+                .putInt(scales() ? 0x01030300 | shift() : 0x01010101)
+                .array();
     }
 
     /** What a cookie keeps of a client's. */
     SynOptions remembered(Family family) {
         int most = mss != ABSENT ? mss : family == Family.V4 ? 536 : 1220;
-        return new SynOptions(IntStream.of(1200, 1300, 1360, 1400, 1440, 1460, 8940).filter(size -> size <= most).max().orElse(536), sack, scale);
+        return new SynOptions(
+                IntStream.of(1200, 1300, 1360, 1400, 1440, 1460, 8940)
+                        .filter(size -> size <= most)
+                        .max()
+                        .orElse(536),
+                sack,
+                scale);
     }
 }

@@ -2,6 +2,7 @@ package io.weir.packet;
 
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
+
 import io.weir.libbpf.BpfMap;
 import io.weir.libbpf.BpfObject;
 import io.weir.libbpf.BpfProgram;
@@ -60,7 +61,8 @@ final class Tap implements AutoCloseable {
         try (BpfObject object = BpfObject.open("tap", OBJECT)) {
             object.load();
             mark = object.program("mark").loaded();
-            try (BpfProgram take = object.program("take").loaded(); BpfMap ring = object.map("frames").loaded()) {
+            try (BpfProgram take = object.program("take").loaded();
+                    BpfMap ring = object.map("frames").loaded()) {
                 frames = new RingBuffer(ring);
                 TcFilter.createClsact(interfaceIndex);
                 new TcFilter(interfaceIndex, TcDirection.INGRESS, 1, 1).attach(take);
@@ -86,7 +88,11 @@ final class Tap implements AutoCloseable {
     private static byte[] frame(MemorySegment record) {
         byte[] tag = record.asSlice(4, record.get(JAVA_BYTE, 4) == 0 ? 0 : 4).toArray(JAVA_BYTE);
         byte[] bytes = record.asSlice(8, record.get(JAVA_INT, 0)).toArray(JAVA_BYTE);
-        return ByteBuffer.allocate(tag.length + bytes.length).put(bytes, 0, MACS).put(tag).put(bytes, MACS, bytes.length - MACS).array();
+        return ByteBuffer.allocate(tag.length + bytes.length)
+                .put(bytes, 0, MACS)
+                .put(tag)
+                .put(bytes, MACS, bytes.length - MACS)
+                .array();
     }
 
     @Override

@@ -5,6 +5,7 @@ import static io.weir.packet.Transport.FIN;
 import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.SYN;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.weir.packet.Transport.Tcp;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -35,7 +36,8 @@ final class TcpEnd {
     }
 
     Tcp syn(int flags) {
-        return new Tcp(port, peerPort, flags, isn, flags == SYN ? 0 : peerIsn + 1, SynOptions.USUAL.offered(), new byte[0]);
+        return new Tcp(
+                port, peerPort, flags, isn, flags == SYN ? 0 : peerIsn + 1, SynOptions.USUAL.offered(), new byte[0]);
     }
 
     void synchronize(Tcp syn) {
@@ -46,9 +48,20 @@ final class TcpEnd {
     Tcp segment(int from, int to) {
         sent = Math.max(sent, to);
         int block = received.nextSetBit(received());
-        byte[] sack = block < 0 ? new byte[0] : ByteBuffer.allocate(12).putInt(0x0101050a).putInt(peerIsn + 1 + block)
-                .putInt(peerIsn + 1 + received.nextClearBit(block)).array();
-        return new Tcp(port, peerPort, from < to && to > says.length ? ACK | FIN : ACK, isn + 1 + from, peerIsn + 1 + received(), sack,
+        byte[] sack = block < 0
+                ? new byte[0]
+                : ByteBuffer.allocate(12)
+                        .putInt(0x0101050a)
+                        .putInt(peerIsn + 1 + block)
+                        .putInt(peerIsn + 1 + received.nextClearBit(block))
+                        .array();
+        return new Tcp(
+                port,
+                peerPort,
+                from < to && to > says.length ? ACK | FIN : ACK,
+                isn + 1 + from,
+                peerIsn + 1 + received(),
+                sack,
                 Arrays.copyOfRange(says, Math.min(from, says.length), Math.min(to, says.length)));
     }
 
@@ -67,9 +80,13 @@ final class TcpEnd {
             return true;
         }
         assertThat(from).as("place").isBetween(0, expects.length + 1);
-        assertThat(from == to || Arrays.equals(segment.data(), 0, to - from, expects, from, to)).as("the bytes from %d on are right", from).isTrue();
+        assertThat(from == to || Arrays.equals(segment.data(), 0, to - from, expects, from, to))
+                .as("the bytes from %d on are right", from)
+                .isTrue();
         for (int edge = 4; edge < segment.options().length; edge += 4) {
-            assertThat(place(ByteBuffer.wrap(segment.options()).getInt(edge))).as("SACK").isBetween(1, sent);
+            assertThat(place(ByteBuffer.wrap(segment.options()).getInt(edge)))
+                    .as("SACK")
+                    .isBetween(1, sent);
         }
         if (segment.has(FIN)) {
             assertThat(to++).as("place of the FIN").isEqualTo(expects.length);

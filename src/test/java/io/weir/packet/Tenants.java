@@ -5,6 +5,7 @@ import static io.weir.dataplane.Reason.SYN_ANSWERED;
 import static io.weir.packet.Role.OTHER_TARGET;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.THIRD_TARGET;
+
 import io.weir.dataplane.Reason;
 import java.util.Arrays;
 import java.util.List;
@@ -22,8 +23,12 @@ final class Tenants {
     private Tenants() {}
 
     static Setup added(Setup setup) {
-        return setup.sending(Setup.GROUP, OTHER_TARGET).sending(EXACT_GROUP, TARGET).sending(WILD_GROUP, THIRD_TARGET)
-                .withNames(route(NAME, EXACT_GROUP), route("*.example.com", WILD_GROUP),
+        return setup.sending(Setup.GROUP, OTHER_TARGET)
+                .sending(EXACT_GROUP, TARGET)
+                .sending(WILD_GROUP, THIRD_TARGET)
+                .withNames(
+                        route(NAME, EXACT_GROUP),
+                        route("*.example.com", WILD_GROUP),
                         new Setup.SniRoute(Setup.OTHER_PROXY, "example.org", EXACT_GROUP, false));
     }
 
@@ -33,7 +38,9 @@ final class Tenants {
 
     /** Where a connection must go whose client has sent these bytes. */
     static Role targetOf(byte[] stream) {
-        String name = ServerName.in(Arrays.copyOf(stream, Math.min(stream.length, Hellos.ROOM))).orElse("").toLowerCase(Locale.ROOT);
+        String name = ServerName.in(Arrays.copyOf(stream, Math.min(stream.length, Hellos.ROOM)))
+                .orElse("")
+                .toLowerCase(Locale.ROOT);
         if (name.equals(NAME) || name.equals(NAME + ".")) {
             return TARGET;
         }
@@ -46,11 +53,15 @@ final class Tenants {
                     story.routeByName();
                     told.accept(story, new Caller(story));
                 })
-                .counting(SYN_ANSWERED, Stream.concat(Stream.of(HELLO_TAKEN), Stream.of(others)).toArray(Reason[]::new));
+                .counting(
+                        SYN_ANSWERED,
+                        Stream.concat(Stream.of(HELLO_TAKEN), Stream.of(others)).toArray(Reason[]::new));
     }
 
     /** The same, and once more with the target's packets at egress, where these other reasons must be counted too. */
     static List<Row> everywhere(String sentence, BiConsumer<Story, Caller> told, Reason... others) {
-        return List.of(row(sentence, told, others), row(sentence + ", also at egress", told).at(Hook.EGRESS).counting(HELLO_TAKEN, others));
+        return List.of(
+                row(sentence, told, others),
+                row(sentence + ", also at egress", told).at(Hook.EGRESS).counting(HELLO_TAKEN, others));
     }
 }

@@ -47,7 +47,14 @@ public sealed interface Transport {
             byte[] data)
             implements Transport {
 
-        public Tcp(int sourcePort, int destinationPort, int flags, int sequence, int acknowledgment, byte[] options, byte[] data) {
+        public Tcp(
+                int sourcePort,
+                int destinationPort,
+                int flags,
+                int sequence,
+                int acknowledgment,
+                byte[] options,
+                byte[] data) {
             this(sourcePort, destinationPort, flags, sequence, acknowledgment, 0xfaf0, options, data);
         }
 
@@ -57,8 +64,15 @@ public sealed interface Transport {
             int network = bytes.getChar(12) == 0x8100 ? 18 : 14;
             int at = network + (frame[network] >> 4 == 4 ? 20 : 40);
             int data = at + (frame[at + 12] >> 4 & 15) * 4;
-            return new Tcp(bytes.getChar(at), bytes.getChar(at + 2), frame[at + 13] & 0xff, bytes.getInt(at + 4), bytes.getInt(at + 8),
-                    bytes.getChar(at + 14), Arrays.copyOfRange(frame, at + 20, data), Arrays.copyOfRange(frame, data, frame.length));
+            return new Tcp(
+                    bytes.getChar(at),
+                    bytes.getChar(at + 2),
+                    frame[at + 13] & 0xff,
+                    bytes.getInt(at + 4),
+                    bytes.getInt(at + 8),
+                    bytes.getChar(at + 14),
+                    Arrays.copyOfRange(frame, at + 20, data),
+                    Arrays.copyOfRange(frame, data, frame.length));
         }
 
         boolean has(int flag) {
