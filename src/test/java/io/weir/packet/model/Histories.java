@@ -154,7 +154,8 @@ final class Histories {
                 setup.full(),
                 setup.limits(),
                 setup.withheld(),
-                setup.guards());
+                setup.guards(),
+                List.of());
         List<String> known = new ArrayList<>();
         for (Setup.SourceRoute route : setup.routes()) {
             String text = route.proxy() + " " + new Cidr(route.network(), route.bits());
