@@ -61,7 +61,8 @@ __noinline int follow_change(hook_context *context, struct packet *packet, __u32
 	proven = !by_target || is_from_target(context, packet, flow->target);
 	if (!(packet->tcp_flags & (TCP_FIN | TCP_RST))) {
 		/* A SYN-ACK: the target has nothing to do any more with the connection that its flow had carried. */
-		if (flow->state == FLOW_CLOSING && !(flow->flags & FLOW_OVER) && packet->tcp_flags & TCP_ACK && proven)
+		if (flow->state == FLOW_CLOSING && !(flow->flags & FLOW_OVER) && packet->tcp_flags & TCP_ACK && proven &&
+		    !flow->scales) /* no SYN passes by a spliced one: this is a late copy */
 			flow_restart(flow);
 		return 1;
 	}

@@ -7,6 +7,7 @@ import static io.weir.packet.Role.SERVER_ROUTER;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.VIP;
 import static io.weir.packet.Transport.ACK;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.Reason;
 import io.weir.model.Flow;
@@ -106,6 +107,9 @@ final class SpliceRows {
                         Tenants.everywhere("a flow stays spliced behind both FINs", (story, caller) -> {
                             caller.connects();
                             ContestRows.closes(caller);
+                            caller.hears(caller.synAck()); // a late copy, which opens nothing
+                            assertThat(story.path().tables().count(Tables.State.CLOSING))
+                                    .isOne();
                             caller.talks();
                         }),
                         Tenants.everywhere(
