@@ -4,21 +4,34 @@
 #define WEIR_BIND_CLIENT_H
 
 #include "bind.h"
+#include "peer.h"
+
+/* Whether a SYN with this cookie is a late copy of one that has had its hello. Nothing is written, so it takes no lock. */
+__noinline int is_late_syn(struct flow_key *key, __u32 cookie)
+{
+	__u32 hash = ends_hash(key, 0);
+	const struct hello *hello = hello_at(hash, hello_find(key, hash));
+	const struct hello_scratch *work = hello_scratch_find();
+
+	return hello && work && hello->cookie == cookie && hello->first == work->in.sequence + 1;
+}
 
 /*
  * A SYN may be forged, and ends no flow. But from now on the packets of its ends come here, until one has the cookie or shows that the
  * flow goes on.
  */
-static __always_inline void contest(struct entry *entry, __u32 now)
+static __always_inline void contest(struct entry *entry, struct flow_key *key, __u32 cookie, __u32 now)
 {
-	int place = flow_find(entry, BY_VIP, CONFIRMED | GUESTS, now);
+	int place = flow_find(entry, BY_VIP, CONFIRMED | GUESTS | SHADOWED, now);
 	struct flow *flow = place < 0 ? NULL : flow_at(place);
 
-	if (flow && is_in(CONFIRMED, flow->state)) {
+	if (!flow || is_late_syn(key, cookie))
+		return;
+	if (is_in(CONFIRMED, flow->state)) {
 		flow_flag(flow, FLOW_CONTESTED, 0);
-	} else if (flow && record_copy(entry, place, BY_VIP | QUOTED, GUESTS, now)) {
+	} else if (record_copy(entry, place, BY_VIP | QUOTED, GUESTS | SHADOWED, now)) {
 		entry->flow.flags |= FLOW_CONTESTED;
-		record_store(entry, place, GUESTS);
+		record_store(entry, place, GUESTS | SHADOWED);
 	}
 }
 
@@ -37,11 +50,11 @@ __noinline int bind_greet(hook_context *context, struct packet *packet, __u32 no
 	struct hello_scratch *work = hello_scratch_find();
 	struct scratch *new = scratch_find();
 
-	if (!packet || !settings || !work || !new || !may_answer(context, packet))
+	if (!packet || !settings || !work || !new || !may_answer(context, packet) ||
+	    !segment_is_sound(context, packet))
 		return refuse(REASON_HELLO_DROPPED);
 	if (source_is_limited(LIMIT_LOOK))
 		return refuse(REASON_SOURCE_LIMITED);
-	contest(&new->entry, now);
 	work->out = (struct segment){
 		.sequence = cookie_make(&packet->key, &work->in, settings),
 		.acknowledgment = work->in.sequence + 1,
@@ -52,6 +65,7 @@ __noinline int bind_greet(hook_context *context, struct packet *packet, __u32 no
 		.scale = work->in.scale == NO_SCALE ? NO_SCALE : SPLICE_SCALE,
 		.sack = work->in.sack,
 	};
+	contest(&new->entry, &packet->key, work->out.sequence, now);
 	return segment_answer(context, packet, REASON_SYN_ANSWERED);
 }
 
@@ -131,8 +145,12 @@ __noinline int bind_hear(hook_context *context, struct packet *packet, struct he
 	const struct settings *settings = settings_find();
 	struct hello_scratch *work = hello_scratch_find();
 
-	if (!packet || !hello || !settings || !work || hello->stage == STAGE_OVER)
+	if (!packet || !hello || !settings || !work)
 		return BIND_ON;
+	if (hello->stage == STAGE_OVER)
+		return hello->reset && !(work->in.flags & TCP_RST) ?
+			       bind_reset(context, packet, work, REASON_CONNECTION_UNKNOWN) :
+			       BIND_ON;
 	if (work->in.flags & TCP_RST) {
 		bool called = hello->stage != STAGE_READING;
 
@@ -151,6 +169,7 @@ __noinline int bind_hear(hook_context *context, struct packet *packet, struct he
 		return bind_take();
 	if (is_due(hello->since + settings->syn_timeout, now)) {
 		hello_end(hello, HELLO_ABANDONED);
+		hello->reset = true;
 		return bind_reset(context, packet, work, REASON_TARGET_SILENT);
 	}
 	if (hello->stage == STAGE_CALLING)
@@ -167,12 +186,24 @@ static __always_inline bool is_of_hello(const struct hello *hello, const struct 
 	       (segment->flags & TCP_RST || (segment->flags & TCP_ACK && segment->acknowledgment == hello->cookie + 1));
 }
 
+/* Whether any other segment is dropped. Behind the target's answer that is its to judge, but an RST would end the half-open flow. */
+static __always_inline bool keeps_out(const struct hello *hello, const struct segment *segment)
+{
+	return hello->stage == STAGE_OWING ? segment->flags & TCP_RST : hello->stage != STAGE_OVER;
+}
+
 /* What a segment without a hello is. */
 enum stranger {
 	STRANGER_OTHER,
 	STRANGER_NEW, /* the first of a connection */
 	STRANGER_EARLY, /* may have overtaken that. Too little is proven to keep it */
 };
+
+/* Whether a flow's target may answer a segment of the next connection by an RST, which the client would believe. */
+static __always_inline bool may_be_forgotten(const struct flow *flow)
+{
+	return flow->state == FLOW_CLOSING || flow->state == FLOW_GUEST_CLOSING || flow->flags & FLOW_RESET;
+}
 
 __noinline int stranger_examine(struct packet *packet, __u32 now)
 {
@@ -193,9 +224,21 @@ __noinline int stranger_examine(struct packet *packet, __u32 now)
 	/* Of one that has begun to end, last packets may still come behind the SYN of the next. */
 	if (flow && flow->flags == FLOW_CONTESTED && distance > HELLO_ROOM)
 		flow_flag(flow, 0, FLOW_CONTESTED);
-	if (flow && !(flow->flags & FLOW_CONTESTED && flow->flags & ~FLOW_CONTESTED))
+	if (flow && !(flow->flags & FLOW_CONTESTED && may_be_forgotten(flow)))
 		return STRANGER_OTHER;
 	return distance <= HELLO_ROOM ? STRANGER_EARLY : STRANGER_OTHER;
+}
+
+/* As earlier_finish(), for the records that are not confirmed here. A peer's would be promoted by the target's next packet. */
+static __always_inline void earlier_forget(struct hello *hello, struct entry *entry, __u32 now)
+{
+	if (record_read(entry, BY_VIP | QUOTED, GUESTS | SHADOWED, now)) {
+		if (entry->flow.state != FLOW_SHADOWED || entry_resolve(entry))
+			hello->earlier_target = entry->flow.target + 1;
+		entry->flow.state = FLOW_NONE;
+		record_write(entry, SHADOWED, now);
+	}
+	half_open_mark(entry, FLOW_NONE, now);
 }
 
 /* Gives a connection its hello. Returns the way. */
@@ -219,7 +262,7 @@ __noinline int bind_begin(hook_context *context, struct packet *packet, __u32 wa
 	hello->since = now;
 	hello_wait(hello, now + SILENCE_SECONDS * settings->hz);
 	earlier_finish(hello, now);
-	half_open_mark(&new->entry, FLOW_NONE, now);
+	earlier_forget(hello, &new->entry, now);
 	if (packet->transport == packet->network + answer_header_length(packet)) /* a plain one can become any segment */
 		tick_start(context, settings, now);
 	return hello->way;
@@ -234,12 +277,11 @@ static __always_inline int bind_client(hook_context *context, struct packet *pac
 	int stranger;
 
 	if (hello && hello->stage == STAGE_OWING && work->in.flags & TCP_FIN)
-		hello->closed = true;
+		hello->closed |= FLOW_FIN_CLIENT;
 	if (!hello || !is_of_hello(hello, &work->in)) {
 		stranger = work->has_sni ? stranger_examine(packet, now) : STRANGER_OTHER;
 		if (stranger != STRANGER_NEW)
-			return stranger == STRANGER_EARLY ||
-					       (hello && (hello->stage == STAGE_READING || hello->stage == STAGE_CALLING)) ?
+			return stranger == STRANGER_EARLY || (hello && keeps_out(hello, &work->in)) ?
 				       refuse(REASON_HELLO_DROPPED) :
 				       BIND_ON;
 		if (source_is_limited(LIMIT_TAKE))
