@@ -61,8 +61,8 @@ __noinline int follow_change(hook_context *context, struct packet *packet, __u32
 	proven = !by_target || is_from_target(context, packet, flow->target);
 	if (!(packet->tcp_flags & (TCP_FIN | TCP_RST))) {
 		/* A SYN-ACK: the target has nothing to do any more with the connection that its flow had carried. */
-		if (flow->state == FLOW_CLOSING && !(flow->flags & FLOW_OVER) && packet->tcp_flags & TCP_ACK && proven &&
-		    !flow->scales) /* no SYN passes by a spliced one: this is a late copy */
+		if (flow->state == FLOW_CLOSING && !(flow->flags & FLOW_OVER) && packet->tcp_flags & TCP_ACK &&
+		    proven && !flow->scales) /* no SYN passes by a spliced one: this is a late copy */
 			flow_restart(flow);
 		return 1;
 	}
@@ -165,7 +165,8 @@ __noinline int follow(hook_context *context, struct packet *packet, __u32 now)
 	plain = !(packet->tcp_flags & TCP_TELLING);
 	if (is_telling(packet, state) && hook_hides_tags(packet))
 		return 0;
-	if ((state != FLOW_ESTABLISHED || (flags & FLOW_CONTESTED && flow->scales)) && !forward && is_past(packet, flags, new, now))
+	if ((state != FLOW_ESTABLISHED || (flags & FLOW_CONTESTED && flow->scales)) && !forward &&
+	    is_past(packet, flags, new, now))
 		return 0;
 	if (state == FLOW_SILENT && !(packet->tcp_flags & (TCP_SYN | TCP_RST)))
 		flow_wake(place, flow, settings, now);
@@ -220,7 +221,7 @@ __noinline int known_find(hook_context *context, struct packet *packet, __u32 no
 }
 
 /* Finds or begins the flow of a packet that has no confirmed one; a reason why not, or an enum open_step. */
-__noinline int open_flow(hook_context *context, struct packet *packet, __u32 now)
+static __always_inline int open_either(hook_context *context, struct packet *packet, __u32 now, bool egress)
 {
 	const struct settings *settings = settings_find();
 	struct scratch *new = scratch_find();
@@ -237,12 +238,22 @@ __noinline int open_flow(hook_context *context, struct packet *packet, __u32 now
 			(shadows && promote_reply(context, packet, settings, now, new));
 	if (found)
 		return !HOOK_BINDS && is_binding(&new->entry.flow) ? OPEN_HELLO : REASON_NONE;
-	if (hook_is_egress(packet) || !to_listener_port(&packet->key) ||
+	if (egress || hook_is_egress(packet) || !to_listener_port(&packet->key) ||
 	    cannot_be_vip(settings, packet->key.destination))
 		return REASON_NOT_SERVICE;
 	if (shadows)
 		reason = promote_forward(context, packet, settings, now, new, &found);
 	return reason || found ? reason : open_forward(context, packet, settings, now, new);
+}
+
+__noinline int open_flow(hook_context *context, struct packet *packet, __u32 now)
+{
+	return open_either(context, packet, now, false);
+}
+
+__noinline int open_leaving(hook_context *context, struct packet *packet, __u32 now)
+{
+	return open_either(context, packet, now, true);
 }
 
 /* Another target for a flow that is half open; without one it stays where it is, or is refused for this reason. */
@@ -253,8 +264,11 @@ static __always_inline int open_elsewhere(struct packet *packet, struct scratch 
 	return otherwise;
 }
 
-/* A packet of TCP or UDP that was parsed. The steps follow each other here, so that each has the whole stack. */
-static __always_inline int balance(hook_context *context, struct packet *packet)
+/*
+ * A packet of TCP or UDP that was parsed. The steps follow each other here, so that each has the whole stack.
+ * egress: known when this is compiled, so that the kernel need not verify there what only packets of clients come to.
+ */
+static __always_inline int balance(hook_context *context, struct packet *packet, bool egress)
 {
 	const struct settings *settings = settings_find();
 	struct scratch *new = scratch_find();
@@ -268,14 +282,14 @@ static __always_inline int balance(hook_context *context, struct packet *packet)
 	/* If another hook will handle the packet, its flow must not be changed here. */
 	if (known && hook_leaves(packet, &new->rewrite.hop))
 		return hook_pass(REASON_NONE);
-	if (!known || yields(context, packet, new->place, now) ||
-	    (packet->key.protocol == IPPROTO_UDP && leaves_target(packet, new->place, now)) ||
+	if (!known || (!egress && yields(context, packet, new->place, now)) ||
+	    (!egress && packet->key.protocol == IPPROTO_UDP && leaves_target(packet, new->place, now)) ||
 	    !follow(context, packet, now) ||
 	    (packet->tcp_flags & TCP_TELLING && !follow_change(context, packet, now))) {
-		reason = open_flow(context, packet, now);
-		if (reason >= OPEN_ELSEWHERE)
+		reason = egress ? open_leaving(context, packet, now) : open_flow(context, packet, now);
+		if (!egress && reason >= OPEN_ELSEWHERE)
 			reason = open_elsewhere(packet, new, reason - OPEN_ELSEWHERE, now);
-		if (reason == OPEN_ON)
+		if (!egress && reason == OPEN_ON)
 			reason = open_on(context, packet, now);
 		if (!HOOK_BINDS && reason == OPEN_HELLO)
 			return HOOK_TO_HELLO;
@@ -285,7 +299,8 @@ static __always_inline int balance(hook_context *context, struct packet *packet)
 		if (!reason && new->word && confirm(now) == CONFIRM_TAKEN &&forward)
 			reason = REASON_REPLY_TAKEN;
 		if (reason)
-			return is_rejected(packet, reason) ? hook_reject(context, packet, reason) : refuse(reason);
+			return !egress && is_rejected(packet, reason) ? hook_reject(context, packet, reason) :
+									refuse(reason);
 	}
 	return hook_send(context, packet, &new->rewrite, new->place, settings);
 }

@@ -81,7 +81,8 @@ __noinline int sender_find(struct packet *packet, __u32 now)
 	entry_describe(&new->entry, packet->family, &packet->key, BY_TARGET);
 	if (from_target_port(&packet->key) && record_read(&new->entry, BY_TARGET | QUOTED, HALF_OPEN, now)) {
 		key_reverse(&work->arrival.key, &packet->key);
-		__builtin_memcpy(work->arrival.key.destination, new->entry.addresses.vip, sizeof(packet->key.destination));
+		__builtin_memcpy(work->arrival.key.destination, new->entry.addresses.vip,
+				 sizeof(packet->key.destination));
 		work->arrival.key.destination_port = new->entry.flow.vip_port;
 		return is_binding(&new->entry.flow) ? SENDER_TARGET : SENDER_OTHER;
 	}
@@ -159,7 +160,7 @@ int weir_hello(struct __sk_buff *context)
 	struct packet packet = {};
 	int verdict = bind_packet(context, &packet);
 
-	return verdict == BIND_ON ? guard_passing(context, &packet, balance(context, &packet)) : verdict;
+	return verdict == BIND_ON ? guard_passing(context, &packet, balance(context, &packet, false)) : verdict;
 }
 
 /* Where the interface ends by which the tick goes round. */

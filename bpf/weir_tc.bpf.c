@@ -37,15 +37,15 @@ __noinline int is_for_others(hook_context *context)
 	return frame && !is_known_station(station_of(frame, context->ifindex));
 }
 
-static __always_inline int balance_parsed(hook_context *context, struct packet *packet)
+static __always_inline int balance_parsed(hook_context *context, struct packet *packet, bool egress)
 {
 	if (packet->key.protocol != IPPROTO_TCP && packet->key.protocol != IPPROTO_UDP)
 		return translate_icmp(context, packet);
 	if (packet->flags & PACKET_FIRST_FRAGMENT)
 		fragment_remember(packet, bpf_jiffies64());
 	if (packet->flags & PACKET_LATER_FRAGMENT && fragment_recall(packet))
-		return packet->egress ? refuse(REASON_FRAGMENT_UNKNOWN) : wait_begin(context, packet);
-	return balance(context, packet);
+		return egress ? refuse(REASON_FRAGMENT_UNKNOWN) : wait_begin(context, packet);
+	return balance(context, packet, egress);
 }
 
 static __always_inline int balance_skb(hook_context *context, bool egress)
@@ -61,7 +61,7 @@ static __always_inline int balance_skb(hook_context *context, bool egress)
 	reason = parse(context, &packet);
 	if (is_from_nowhere(&packet) || is_buried(context, &packet, reason))
 		return refuse(REASON_LOOPBACK);
-	verdict = reason ? refuse(reason) : balance_parsed(context, &packet);
+	verdict = reason ? refuse(reason) : balance_parsed(context, &packet, egress);
 	return verdict == HOOK_TO_HELLO ? jump_to_hello(context, egress) : guard_passing(context, &packet, verdict);
 }
 

@@ -113,8 +113,8 @@ static __always_inline bool hook_hides_tags(const struct packet *packet)
 	return is_odd_link(packet->interface) && link_is(packet->interface, LINK_UNTAGS);
 }
 
-static __always_inline int hook_send(hook_context *context, struct packet *packet, struct rewrite *rewrite,
-				     int place, const struct settings *settings)
+static __always_inline int hook_send(hook_context *context, struct packet *packet, struct rewrite *rewrite, int place,
+				     const struct settings *settings)
 {
 	if (hook_leaves(packet, &rewrite->hop))
 		return XDP_PASS;
@@ -177,10 +177,12 @@ static __always_inline int carry(hook_context *context, struct packet *packet, c
 		return -1;
 	}
 	if (hook_leaves(packet, &rewrite.hop) ||
-	    !flow_stays(flow, ends.first, rewrite.address[v6 ? 3 : 0] + rewrite.port + rewrite.target + rewrite.offset + rewrite.scales))
+	    !flow_stays(flow, ends.first,
+			rewrite.address[v6 ? 3 : 0] + rewrite.port + rewrite.target + rewrite.offset + rewrite.scales))
 		return -1;
 	if (rewrite.scales) {
-		struct tcphdr *tcp = packet_at(context, ETH_HLEN + (v6 ? sizeof(struct ipv6hdr) : sizeof(struct iphdr)), sizeof(*tcp));
+		struct tcphdr *tcp = packet_at(context, ETH_HLEN + (v6 ? sizeof(struct ipv6hdr) : sizeof(struct iphdr)),
+					       sizeof(*tcp));
 
 		if (!tcp || (forward && tcp->doff * 4 > sizeof(*tcp))) /* may have SACK blocks */
 			return -1;
@@ -225,7 +227,7 @@ static __always_inline int carry_or_balance(hook_context *context, struct packet
 		return XDP_PASS;
 	if (settings && !(packet->tcp_flags & TCP_TELLING) && !(settings->flags & SETTINGS_TOTALS))
 		verdict = packet->family == FAMILY_V4 ? carry_v4(context, packet) : carry_v6(context, packet);
-	return verdict >= 0 ? verdict : balance(context, packet);
+	return verdict >= 0 ? verdict : balance(context, packet, false);
 }
 
 /* The bond must drop packets that arrive at a member that is not in use. */
