@@ -107,8 +107,7 @@ __noinline int answer_checksum(struct packet *packet, __u32 protocol, __u32 leng
 	if (!answer || !packet)
 		return 0;
 	if (protocol != IPPROTO_ICMP) { /* ICMP of IPv4 has no pseudo header */
-		sum = (__u64)bpf_htonl(length) +
-		      bpf_htonl(protocol);
+		sum = (__u64)bpf_htonl(length) + bpf_htonl(protocol);
 		for (int i = 0; i < 4; i++) /* of an IPv4 address the last three words are zero */
 			sum += (__u64)packet->key.source[i] + packet->key.destination[i];
 	}

@@ -73,7 +73,7 @@ static __always_inline __u32 mss_offered(__u32 proxy, __u8 family, const struct 
 	const struct least_mss *least = least_mss_of(proxy, family);
 
 	return least && least->mss && now + 1 - least->seen < MSS_SECONDS * settings->hz ? least->mss :
-											 mss_of(ETH_DATA_LEN, family);
+											   mss_of(ETH_DATA_LEN, family);
 }
 
 /* A function of its own, for its stack. */

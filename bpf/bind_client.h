@@ -40,7 +40,7 @@ __noinline int source_is_limited(enum limit_ask ask)
 	const struct settings *settings = settings_find();
 	const struct scratch *new = scratch_find();
 
-	return settings && new && settings->flags & SETTINGS_LIMIT_SOURCES && !limit_source(&new->entry, settings, ask);
+	return settings && new && settings->flags &SETTINGS_LIMIT_SOURCES && !limit_source(&new->entry, settings, ask);
 }
 
 /* Answers a SYN, with the options that can be kept whatever the target says: no timestamps, no ECN, no Fast Open. */
@@ -50,8 +50,7 @@ __noinline int bind_greet(hook_context *context, struct packet *packet, __u32 no
 	struct hello_scratch *work = hello_scratch_find();
 	struct scratch *new = scratch_find();
 
-	if (!packet || !settings || !work || !new || !may_answer(context, packet) ||
-	    !segment_is_sound(context, packet))
+	if (!packet || !settings || !work || !new || !may_answer(context, packet) || !segment_is_sound(context, packet))
 		return refuse(REASON_HELLO_DROPPED);
 	if (source_is_limited(LIMIT_LOOK))
 		return refuse(REASON_SOURCE_LIMITED);
@@ -263,7 +262,8 @@ __noinline int bind_begin(hook_context *context, struct packet *packet, __u32 wa
 	hello_wait(hello, now + SILENCE_SECONDS * settings->hz);
 	earlier_finish(hello, now);
 	earlier_forget(hello, &new->entry, now);
-	if (packet->transport == packet->network + answer_header_length(packet)) /* a plain one can become any segment */
+	if (packet->transport ==
+	    packet->network + answer_header_length(packet)) /* a plain one can become any segment */
 		tick_start(context, settings, now);
 	return hello->way;
 }

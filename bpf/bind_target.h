@@ -67,8 +67,9 @@ static __always_inline __u32 mss_to_target(const struct flow *flow, __u32 mss)
 {
 	const struct target_counters *way = counters_of(flow->target);
 
-	return way && way->hop.interface != HOP_STACK && way->hop.mtu ? lesser(mss, mss_of(way->hop.mtu, flow->family)) :
-									mss;
+	return way && way->hop.interface != HOP_STACK && way->hop.mtu ?
+		       lesser(mss, mss_of(way->hop.mtu, flow->family)) :
+		       mss;
 }
 
 static __always_inline bool bind_confirm(struct scratch *new, __u8 flags, __u32 now)
@@ -106,7 +107,8 @@ __noinline int bind_splice(struct hello *hello, __u32 now)
 	earlier_finish(hello, now);
 	if (!hello->owed)
 		return REASON_NONE; /* written when it is confirmed */
-	settle_all(&new->entry, settings, true, now); /* or a closing flow of another VIP would take the target's packets */
+	settle_all(&new->entry, settings, true,
+		   now); /* or a closing flow of another VIP would take the target's packets */
 	hello_enter(hello, STAGE_OWING, now);
 	hello_back_off(hello, settings->hz / REPLAYS_A_SECOND, settings, now);
 	return record_write(&new->entry, HALF_OPEN, now) < 0 ? REASON_HELLO_DROPPED : REASON_NONE;

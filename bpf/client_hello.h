@@ -44,8 +44,9 @@ static __always_inline void reader_begin(struct hello_reader *reader)
 static __always_inline int reader_expect(struct hello_reader *reader, __u32 skip, enum field field, __u32 bytes)
 {
 	if (skip + bytes > reader->left)
-		return skip == reader->left && (field == FIELD_EXTENSIONS || field == FIELD_EXTENSION) ? HELLO_NO_NAME :
-													 HELLO_UNREADABLE;
+		return skip == reader->left && (field == FIELD_EXTENSIONS || field == FIELD_EXTENSION) ?
+			       HELLO_NO_NAME :
+			       HELLO_UNREADABLE;
 	reader->left -= skip + bytes;
 	reader->skip = skip;
 	reader->field = field;
@@ -102,7 +103,8 @@ static __always_inline int read_record_header(struct hello_reader *reader, __u8 
 	if ((index == 0 && byte != RECORD_HANDSHAKE) || (index == 1 && byte != RECORD_MAJOR_VERSION))
 		return reader->at <= RECORD_HEADER ? HELLO_NOT_TLS : HELLO_UNREADABLE;
 	reader->record = reader->record << 8 | byte; /* the last two stay */
-	return index == RECORD_HEADER - 1 && (!reader->record || reader->record > RECORD_MOST) ? HELLO_UNREADABLE : READ_ON;
+	return index == RECORD_HEADER - 1 && (!reader->record || reader->record > RECORD_MOST) ? HELLO_UNREADABLE :
+												 READ_ON;
 }
 
 /* False for what no name has: a zero would cut it short, and a star would be taken for a route's. */

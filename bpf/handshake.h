@@ -89,8 +89,8 @@ static __always_inline bool client_confirms(hook_context *context, const struct 
 			half_open_mark(entry, FLOW_NONE, now);
 		return false;
 	}
-	return entry->flow.state == FLOW_GUEST ||
-	       (entry->flow.state == FLOW_SYN_RECEIVED && !entry->flow.scales && completes_handshake(context, packet, entry));
+	return entry->flow.state == FLOW_GUEST || (entry->flow.state == FLOW_SYN_RECEIVED && !entry->flow.scales &&
+						   completes_handshake(context, packet, entry));
 }
 
 static __always_inline bool is_picked_up(__u8 state)

@@ -12,7 +12,8 @@
 #include "client_hello.h"
 #include "segment.h"
 
-#define LOCK_TRIES 256 /* of as many looks each: a tenth of a millisecond, where the lock is held for some microseconds */
+#define LOCK_TRIES \
+	256 /* of as many looks each: a tenth of a millisecond, where the lock is held for some microseconds */
 
 /* Without a hello, and after it, all packets go the usual way. */
 enum stage {
@@ -126,7 +127,8 @@ __noinline int way_to_take(struct hello_set *set)
 		return 0;
 #pragma unroll
 	for (__u32 way = 0; way < HELLO_WAYS; way++)
-		best = lower_of(best, (set->waiting >> way & 1) << 20 | (__u16)(set->turn[way] - set->turns) << 4 | way);
+		best = lower_of(best,
+				(set->waiting >> way & 1) << 20 | (__u16)(set->turn[way] - set->turns) << 4 | way);
 	return best % HELLO_WAYS;
 }
 

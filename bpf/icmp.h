@@ -205,7 +205,7 @@ static __always_inline bool icmp_rewrite(hook_context *context, const struct pac
 	/* An error by a router on the way keeps its own source. */
 	bool outer = forward || same_address(packet->key.source, quote->key.source);
 	__u32 port_delta = checksum_port_delta(&quote->key, rewrite) +
- (forward && rewrite->scales ? quote_splice(context, quote->transport, rewrite->offset) : 0);
+			   (forward && rewrite->scales ? quote_splice(context, quote->transport, rewrite->offset) : 0);
 	__u32 both = rewrite->address_delta + port_delta;
 	/* In an IPv4 quote, address and header checksum cancel out. */
 	__u32 delta = port_delta + (v6 ? rewrite->address_delta : 0);

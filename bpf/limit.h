@@ -117,8 +117,8 @@ __noinline int limit_refuses_handshake(struct entry *entry)
 
 	if (!entry || !settings)
 		return REASON_NONE;
-	if (settings->flags & SETTINGS_LIMIT_SOURCES && settings->flags & SETTINGS_PROVEN_SOURCES && !entry->flow.scales &&
-	    !limit_source(entry, settings, LIMIT_TAKE))
+	if (settings->flags & SETTINGS_LIMIT_SOURCES && settings->flags & SETTINGS_PROVEN_SOURCES &&
+	    !entry->flow.scales && !limit_source(entry, settings, LIMIT_TAKE))
 		return REASON_SOURCE_LIMITED;
 	if (settings->flags & SETTINGS_LIMIT_TARGETS && settings->flags & SETTINGS_PROVEN_TARGETS &&
 	    !limit_target(entry->flow.target, settings, LIMIT_TAKE))

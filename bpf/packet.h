@@ -86,11 +86,11 @@ static __always_inline __u32 lesser(__u32 one, __u32 other)
 }
 
 /* The same with a constant, so that every verifier sees the bound: the compiler would compare a copy, or not at all. */
-#define at_most(number, most) \
-	({ \
-		__u64 bounded = (number); \
+#define at_most(number, most)                                                             \
+	({                                                                                \
+		__u64 bounded = (number);                                                 \
 		asm volatile("if %0 <= %1 goto +1; %0 = %1" : "+r"(bounded) : "i"(most)); \
-		bounded; \
+		bounded;                                                                  \
 	})
 
 static __always_inline bool same_address(const __be32 *left, const __be32 *right)

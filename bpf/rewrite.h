@@ -103,7 +103,8 @@ static __always_inline bool rewrite_packet(hook_context *context, const struct p
 	if (!ports)
 		return false;
 	rewrite_port(ports, destination, rewrite->port);
-	return hook_fix_checksum(context, packet, rewrite->address_delta, checksum_port_delta(&packet->key, rewrite) + spliced);
+	return hook_fix_checksum(context, packet, rewrite->address_delta,
+				 checksum_port_delta(&packet->key, rewrite) + spliced);
 }
 
 #endif

@@ -74,7 +74,8 @@ __noinline int part_sum(hook_context *context, __u32 from, __u32 length)
 	if (!room || bpf_skb_load_bytes(context, from, room->packet, part))
 		return 0;
 	__builtin_memset(room->packet + part, 0, sizeof(__u32));
-	return checksum_fold(bpf_csum_diff(NULL, 0, (__be32 *)room->packet, at_most((part + 3) & ~3, CHECKSUM_PART), 0));
+	return checksum_fold(
+		bpf_csum_diff(NULL, 0, (__be32 *)room->packet, at_most((part + 3) & ~3, CHECKSUM_PART), 0));
 }
 
 /* The sum of so many bytes of the packet, not folded. */
@@ -117,8 +118,8 @@ __noinline int arrival_note(hook_context *context, struct packet *packet, struct
 		arrival->tags[0] = context->vlan_proto | (__u32)bpf_htons(context->vlan_tci) << 16;
 	for (__u32 i = 0; i < VLAN_TAGS; i++)
 		if (ETH_HLEN + i * sizeof(struct vlan_header) < packet->network)
-			bpf_skb_load_bytes(context, 2 * ETH_ALEN + i * sizeof(struct vlan_header), &arrival->tags[i + 1],
-					   sizeof(struct vlan_header));
+			bpf_skb_load_bytes(context, 2 * ETH_ALEN + i * sizeof(struct vlan_header),
+					   &arrival->tags[i + 1], sizeof(struct vlan_header));
 	return 0;
 }
 
@@ -167,7 +168,8 @@ static __always_inline void syn_options_write(__be32 *words, const struct segmen
 
 	words[0] = bpf_htonl(OPTION_MSS << 24 | 4 << 16 | syn->mss);
 	words[1] = bpf_htonl(syn->sack ? nothing << 16 | OPTION_SACK_PERMITTED << 8 | 2 : nothing);
-	words[2] = bpf_htonl(syn->scale != NO_SCALE ? nothing << 24 | OPTION_SCALE << 16 | 3 << 8 | syn->scale : nothing);
+	words[2] =
+		bpf_htonl(syn->scale != NO_SCALE ? nothing << 24 | OPTION_SCALE << 16 | 3 << 8 | syn->scale : nothing);
 }
 
 /* All headers but for TCP's checksum; the offset of the data, or 0. back: to where the packet has come from. */

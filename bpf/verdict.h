@@ -7,7 +7,8 @@
 
 static __always_inline bool is_drop(int reason)
 {
-	return (reason >= REASON_NO_TARGET && reason <= REASON_PROTECTED) || (reason >= REASON_NO_ROOM && reason <= REASON_TARGET_SILENT);
+	return (reason >= REASON_NO_TARGET && reason <= REASON_PROTECTED) ||
+	       (reason >= REASON_NO_ROOM && reason <= REASON_TARGET_SILENT);
 }
 
 /* Drops or passes the packet, depending on the reason. */

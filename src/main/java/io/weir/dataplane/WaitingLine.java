@@ -31,7 +31,11 @@ final class WaitingLine {
          * Later fragments, until the first one of their datagram has come: {@code bpf/wait.h}. More rounds would find that sooner,
          * and cost more of a processor while none comes: one takes about 2 µs.
          */
-        FRAGMENTS(0, 20_000, BpfObjects.WAIT, "datagrams whose fragments arrive in another order than they were sent are lost"),
+        FRAGMENTS(
+                0,
+                20_000,
+                BpfObjects.WAIT,
+                "datagrams whose fragments arrive in another order than they were sent are lost"),
         /** The tick of {@code bpf/tick.h}. */
         TICK(2, 20, BpfObjects.TICK, "clients that say nothing get no target from a proxy with SNI routes");
 
@@ -83,9 +87,7 @@ final class WaitingLine {
             announce(pair.first());
         } catch (BpfException refused) {
             announce(0);
-            LOG.warn(
-                    "{}: {}", use.without,
-                    refused.getMessage());
+            LOG.warn("{}: {}", use.without, refused.getMessage());
         }
     }
 

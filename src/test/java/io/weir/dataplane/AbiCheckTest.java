@@ -163,6 +163,7 @@ class AbiCheckTest {
                         "struct route",
                         "enum reason",
                         "map routes",
+                        "map sni_routes",
                         "map more");
     }
 
@@ -172,6 +173,6 @@ class AbiCheckTest {
      */
     @Test
     void the_hash_is_that_of_the_layouts_in_force() {
-        assertThat(AbiCheck.hash()).isEqualTo("a313c808a11c");
+        assertThat(AbiCheck.hash()).isEqualTo("658e2a8119ff");
     }
 }

@@ -350,7 +350,9 @@ class ClusterLabTest {
         visits.forEach(lab::closes);
         Await.until(
                 "the other holds them ready",
-                () -> shadows(2) >= visits.size() && shadows(2) == get(1, "cluster/status").at("/sync/own").asLong());
+                () -> shadows(2) >= visits.size()
+                        && shadows(2)
+                                == get(1, "cluster/status").at("/sync/own").asLong());
 
         running.getFirst().kill();
         for (Visit visit : visits) {

@@ -133,8 +133,11 @@ class PathMtuTest {
 
     private static Desired desired(XdpMode mode) {
         return new Desired(
-                List.of(echo("echo", Site.VIP_V4, SERVERS.v4(2)), echo("echo6", Site.VIP_V6, SERVERS.v6(2)),
- byName("https", Site.VIP_V4, SERVERS.v4(2)), byName("https6", Site.VIP_V6, SERVERS.v6(2))),
+                List.of(
+                        echo("echo", Site.VIP_V4, SERVERS.v4(2)),
+                        echo("echo6", Site.VIP_V6, SERVERS.v6(2)),
+                        byName("https", Site.VIP_V4, SERVERS.v4(2)),
+                        byName("https6", Site.VIP_V6, SERVERS.v6(2))),
                 Settings.DEFAULT.withXdpMode(mode));
     }
 
@@ -145,9 +148,11 @@ class PathMtuTest {
     }
 
     private static Proxy byName(String name, String vip, String server) {
-        Listen listen = new Listen(List.of("left"), SniSite.PORT, Optional.of(IpAddress.parse(vip)), Set.of(Protocol.TCP));
+        Listen listen =
+                new Listen(List.of("left"), SniSite.PORT, Optional.of(IpAddress.parse(vip)), Set.of(Protocol.TCP));
         Group group = new Group(List.of(Target.of(Endpoint.of(server, SniSite.EXACT_PORT))));
-        return new Proxy(name, listen, group, List.of(), List.of(new SniRoute("a.test", group, false)), false, Optional.empty());
+        return new Proxy(
+                name, listen, group, List.of(), List.of(new SniRoute("a.test", group, false)), false, Optional.empty());
     }
 
     @AfterParameterizedClassInvocation
@@ -191,7 +196,8 @@ class PathMtuTest {
                 visit.greet(Visit.hello("a.test", 1700));
                 visit.exchange(1);
             }
-            assertThat(pathMtu(server, vip.contains(":") ? CLIENTS.v6(1) : CLIENTS.v4(1))).isEqualTo(NARROW);
+            assertThat(pathMtu(server, vip.contains(":") ? CLIENTS.v6(1) : CLIENTS.v4(1)))
+                    .isEqualTo(NARROW);
         }
     }
 

@@ -101,7 +101,10 @@ class SniFaultTest {
                 try (Visit visit = sni.open(Site.VIP_V6)) {
                     assertThat(visit.greet(hello("exact.a.test", 0))).isEqualTo("exact");
                     visit.exchange(1);
-                    assertThat(sni.client.run("ss -Hti sport = :" + visit.socket().getLocalPort())).as(i == 0 ? "told by ICMP" : "offered no more").contains(" mss:1300 ");
+                    assertThat(sni.client.run(
+                                    "ss -Hti sport = :" + visit.socket().getLocalPort()))
+                            .as(i == 0 ? "told by ICMP" : "offered no more")
+                            .contains(" mss:1300 ");
                     sni.client.run("ip -6 route flush cache");
                 }
             }
@@ -116,7 +119,8 @@ class SniFaultTest {
         try (Visit established = sni.open(Site.VIP_V4)) {
             established.greet(HELLO);
             CompletableFuture<SynFlood.Sent> flood = CompletableFuture.supplyAsync(
-                    () -> SynFlood.run(sni.client, sni.site.balancer(), "front", Site.VIP_V4, SniSite.PORT, Duration.ofSeconds(2)),
+                    () -> SynFlood.run(
+                            sni.client, sni.site.balancer(), "front", Site.VIP_V4, SniSite.PORT, Duration.ofSeconds(2)),
                     Thread.ofPlatform()::start);
             int handshakes = 0;
             for (; !flood.isDone(); handshakes++) {
@@ -125,7 +129,9 @@ class SniFaultTest {
             }
             long answered = sni.weir.verdict("syn_answered") - handshakes;
             assertThat(answered).as("SYNs of the flood that have arrived").isGreaterThan(10_000);
-            Proof.say("a flood of %d SYNs, %d answered; all %d handshakes beside them succeeded", flood.get().syns(), answered, handshakes);
+            Proof.say(
+                    "a flood of %d SYNs, %d answered; all %d handshakes beside them succeeded",
+                    flood.get().syns(), answered, handshakes);
         }
     }
 
@@ -154,12 +160,14 @@ class SniFaultTest {
     }
 
     private static void drop(Host host, String hook, String packets) {
-        host.run("nft 'table inet loss { chain lose { type filter hook %s priority 0; %s counter drop; }; }'".formatted(hook, packets));
+        host.run("nft 'table inet loss { chain lose { type filter hook %s priority 0; %s counter drop; }; }'"
+                .formatted(hook, packets));
     }
 
     /** Waits until a packet was dropped, and lets the next ones pass. */
     private static void awaitLoss(Host host) {
-        Await.until("a packet is lost", () -> !host.run("nft list table inet loss").contains("packets 0 "));
+        Await.until(
+                "a packet is lost", () -> !host.run("nft list table inet loss").contains("packets 0 "));
         host.run("nft delete table inet loss");
     }
 }

@@ -77,7 +77,8 @@ final class SniSite implements AutoCloseable {
 
     /** A counter of a host's TCP, by its name in nstat. */
     static long counted(Host host, String name) {
-        return Long.parseLong(host.run("nstat -asz " + name + " | awk 'NR > 1 { print $2 }'").strip());
+        return Long.parseLong(
+                host.run("nstat -asz " + name + " | awk 'NR > 1 { print $2 }'").strip());
     }
 
     @Override

@@ -58,7 +58,10 @@ class SniTest {
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
     void handshakes_over_ten_names_each_reach_their_own_server_which_sees_the_client(String vip) {
-        List<String> answers = curl(vip, "-Z --parallel-max 8 --parallel-immediate --http1.1 -H 'Connection: close'", "t[0-9].example.com/[1-20]")
+        List<String> answers = curl(
+                        vip,
+                        "-Z --parallel-max 8 --parallel-immediate --http1.1 -H 'Connection: close'",
+                        "t[0-9].example.com/[1-20]")
                 .lines()
                 .toList();
         String client = vip.contains(":") ? Site.CLIENT_V6 : Site.CLIENT_V4;
@@ -78,8 +81,13 @@ class SniTest {
     void openssl_resumes_its_session(String version) {
         // OpenSSL has the hybrid group from 3.5 on, and then offers it unasked: its hello takes two segments.
         for (String name : List.of("t0", "t9")) {
-            String ask = "printf 'GET / HTTP/1.0\\r\\n\\r\\n' | timeout 30 openssl s_client -ign_eof -connect %s:443 -tls%s -servername %s.example.com -sess_%%s %s 2>&1"
-                    .formatted(Site.VIP_V4, version.replace('.', '_'), name, sni.site.lab().file("session"));
+            String ask =
+                    "printf 'GET / HTTP/1.0\\r\\n\\r\\n' | timeout 30 openssl s_client -ign_eof -connect %s:443 -tls%s -servername %s.example.com -sess_%%s %s 2>&1"
+                            .formatted(
+                                    Site.VIP_V4,
+                                    version.replace('.', '_'),
+                                    name,
+                                    sni.site.lab().file("session"));
             String answer = name + " " + name + ".example.com";
             assertThat(sni.client.run(ask.formatted("out"))).contains("New, TLSv" + version, answer);
             assertThat(sni.client.run(ask.formatted("in"))).contains("Reused, TLSv" + version, "\n" + name + " ");
@@ -93,19 +101,24 @@ class SniTest {
         assertThat(sni.reached(vip, hello("other.a.test", 0))).isEqualTo("any");
         assertThat(sni.reached(vip, hello("two.labels.a.test", 0))).isEqualTo("default");
         assertThat(sni.reached(vip, hello("a.test", 0))).isEqualTo("default");
-        assertThat(sni.reached(vip, "SSH-2.0-lab\r\n".getBytes(StandardCharsets.US_ASCII))).isEqualTo("default");
+        assertThat(sni.reached(vip, "SSH-2.0-lab\r\n".getBytes(StandardCharsets.US_ASCII)))
+                .isEqualTo("default");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
     void a_client_that_waits_for_an_acknowledgment_before_it_sends_the_name_gets_one(String vip) throws Exception {
-        assertThat(sni.reached(vip, hello("exact.a.test", 16_300))).as("more than its first window").isEqualTo("exact");
+        assertThat(sni.reached(vip, hello("exact.a.test", 16_300)))
+                .as("more than its first window")
+                .isEqualTo("exact");
         byte[] hello = hello("exact.a.test", 0);
         for (int cut = 1; cut < hello.length; cut++) {
             try (Visit visit = sni.open(vip)) {
                 visit.send(Arrays.copyOf(hello, cut));
                 visit.send(Arrays.copyOfRange(hello, cut, hello.length));
-                assertThat(visit.tenant(hello)).as("Nagle's algorithm, cut at %d", cut).isEqualTo("exact");
+                assertThat(visit.tenant(hello))
+                        .as("Nagle's algorithm, cut at %d", cut)
+                        .isEqualTo("exact");
             }
         }
     }
@@ -116,8 +129,9 @@ class SniTest {
         for (int padding : List.of(0, 3000)) {
             assertThat(sni.reached(vip, hello("local.test", padding))).isEqualTo("local");
             if (mode != XdpMode.NATIVE) { // which lo cannot run
- assertThat(Visit.reached(sni.site.balancer(), vip, SniSite.PORT, hello("exact.a.test", padding))).isEqualTo("exact");
-}
+                assertThat(Visit.reached(sni.site.balancer(), vip, SniSite.PORT, hello("exact.a.test", padding)))
+                        .isEqualTo("exact");
+            }
         }
     }
 
@@ -166,14 +180,21 @@ class SniTest {
             ends.forEach(end -> end.run("nft delete table netdev bad; ip link del slow"));
         }
         disordered = counted(sni.client, "TcpExtTCPOFOQueue") - disordered;
-        assertThat(disordered).as("segments that the client has told of by SACK").isPositive();
-        assertThat(counted(sni.server, "TcpExtTCPSACKDiscard")).as("SACK blocks that made no sense").isZero();
+        assertThat(disordered)
+                .as("segments that the client has told of by SACK")
+                .isPositive();
+        assertThat(counted(sni.server, "TcpExtTCPSACKDiscard"))
+                .as("SACK blocks that made no sense")
+                .isZero();
         ends.forEach(end -> assertThat(counted(end, "TcpInCsumErrors")).isZero());
-        Proof.say("%s: %d MB each way through %s, every byte compared; %d segments came out of order", mode, megabytes, vip, disordered);
+        Proof.say(
+                "%s: %d MB each way through %s, every byte compared; %d segments came out of order",
+                mode, megabytes, vip, disordered);
     }
 
     private static String curl(String vip, String options, String place) {
-        return sni.client.run("curl --no-progress-meter -m 30 --noproxy '*' --cacert %s --capath %s --connect-to '::%s:' %s 'https://%s'"
-                .formatted(pem, pem.getParent(), vip.contains(":") ? "[" + vip + "]" : vip, options, place));
+        return sni.client.run(
+                "curl --no-progress-meter -m 30 --noproxy '*' --cacert %s --capath %s --connect-to '::%s:' %s 'https://%s'"
+                        .formatted(pem, pem.getParent(), vip.contains(":") ? "[" + vip + "]" : vip, options, place));
     }
 }
