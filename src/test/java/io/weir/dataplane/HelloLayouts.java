@@ -5,6 +5,7 @@ public final class HelloLayouts {
 
     public static final Layout HELLO = Layout.of("hello");
     public static final Layout SET = Layout.of("hello_set");
+    public static final Layout STATE = Layout.of("hello_state");
 
     private HelloLayouts() {}
 }

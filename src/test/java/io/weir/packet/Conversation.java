@@ -11,6 +11,7 @@ import io.weir.model.IpAddress.Family;
 import io.weir.packet.Transport.Tcp;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -217,13 +218,16 @@ final class Conversation {
     }
 
     /** The segment of a frame, which must have these ends and a right checksum. */
-    private Tcp checked(byte[] frame, Role from, Role to) {
+    private Tcp checked(byte[] sent, Role from, Role to) {
+        byte[] frame = Tcp.withUsualZero(sent);
         Tcp segment = Tcp.in(frame);
         Transport right = segment.from(from == CLIENT ? port : from.port()).to(to == CLIENT ? port : to.port());
         byte[] expected = Packet.between(family, from, to, right).frame();
         int addresses = family == Family.V4 ? 26 : 22;
         if (!Arrays.equals(frame, addresses, frame.length, expected, addresses, expected.length)) {
-            throw new AssertionError("no sound segment from " + from + " to " + to + ": " + Dissector.text(frame));
+            assertThat(HexFormat.of().formatHex(frame, addresses, frame.length))
+                    .as("from %s to %s at %s: %s", from, to, hook, Dissector.text(frame))
+                    .isEqualTo(HexFormat.of().formatHex(expected, addresses, expected.length));
         }
         return segment;
     }

@@ -67,6 +67,12 @@ final class Hellos {
         this.tables = tables;
         this.objects = objects;
         this.tap = tap;
+        BpfMap map = objects.map(MapShape.HELLO_STATE);
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment state = map.element(arena);
+            HelloLayouts.STATE.field("key").set(state, 0, 0x5eed); // so that a run can be repeated
+            map.update(Installation.number(0, arena), state);
+        }
         DelayedBinding.start(objects);
     }
 

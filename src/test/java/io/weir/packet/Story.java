@@ -149,6 +149,10 @@ public final class Story {
     public Step at(Hook where, Side side, byte[] frame, int segment) {
         finish();
         DataPath.Outcome outcome = path.run(where, side, frame, segment);
+        if (binds) { // cookies change with the time, so that any checksum may turn up
+            byte[] usual = Transport.Tcp.withUsualZero(outcome.frame());
+            outcome = new DataPath.Outcome(outcome.verdict(), usual, outcome.changed());
+        }
         if (where == hook) {
             seen.addAll(outcome.changed().reasons().keySet());
         }

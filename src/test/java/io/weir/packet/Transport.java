@@ -75,6 +75,17 @@ public sealed interface Transport {
                     Arrays.copyOfRange(frame, data, frame.length));
         }
 
+        /** The frame with a checksum of 0 in its usual form. XDP writes the other one, which is as right (RFC 1624 section 5). */
+        static byte[] withUsualZero(byte[] frame) {
+            boolean v4 = frame[14] >> 4 == 4;
+            int at = v4 ? 50 : 70;
+            ByteBuffer bytes = ByteBuffer.wrap(frame.clone());
+            if (frame[v4 ? 23 : 20] == TCP && at + 2 <= frame.length && bytes.getShort(at) == -1) {
+                bytes.putShort(at, (short) 0);
+            }
+            return bytes.array();
+        }
+
         boolean has(int flag) {
             return (flags & flag) != 0;
         }
