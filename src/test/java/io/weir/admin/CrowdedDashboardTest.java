@@ -124,8 +124,10 @@ class CrowdedDashboardTest {
         browser.hasten(HASTE);
         browser.look(1440, 900, false);
         openPage();
-        browser.await(
-                "its graphs are half full", "document.querySelector('.tile .line').getAttribute('d').length > 300");
+        // In steps: how long the whole takes depends on how fast this machine draws.
+        for (int length = 100; length <= 300; length += 100) {
+            browser.await("its graphs grow", "document.querySelector('.tile .line').getAttribute('d').length > " + length);
+        }
         browser.keep("thousand");
         browser.look(1440, 900, true);
         browser.keep("thousand-dark");

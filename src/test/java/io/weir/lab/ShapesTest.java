@@ -45,6 +45,7 @@ class ShapesTest {
         echo = Echo.serve(site.serverHost(1), BULK_MEGABYTES);
         weir = new Weir(site.balancer(), "weir");
         weir.run(site.withEcho(site.desired(Settings.DEFAULT.withXdpMode(mode), 50, 50)));
+        assertThat(weir.attachedAs("front")).isEqualToIgnoringCase(mode.name());
     }
 
     @AfterParameterizedClassInvocation
@@ -55,7 +56,6 @@ class ShapesTest {
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
     void small_exchanges_reach_both_servers(String vip) {
-        assertThat(weir.attachedAs("front")).isEqualToIgnoringCase(mode.name());
         assertThat(Crowd.ask(FEW, () -> Conversation.tcp(site.client(), vip, Site.PORT))
                         .keySet())
                 .containsExactly("web1", "web2");
@@ -68,7 +68,6 @@ class ShapesTest {
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
     void fragments_of_large_datagrams_stay_together_both_ways(String vip) {
         String eightKilobytes = "x".repeat(8192);
-        long unknown = weir.verdict("fragment_unknown");
         Crowd.repeat(FEW, () -> {
             try (Conversation conversation = Conversation.udp(site.client(), vip, Site.PORT)) {
                 String first = conversation.ask(eightKilobytes);
@@ -76,7 +75,7 @@ class ShapesTest {
                 return first;
             }
         });
-        assertThat(weir.verdict("fragment_unknown")).isEqualTo(unknown);
+        assertThat(weir.verdict("fragment_unknown")).isZero();
         Proof.say("%s %s: %d datagrams of 8 KB in fragments, and their answers, through %s", shape, mode, 2 * FEW, vip);
     }
 
