@@ -6,12 +6,14 @@ import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Event.Command;
 import io.weir.engine.facts.Event.Fact;
 import io.weir.engine.image.ActiveFlows;
+import io.weir.model.ControlPlane;
 import io.weir.model.Desired;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
 import io.weir.model.Settings;
 import io.weir.policy.Decision;
 import io.weir.testing.MemoryDataplane;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -65,6 +67,22 @@ final class Rig {
         Map<Integer, Tally> result = new HashMap<>(tallies);
         result.keySet().retainAll(targets);
         return result;
+    }
+
+    static ControlPlane leastConnections(ControlPlane control) {
+        return new ControlPlane(
+                control.health(),
+                control.drains(),
+                new ControlPlane.LoadBalancing(
+                        ControlPlane.Algorithm.LEAST_CONNECTIONS, true, Duration.ofSeconds(1)),
+                control.rateLimits(),
+                control.metrics(),
+                control.adminApi(),
+                control.accessLog(),
+                control.dnsCache(),
+                control.circuitBreaker(),
+                control.cluster(),
+                control.vrrpNotifyFifo());
     }
 
     /** Starts a new engine on the same data path. It knows nothing at first. */

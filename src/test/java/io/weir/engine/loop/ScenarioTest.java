@@ -238,7 +238,7 @@ class ScenarioTest {
                     case "tc" -> settings.withXdpMode(Settings.XdpMode.TC);
                     case "stats" -> settings.withStatsEnabled(true);
                     case "breakers" -> settings.withControl(breakers(settings.control()));
-                    case "least-connections" -> settings.withControl(leastConnections(settings.control()));
+                    case "least-connections" -> settings.withControl(Rig.leastConnections(settings.control()));
                     default -> settings.withReplyInterfaces(Optional.of(List.of(word.split(","))));
                 };
             }
@@ -264,22 +264,6 @@ class ScenarioTest {
                             usual.resetTimeout(),
                             usual.minRequests(),
                             usual.window())),
-                    control.cluster(),
-                    control.vrrpNotifyFifo());
-        }
-
-        private static ControlPlane leastConnections(ControlPlane control) {
-            return new ControlPlane(
-                    control.health(),
-                    control.drains(),
-                    new ControlPlane.LoadBalancing(
-                            ControlPlane.Algorithm.LEAST_CONNECTIONS, true, Duration.ofSeconds(1)),
-                    control.rateLimits(),
-                    control.metrics(),
-                    control.adminApi(),
-                    control.accessLog(),
-                    control.dnsCache(),
-                    control.circuitBreaker(),
                     control.cluster(),
                     control.vrrpNotifyFifo());
         }

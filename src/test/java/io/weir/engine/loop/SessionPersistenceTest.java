@@ -2,6 +2,7 @@ package io.weir.engine.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.engine.Tally;
 import io.weir.engine.facts.Event;
 import io.weir.engine.image.Image.GroupKey;
 import io.weir.engine.image.Image.Slots;
@@ -10,6 +11,7 @@ import io.weir.model.Endpoint;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
+import io.weir.model.SourceRoute;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -42,8 +44,7 @@ class SessionPersistenceTest {
         rig.apply(
                 HTTP,
                 "ssh: eth0 22 -> 10.0.0.9:22; 10.0.0.0/8 persistent -> 10.0.0.1:22*50 10.0.0.2:22*30 10.0.0.3:22*20");
-        int group = rig.dataplane.routes.values().iterator().next().group();
-        assertThat(hosts(group, Family.V4)).isEqualTo(hosts(80));
+        assertThat(hostsOfRoute()).isEqualTo(hosts(80));
     }
 
     @Test
@@ -61,6 +62,27 @@ class SessionPersistenceTest {
         assertThat(hosts(443)).isNotEqualTo(hosts(80));
         apply(https);
         assertThat(hosts(443)).isEqualTo(hosts(80));
+    }
+
+    @Test
+    void least_connections_moves_no_client_of_a_persistent_route_that_shares_the_default_group() {
+        Proxy web = ProxyText.proxy("web: eth0 80 tcp -> 10.0.0.1:80*50 10.0.0.2:80*50");
+        SourceRoute route = new SourceRoute(ProxyText.source("192.168.0.0/16"), web.defaultGroup(), true);
+        Settings settings = Settings.DEFAULT.withControl(Rig.leastConnections(Settings.DEFAULT.control()));
+        rig.submit(new Event.Apply(new Desired(List.of(web.withSourceRoutes(List.of(route))), settings)));
+        List<String> ofDefault = hosts(80);
+        List<String> ofRoute = hostsOfRoute();
+
+        rig.tallies.put(1, new Tally(100, 0, 0, 0, 0, 0));
+        rig.tallies.put(2, new Tally(10, 0, 0, 0, 0, 0));
+        rig.pass(1000);
+
+        assertThat(hosts(80)).isNotEqualTo(ofDefault);
+        assertThat(hostsOfRoute()).isEqualTo(ofRoute);
+    }
+
+    private List<String> hostsOfRoute() {
+        return hosts(rig.dataplane.routes.values().iterator().next().group(), Family.V4);
     }
 
     private void apply(Proxy proxy) {
