@@ -11,7 +11,9 @@ import io.weir.engine.facts.Event.HealthChanged.Checked;
 import io.weir.engine.facts.Event.StartDrain;
 import io.weir.model.AdminApi;
 import io.weir.model.Endpoint;
+import io.weir.model.Group;
 import io.weir.model.ProxyTarget;
+import io.weir.model.SniRoute;
 import io.weir.policy.HealthTrack.Status;
 import io.weir.testing.Browser;
 import io.weir.testing.BrowserTest;
@@ -119,6 +121,17 @@ class DashboardTest {
         assertThat(browser.text("#event-list")).contains("health unhealthy", "10.0.0.1:8080 in web");
         assertThat(browser.text("#verdict-table")).contains("no_target", "dropped");
         assertThat(browser.complaints()).isEmpty();
+    }
+
+    @Test
+    void a_failing_target_that_two_routes_have_is_one_target() {
+        Group shared = rig.operations.status().proxies().getFirst().proxy().defaultGroup();
+        rig.operations.sniRoutes("web").add(new SniRoute("api.example.com", shared, false));
+        fails("10.0.0.1:8080", "connection refused");
+        openPage();
+        browser.await("the failure is told", "document.querySelector('#problems').innerText.includes('refused')");
+        assertThat(browser.text("#target-table")).contains("web, server name api.example.com");
+        assertThat(browser.text("#problems")).contains("1 thing wrong", "10.0.0.1:8080 in web: unhealthy");
     }
 
     @Test
