@@ -143,7 +143,7 @@ public final class LoadBalancer implements Operations {
      * Starts a load balancer on this host. If a data path already forwards here, it continues, and only the differences
      * are changed. If the start fails, this host is left as it was before.
      *
-     * @throws ConfigException if the configuration needs a feature that this version lacks, or is not safe
+     * @throws ConfigException if the configuration is not safe, or the data path has no room for it
      * @throws IllegalStateException if another load balancer uses the same pin path, in this or another process
      * @throws DataplaneException if the kernel, the pin path or the interfaces do not allow it, or if no listener's
      *     interface can be attached

@@ -71,7 +71,7 @@ final class RunOptions {
     /**
      * Builds the request.
      *
-     * @throws CommandFailure if the options or the file are invalid, or need a feature that this version lacks
+     * @throws CommandFailure if the options or the file are invalid, or no node may run them
      */
     RunRequest request(CommandServices services) {
         Optional<Path> file =

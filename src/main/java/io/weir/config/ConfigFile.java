@@ -187,7 +187,7 @@ public final class ConfigFile {
     }
 
     /**
-     * The configuration, if a node of this version can run it.
+     * The configuration, if a node can run it.
      *
      * @throws ConfigException with each setting that is not safe, or for which the data path has no room
      */

@@ -108,7 +108,7 @@ final class WaitingLine {
                 .toList();
     }
 
-    /** Also sets the number of waiting fragments to 0. */
+    /** Tells the data path of the interface. For fragments, also sets the number of those that wait to 0. */
     private void announce(int interfaceIndex) {
         first = interfaceIndex;
         if (use == Use.TICK) {

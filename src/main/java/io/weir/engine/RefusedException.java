@@ -27,7 +27,7 @@ public final class RefusedException extends RuntimeException {
         INVALID_GROUP,
         /** A route that no client can match. */
         INVALID_ROUTE,
-        /** A key whose feature this version does not have. */
+        /** An operation that this implementation does not have. */
         UNSUPPORTED,
         /** No address is known for a host name. */
         UNRESOLVED_NAME,

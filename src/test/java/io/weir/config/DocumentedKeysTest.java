@@ -47,7 +47,7 @@ final class DocumentedKeysTest {
 
     private static Row row(String line) {
         String[] cells = line.substring(2, line.length() - 2).split(" \\| ", -1);
-        return new Row(cells[0].replace(" **later**", "").replace("`", ""), cells[1], cells[2]);
+        return new Row(cells[0].replace("`", ""), cells[1], cells[2]);
     }
 
     private static boolean says(Row found, Row declared) {
