@@ -73,8 +73,7 @@ final class Rig {
         return new ControlPlane(
                 control.health(),
                 control.drains(),
-                new ControlPlane.LoadBalancing(
-                        ControlPlane.Algorithm.LEAST_CONNECTIONS, true, Duration.ofSeconds(1)),
+                new ControlPlane.LoadBalancing(ControlPlane.Algorithm.LEAST_CONNECTIONS, true, Duration.ofSeconds(1)),
                 control.rateLimits(),
                 control.metrics(),
                 control.adminApi(),
