@@ -66,19 +66,24 @@ class SessionPersistenceTest {
 
     @Test
     void least_connections_moves_no_client_of_a_persistent_route_that_shares_the_default_group() {
-        Proxy web = ProxyText.proxy("web: eth0 80 tcp -> 10.0.0.1:80*50 10.0.0.2:80*50");
-        SourceRoute route = new SourceRoute(ProxyText.source("192.168.0.0/16"), web.defaultGroup(), true);
-        Settings settings = Settings.DEFAULT.withControl(Rig.leastConnections(Settings.DEFAULT.control()));
-        rig.submit(new Event.Apply(new Desired(List.of(web.withSourceRoutes(List.of(route))), settings)));
+        applySharedGroup();
         List<String> ofDefault = hosts(80);
         List<String> ofRoute = hostsOfRoute();
 
         rig.tallies.put(1, new Tally(100, 0, 0, 0, 0, 0));
         rig.tallies.put(2, new Tally(10, 0, 0, 0, 0, 0));
         rig.pass(1000);
+        applySharedGroup(); // plans both in one change
 
         assertThat(hosts(80)).isNotEqualTo(ofDefault);
         assertThat(hostsOfRoute()).isEqualTo(ofRoute);
+    }
+
+    private void applySharedGroup() {
+        Proxy web = ProxyText.proxy("web: eth0 80 tcp -> 10.0.0.1:80*50 10.0.0.2:80*50");
+        SourceRoute route = new SourceRoute(ProxyText.source("192.168.0.0/16"), web.defaultGroup(), true);
+        Settings settings = Settings.DEFAULT.withControl(Rig.leastConnections(Settings.DEFAULT.control()));
+        rig.submit(new Event.Apply(new Desired(List.of(web.withSourceRoutes(List.of(route))), settings)));
     }
 
     private List<String> hostsOfRoute() {
