@@ -62,7 +62,7 @@ static __always_inline void hello_back_off(struct hello *hello, __u32 first, con
 
 static __always_inline struct least_mss *least_mss_of(__u32 proxy, __u8 family)
 {
-	__u32 index = proxy * 2 + (family == FAMILY_V6);
+	__u32 index = (proxy * 2 + (family == FAMILY_V6)) % WEIR_GROUPS;
 
 	return bpf_map_lookup_elem(&least_mss, &index);
 }

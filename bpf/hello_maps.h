@@ -25,7 +25,7 @@ struct {
 	__type(value, struct hello);
 } hellos SEC(".maps");
 
-/* By proxy * 2 + (IPv6 ? 1 : 0). */
+/* By proxy * 2 + (IPv6 ? 1 : 0), all around: two that share one offer the lesser size. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, WEIR_GROUPS);

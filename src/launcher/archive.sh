@@ -10,8 +10,8 @@ can_run_node() { ((EUID == 0)) && [[ $(stat -f -c %T /sys/fs/bpf 2>/dev/null) ==
 # only checks a file.
 record_classes() {
     local TRAINING NODE='' PINS=/sys/fs/bpf/weir-training-$$ status=1
-    # The reload comes by SIGHUP, which nohup leaves ignored.
-    local TRAINED=(env --default-signal=HUP "$1/bin/java" "${JVM_OPTIONS[@]}" -cp "$2")
+    # The reload comes by SIGHUP, which nohup leaves ignored. Ctrl-C must also end a node in the background.
+    local TRAINED=(env --default-signal=HUP --default-signal=INT "$1/bin/java" "${JVM_OPTIONS[@]}" -cp "$2")
     TRAINING=$(mktemp -d) || return 1 # the tree may be another user's, and no place for a keyring
     : >"$TARGET/training.log"
     write_training
@@ -45,14 +45,14 @@ record_verb() {
         >>"$TARGET/training.log" 2>&1
 }
 
-# The life of a node, in a network namespace that nobody sees.
+# The life of a node, in a network namespace that nobody sees. It does not hold the lock of the build (9).
 record_node() {
     local status=0
     unshare --net sh -ec 'ip link add front type veth peer name back
         ip address add 192.0.2.80/24 dev front; ip address add 10.0.0.254/24 dev front
         ip link set lo up; ip link set front up; ip link set back up
         exec "$@"' - "${TRAINED[@]}" -XX:DumpLoadedClassList="$TRAINING/run.classes" io.weir.Main run -c "$TRAINING/weir.edn" \
-        >>"$TARGET/training.log" 2>&1 &
+        >>"$TARGET/training.log" 2>&1 9>&- &
     NODE=$!
     await_trained_node && record_verb status && record_verb reload --pin-path "$PINS" || status=1
     kill -TERM "$NODE" 2>/dev/null || true

@@ -117,6 +117,7 @@ copy_surroundings() {
 archive_classes() {
     local path
     path=$(packaged_class_path "$1")
+    mount_bpffs
     can_run_node || say "no node can run here, so that of the package will start slower: that takes root, and a BPF file system"
     record_classes "$1/$HOME_OF_PACKAGE/runtime" "$path" || die "the package's program does not run: $TARGET/training.log has its words"
     keep_steady_classes "$TARGET/archive.classes"

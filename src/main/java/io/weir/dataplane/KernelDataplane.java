@@ -254,6 +254,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
         if (bindsLate) {
             return;
         }
+        loaded.objects().expect(BpfObjects.TICK);
         DelayedBinding.start(loaded.objects());
         new PinDirectory(settings.pinPath()).sets().add(loaded.objects().maps());
         tick.open();

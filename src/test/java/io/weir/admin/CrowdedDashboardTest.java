@@ -126,7 +126,8 @@ class CrowdedDashboardTest {
         openPage();
         // In steps: how long the whole takes depends on how fast this machine draws.
         for (int length = 100; length <= 300; length += 100) {
-            browser.await("its graphs grow", "document.querySelector('.tile .line').getAttribute('d').length > " + length);
+            browser.await(
+                    "its graphs grow", "document.querySelector('.tile .line').getAttribute('d').length > " + length);
         }
         browser.keep("thousand");
         browser.look(1440, 900, true);

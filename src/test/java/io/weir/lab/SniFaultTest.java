@@ -123,11 +123,12 @@ class SniFaultTest {
                             sni.client, sni.site.balancer(), "front", Site.VIP_V4, SniSite.PORT, Duration.ofSeconds(2)),
                     Thread.ofPlatform()::start);
             int handshakes = 0;
-            for (; !flood.isDone(); handshakes++) {
+            for (; handshakes == 0 || !flood.isDone(); handshakes++) {
                 established.exchange();
                 assertThat(sni.reached(Site.VIP_V4, HELLO)).isEqualTo("exact");
             }
             long answered = sni.weir.verdict("syn_answered") - handshakes;
+            // A flood is at least one batch, however slow the machine. These are more than there are places for hellos.
             assertThat(answered).as("SYNs of the flood that have arrived").isGreaterThan(10_000);
             Proof.say(
                     "a flood of %d SYNs, %d answered; all %d handshakes beside them succeeded",
