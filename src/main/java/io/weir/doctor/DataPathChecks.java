@@ -7,6 +7,7 @@ import static io.weir.cli.Finding.warning;
 import io.weir.cli.Finding;
 import io.weir.dataplane.PinnedDataplane;
 import io.weir.dataplane.Reason;
+import io.weir.engine.image.Image;
 import io.weir.host.PinLock;
 import io.weir.libbpf.Interfaces;
 import io.weir.libbpf.NetworkLink;
@@ -22,7 +23,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /** The pinned data path: where it is attached, to which drivers, and what it has run into. */
 public final class DataPathChecks {
@@ -42,15 +45,18 @@ public final class DataPathChecks {
         Path pinPath = desired.settings().pinPath();
         try (PinnedDataplane pinned = PinnedDataplane.open(pinPath).orElse(null)) {
             Map<String, XdpMode> modes = new LinkedHashMap<>();
+            List<Finding> findings = new ArrayList<>();
             if (pinned != null) {
-                pinned.read().hooks().forEach((name, hook) -> modes.put(name, hook.mode()));
+                Image image = pinned.read();
+                image.hooks().forEach((name, hook) -> modes.put(name, hook.mode()));
+                findings.addAll(unserved(image));
             }
             if (pinned == null || modes.isEmpty()) {
                 return List.of(
                         problem(
                                 "no data path is attached: start weir (systemctl start weir); if it ends again, 'journalctl -u weir' says why"));
             }
-            List<Finding> findings = new ArrayList<>(interfaces(desired, modes));
+            findings.addAll(interfaces(desired, modes));
             obstacles.apply(modes.keySet()).forEach(line -> findings.add(problem(line)));
             findings.addAll(counts(
                     Objects.requireNonNull(pinned.counters().tables().get("flows")),
@@ -60,6 +66,31 @@ public final class DataPathChecks {
             }
             return findings;
         }
+    }
+
+    /** Listeners and routes without a target. Their backends may well answer, and be drained or cut off. */
+    static List<Finding> unserved(Image image) {
+        Set<Integer> served =
+                image.groups().keySet().stream().map(Image.GroupKey::group).collect(Collectors.toSet());
+        Set<String> names = new TreeSet<>();
+        image.services().forEach((key, service) -> {
+            if (!served.contains(service.group())) {
+                names.add("the listener on "
+                        + key.address().map(vip -> vip.beforePort()).orElse("*") + ":" + key.port());
+            }
+        });
+        image.routes().forEach((match, route) -> {
+            if (!served.contains(route.group())) {
+                names.add("the route of "
+                        + switch (match) {
+                            case Image.SniKey sni -> sni.name();
+                            case Image.RouteKey source -> source.source().toString();
+                        });
+            }
+        });
+        return names.stream()
+                .map(name -> problem(name + " has no target that takes connections: 'weir status' says why"))
+                .toList();
     }
 
     private static List<Finding> interfaces(Desired desired, Map<String, XdpMode> modes) {
@@ -73,6 +104,9 @@ public final class DataPathChecks {
             XdpMode mode = modes.get(link.name());
             if (mode != null) {
                 findings.add(card(link, mode, Interfaces.driver(link.name()), Interfaces.mergesSegments(link.name())));
+            } else if (link.name().matches("weir-[0-9a-f]{8}-[0-3]") && !link.isUp()) {
+                findings.add(warning("early fragments or silent clients wait in vain while Weir's interface "
+                        + link.name() + " is down: ip link set " + link.name() + " up"));
             }
         }
         return findings;

@@ -63,6 +63,8 @@ class DoctorLabTest {
             lb.run("""
                     ip address add 10.0.0.80/32 dev eth0
                     sysctl -qw net.ipv4.conf.eth0.forwarding=0
+                    curl -fsS --noproxy '*' --json '{"target": "10.0.0.1:80"}' http://127.0.0.1:8081/api/v1/drains
+                    ip link set $(ip -br link | grep -o '^weir-[0-9a-f]*-2') down
                     nft 'add table inet f; add chain inet f in { type filter hook input priority 0; policy drop; }'
                     nft 'add rule inet f in iifname lo accept; add rule inet f in ct state established accept'
                     """);
@@ -79,6 +81,9 @@ class DoctorLabTest {
                             "the VIP 10.0.0.81 of web is missing in " + lab.file("keepalived.conf"),
                             "through this host, which is the backup",
                             "switched forwarding off",
+                            "the listener on 10.0.0.80:80 has no target",
+                            "the route of a.test has no target",
+                            "-2 is down",
                             "drops VRRP adverts",
                             "drops the calls of peers");
         }
@@ -87,9 +92,10 @@ class DoctorLabTest {
     private static String configuration(Lab lab, Weir weir, String vip, String seeds) {
         return """
                 {:proxies [{:name "web" :listen {:interfaces ["eth0" "eth1"] :address "%s" :port 80}
-                            :default-target {:ip "10.0.0.1" :port 80}}]
+                            :default-target {:ip "10.0.0.1" :port 80}
+                            :sni-routes [{:sni-hostname "a.test" :target {:ip "10.0.0.1" :port 80}}]}]
                  :settings {:pin-path "%s" :max-connections 1000 :vrrp-notify-fifo "%s"
-                            :metrics {:enabled true :port 9090}
+                            :admin-api {:enabled true} :metrics {:enabled true :port 9090}
                             :cluster {:enabled true :node-id "lb" :seeds [%s] :keyring-file "%s"}}}
                 """.formatted(vip, weir.pins(), lab.file("vrrp"), seeds, lab.file("keyring"));
     }

@@ -105,7 +105,9 @@ final class Refusals {
                         Reason.DUPLICATE_ROUTE,
                         proxy + " has two routes for " + taken.source().text());
             case Contradiction.SniNameTaken taken ->
-                new RefusedException(Reason.DUPLICATE_ROUTE, proxy + " has two routes for " + taken.hostname());
+                new RefusedException(
+                        Reason.DUPLICATE_ROUTE,
+                        proxy + " would have two routes for " + taken.hostname() + "; replace the first, or remove it");
             case Contradiction.WrongSum wrong ->
                 new RefusedException(
                         Reason.INVALID_GROUP, proxy + ": the weights of a group sum to 100, not " + wrong.sum());
