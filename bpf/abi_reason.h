@@ -9,7 +9,7 @@
  * Why a packet was not plainly forwarded. Each reason has one verdict, named in its comment; a counter
  * stands at the index of the reason. "passed rewritten" means: translated, then given to the kernel,
  * which does what a router does (ARP, ICMP, options, fragmentation) and sends it on. Those that are
- * dropped stand side by side: is_drop() asks for the range.
+ * dropped stand in two ranges, which is_drop() asks for. "taken" means: it has ended here, see bind.h.
  */
 enum reason {
 	REASON_NONE = 0,		/* plain forwarding, not counted here */

@@ -69,6 +69,7 @@ struct {
 	__type(value, __u32);
 } hello_program SEC(".maps");
 
+/* Writer: the node for the secret and the interface, the data path for the rest. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, 1);
