@@ -107,7 +107,8 @@ __noinline int bucket_offer(struct entry *entry, __u32 number)
 		return NOWHERE;
 	spot = entry_spot(entry, settings);
 	changes = *(const volatile __u8 *)&bucket->changes;
-	way = bucket_room(bucket, &spot, entry->flow.family);
+	barrier(); /* the count is read before the ways, see bucket_put() */
+	way = bucket_room(after(changes, bucket), &spot, entry->flow.family);
 	if (way < 0) {
 		bucket->spilled = 1;
 		return NOWHERE;
@@ -167,14 +168,16 @@ static __always_inline void bucket_clear(struct flow_bucket *bucket, __u32 way)
 	}
 }
 
-/* Puts a record into a way that is free. Its first word comes last, with all that was written before it. */
+/*
+ * Puts a record into a way that is free. Its first word comes after all the rest of it. The change is counted only then: a CPU that saw
+ * the new count and the way still free would put its own record over this one.
+ */
 static __always_inline void bucket_put(struct flow_bucket *bucket, __u32 way, __u16 tag, const struct entry *entry)
 {
 	struct flow *flow = &bucket->flows[way];
 
 	__builtin_memcpy((void *)flow + sizeof(__u64), (const void *)&entry->flow + sizeof(__u64),
 			 sizeof(*flow) - sizeof(__u64));
-	bucket->changes++;
 	bucket->tag[way] = tag;
 	if (entry->flow.family == FAMILY_V6) {
 		__u64 second = pair_of(way) + 1;
@@ -184,6 +187,7 @@ static __always_inline void bucket_put(struct flow_bucket *bucket, __u32 way, __
 	}
 	bucket_turn(bucket, way, entry->flow.state);
 	__sync_lock_test_and_set((__u64 *)flow, flow_word(&entry->flow));
+	bucket->changes++;
 }
 
 /* The record in a way, copied; of IPv6 with its second line. */

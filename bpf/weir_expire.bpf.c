@@ -57,12 +57,12 @@ static __always_inline __u32 presence_of(__u64 word, __u8 protocol, const struct
 }
 
 /* A flow that is half open, and over its time: a handshake that was not completed counts against its target. */
-static __always_inline void half_open_expire(__u32 place, const struct flow *flow, __u64 word)
+static __always_inline void half_open_expire(__u32 place, const struct flow *flow, __u64 word, __u32 seen)
 {
 	struct target_counters *counters = counters_of(flow->target);
 	bool late = !flow->answered && (state_of(word) == FLOW_SYN_SENT || state_of(word) == FLOW_SYN_RECEIVED);
 
-	if (record_free(place, word, flow->seen) < 0 || !counters)
+	if (record_free(place, word, seen) < 0 || !counters)
 		return;
 	counters->half_open--;
 	counters->handshake_timeouts += late;
@@ -87,7 +87,7 @@ __noinline int flow_examine(__u32 place, __u32 now)
 	const struct settings *settings = settings_find();
 	struct expiry *expiry = expiry_find();
 	struct flow *flow = flow_at(place);
-	__u32 idle, presence;
+	__u32 seen, idle, presence;
 	__u8 protocol;
 	__u64 word;
 
@@ -95,11 +95,12 @@ __noinline int flow_examine(__u32 place, __u32 now)
 		return 0;
 	word = flow_word(flow);
 	protocol = flow->protocol;
-	idle = elapsed(flow->seen, now);
+	seen = *(const volatile __u32 *)&flow->seen; /* once: a record that is renewed from now on stays */
+	idle = elapsed(seen, now);
 	if (is_in(HALF_OPEN, state_of(word))) {
 		expiry->counting++;
 		if (is_overdue(flow, settings, now))
-			half_open_expire(place, flow, word);
+			half_open_expire(place, flow, word, seen);
 	} else if (state_of(word) == FLOW_REPLACED) {
 		if (!was_ended(word) || protocol != IPPROTO_TCP || is_filling(expiry, protocol, settings) ||
 		    idle > settings->tcp_memory)

@@ -6,15 +6,21 @@ import static io.weir.packet.Transport.SYN;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.ObjectFiles;
+import io.weir.dataplane.Reason;
 import io.weir.model.IpAddress.Family;
 import io.weir.testing.KernelTest;
 import io.weir.testing.Seed;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,7 +34,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 class FlowRaceTest {
 
     private static final int PACKETS = 150_000;
-    private static final int ROUNDS = 1000;
+    private static final int ROUNDS = 2000;
+    private static final Duration PATIENCE = Duration.ofMillis(2);
 
     /** Each client has a target of its own. */
     private static final Map<Role, Role> TARGETS = Map.of(
@@ -70,44 +77,57 @@ class FlowRaceTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void no_handshake_takes_the_place_of_another_while_there_is_room(Family family) {
+        int each = family == Family.V4 ? 15 : 7;
+        assertThat(roundsByHandshakes(family, each, each)).isEqualTo(Map.of(2L * each, ROUNDS));
+    }
+
+    @ParameterizedTest
+    @EnumSource(Family.class)
+    void a_syn_and_its_copy_on_another_processor_begin_one_handshake(Family family) {
+        int each = family == Family.V4 ? 15 : 7;
+        assertThat(roundsByHandshakes(family, each, 0)).isEqualTo(Map.of((long) each, ROUNDS));
+    }
+
+    /**
+     * In each round two threads open connections in one empty bucket. Says how many rounds ended with how many handshakes.
+     *
+     * @param apart how far the ports of the second thread are from those of the first
+     */
+    private static Map<Long, Integer> roundsByHandshakes(Family family, int each, int apart) {
         try (Surroundings surroundings = new Surroundings()) {
-            surroundings.inside(() -> {
-                try (DataPath path = new DataPath(surroundings, ObjectFiles.shipped(), Row.ROOMY)) {
+            return surroundings.inside(() -> {
+                try (DataPath path = new DataPath(surroundings, ObjectFiles.shipped(), Row.ROOMY);
+                        ExecutorService second = Executors.newSingleThreadExecutor()) {
                     path.install(Setup.usual().withBuckets(1));
-                    int each = family == Family.V4 ? 15 : 7;
+                    Map<Long, Integer> rounds = new TreeMap<>();
                     for (int round = 0; round < ROUNDS; round++) {
-                        path.tables().clear();
+                        path.tables().clearFlows();
                         AtomicInteger ready = new AtomicInteger();
-                        int first = 1 + round * 2 * each;
-                        CompletableFuture.allOf(
-                                        CompletableFuture.runAsync(
-                                                () -> begin(path, family, first, each, ready), FlowRaceTest::start),
-                                        CompletableFuture.runAsync(
-                                                () -> begin(path, family, first + each, each, ready),
-                                                FlowRaceTest::start))
-                                .join();
-                        assertThat(path.tables().count(Tables.State.SYN_SENT))
-                                .as("handshakes of round " + round)
-                                .isEqualTo(2L * each);
+                        int port = 1 + round * 2 * each;
+                        Future<?> other = second.submit(() -> begin(path, family, port + apart, each, ready));
+                        begin(path, family, port, each, ready);
+                        other.get();
+                        rounds.merge(path.tables().count(Tables.State.SYN_SENT), 1, Integer::sum);
                     }
+                    assertThat(path.counters().reasons()).doesNotContainKey(Reason.HALF_OPEN_EVICTED);
+                    return rounds;
                 }
-                return null;
             });
         }
     }
 
-    /** Opens connections from so many ports, at the same time as another thread. */
+    /** Opens connections from so many ports, each at the same moment as another thread, if that has a processor. */
     private static void begin(DataPath path, Family family, int port, int ports, AtomicInteger ready) {
-        List<byte[]> frames = new ArrayList<>();
+        long patience = System.nanoTime() + PATIENCE.toNanos();
         for (int i = 0; i < ports; i++) {
-            frames.add(packet(family, Role.CLIENT, port + i, Role.VIP, Role.VIP.port(), SYN)
-                    .frame());
+            byte[] frame = packet(family, Role.CLIENT, port + i, Role.VIP, Role.VIP.port(), SYN)
+                    .frame();
+            ready.incrementAndGet();
+            while (ready.get() < 2 * (i + 1) && System.nanoTime() - patience < 0) {
+                Thread.onSpinWait();
+            }
+            path.hand(Hook.XDP, Side.CLIENTS, frame, 0);
         }
-        ready.incrementAndGet();
-        while (ready.get() < 2) {
-            Thread.onSpinWait();
-        }
-        frames.forEach(frame -> path.hand(Hook.XDP, Side.CLIENTS, frame, 0));
     }
 
     /** Starts a thread, which inherits the network namespace. */
