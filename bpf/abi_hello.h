@@ -101,6 +101,7 @@ WEIR_ASSERT_SIZE(struct span, 4);
 #define HELLO_PART 1464	 /* the most that is copied at once, for which the verifier wants room behind the last byte */
 #define HELLO_SPANS 8
 #define HELLO_WAYS 16
+#define HELLO_LOSSES 128
 
 /* A connection that waits for its target, see bind.h. */
 struct hello {
@@ -138,8 +139,9 @@ struct hello_set {
 	__u16 turns;   /* how many have begun here */
 	__u16 turn[HELLO_WAYS];
 	__u32 hash[HELLO_WAYS];
+	__u32 losses[HELLO_LOSSES]; /* see loss_of() */
 };
-WEIR_ASSERT_SIZE(struct hello_set, 104);
+WEIR_ASSERT_SIZE(struct hello_set, 616);
 
 /* The smallest segments that a proxy's targets have asked for. */
 struct least_mss {

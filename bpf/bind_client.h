@@ -250,12 +250,11 @@ __noinline int bind_begin(hook_context *context, struct packet *packet, __u32 wa
 
 	if (!packet || !settings || !work || !new)
 		return HELLO_WAYS;
-	hello = hello_take(work->hash, way);
+	hello = hello_take(work->hash, way, work->in.acknowledgment - 1);
 	if (!hello)
 		return HELLO_WAYS;
 	arrival_note(context, packet, &hello->arrival);
 	hello->first = work->in.sequence;
-	hello->cookie = work->in.acknowledgment - 1;
 	hello->window = work->in.window;
 	hello->proxy = work->proxy;
 	hello->since = now;
@@ -280,6 +279,8 @@ static __always_inline int bind_client(hook_context *context, struct packet *pac
 		hello->closed |= FLOW_FIN_CLIENT;
 	if (!hello || !is_of_hello(hello, &work->in)) {
 		stranger = work->has_sni ? stranger_examine(packet, now) : STRANGER_OTHER;
+		if (stranger != STRANGER_NEW && !hello && hello_is_lost(work->hash, &work->in))
+			return bind_reset(context, packet, work, REASON_CONNECTION_UNKNOWN);
 		if (stranger != STRANGER_NEW)
 			return stranger == STRANGER_EARLY || (hello && keeps_out(hello, &work->in)) ?
 				       refuse(REASON_HELLO_DROPPED) :

@@ -132,8 +132,27 @@ __noinline int way_to_take(struct hello_set *set)
 	return best % HELLO_WAYS;
 }
 
+/*
+ * Where a set remembers the cookie of a hello that gave way with acknowledged bytes; 0 if none. Its client will not send these again, and
+ * would wait in vain.
+ */
+static __always_inline __u32 *loss_of(struct hello_set *set, __u32 hash)
+{
+	return &set->losses[hash / HELLO_SETS % HELLO_LOSSES];
+}
+
+/* Whether a segment is of such a client. */
+__noinline int hello_is_lost(__u32 hash, struct segment *segment)
+{
+	struct hello_set *set = set_of(hash);
+	__u32 cookie = set ? *loss_of(set, hash) : 0;
+
+	return cookie && segment && (segment->flags & (TCP_SYN | TCP_RST | TCP_ACK)) == TCP_ACK &&
+	       segment->acknowledgment == cookie + 1;
+}
+
 /* An empty hello. way: of an earlier one with the same ends, as hello_find() gives it. */
-static __always_inline struct hello *hello_take(__u32 hash, __u32 way)
+static __always_inline struct hello *hello_take(__u32 hash, __u32 way, __u32 cookie)
 {
 	struct hello_set *set = set_of(hash);
 	__u64 taken = at_most(way < HELLO_WAYS ? way : (__u32)way_to_take(set), HELLO_WAYS - 1);
@@ -141,12 +160,17 @@ static __always_inline struct hello *hello_take(__u32 hash, __u32 way)
 
 	if (!set || !hello)
 		return NULL;
+	if (hello->owed && (hello->stage == STAGE_READING || hello->stage == STAGE_CALLING))
+		*loss_of(set, hello->hash) = hello->cookie;
+	if (*loss_of(set, hash) == cookie) /* it has missed the acknowledgment, and begins again */
+		*loss_of(set, hash) = 0;
 	hello_end(hello, way < HELLO_WAYS ? HELLO_ABANDONED : HELLO_EVICTED);
 	__builtin_memset((__u64 *)hello, 0, offsetof(struct hello, name) + NAME_ROOM);
 	set->hash[taken] = hash;
 	set->turn[taken] = set->turns++;
 	set->waiting |= 1 << taken;
 	hello->hash = hash;
+	hello->cookie = cookie;
 	hello->way = taken;
 	hello->stage = STAGE_READING;
 	reader_begin(&hello->reader);

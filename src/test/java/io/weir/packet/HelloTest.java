@@ -4,6 +4,7 @@ import static io.weir.packet.Role.OTHER_TARGET;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.ObjectFiles;
+import io.weir.dataplane.Reason;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Hellos.Outcome;
 import io.weir.packet.Transport.Tcp;
@@ -182,6 +183,37 @@ class HelloTest extends SurroundedTest {
                     .hasSize(Hellos.PLACES - 1)
                     .hasSameSizeAs(nudged);
         });
+    }
+
+    @Test
+    void a_client_whose_acknowledged_bytes_have_given_way_is_reset_unless_it_sends_them_again() {
+        times(1, random -> {
+            Caller reading = new Caller(story);
+            Caller calling = reading.next();
+            Caller repeating = calling.next();
+            int end = reading.stream.length;
+            // One after the other, since two may share the place where they are remembered.
+            givesWayAfter(reading, 50, () -> {});
+            story.client(reading.bytes(50, end)).answered(Reason.CONNECTION_UNKNOWN, reading.reset());
+
+            givesWayAfter(calling, 50, () -> calling.calls(calling.bytes(50, end), Outcome.ROUTED));
+            story.client(calling.bytes(50, end)).answered(Reason.CONNECTION_UNKNOWN, calling.reset());
+
+            givesWayAfter(repeating, 50, () -> {});
+            repeating.calls(
+                    story.client(repeating.hello()).reading(Outcome.ROUTED).reading(Outcome.EVICTED));
+            repeating.isAnswered();
+        });
+    }
+
+    /** So many bytes of a client are acknowledged. After what it does then, others take all places. */
+    private void givesWayAfter(Caller caller, int bytes, Runnable then) {
+        path.hellos().clear();
+        caller.opens();
+        caller.isAcknowledged(caller.bytes(0, bytes), bytes);
+        then.run();
+        holdPlaces(10_000, 4 * Hellos.PLACES);
+        assertThat(path.hellos().counted()).containsOnly(Outcome.EVICTED);
     }
 
     @Test
