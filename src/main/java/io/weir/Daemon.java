@@ -43,7 +43,9 @@ final class Daemon implements CommandServices.RunningNode {
     private final ReadyFile ready;
     private final Path pinPath;
     private final HeapWatch heap;
-    private final Optional<SystemdNotifier> systemd;
+
+    /** Is set last, because it says that the node is ready. Reloads can come before. */
+    private volatile Optional<SystemdNotifier> systemd = Optional.empty();
 
     /** @throws IllegalStateException if a port is taken; the start of the load balancer is then undone */
     Daemon(LoadBalancer loadBalancer, RunRequest request) {
@@ -61,7 +63,8 @@ final class Daemon implements CommandServices.RunningNode {
                 loadBalancer::rereadKeys,
                 servers,
                 loadBalancer.reloads(),
-                record);
+                record,
+                () -> systemd.ifPresent(SystemdNotifier::refresh));
         this.requests = new ReloadRequests(this::reload);
         this.watch = request.file().filter(_ -> request.watch()).map(file -> new ConfigWatch(file, this::fileChanged));
         try {

@@ -118,6 +118,7 @@ class ReloadTest {
     }
 
     private Supplier<ClusterReload> keys = () -> ClusterReload.NONE;
+    private Runnable ended = () -> {};
 
     @BeforeEach
     void run() {
@@ -128,7 +129,8 @@ class ReloadTest {
                 _ -> keys.get(),
                 servers,
                 counts,
-                ReloadRecord.open(directory.resolve("record")));
+                ReloadRecord.open(directory.resolve("record")),
+                () -> ended.run());
         engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
         engine.tell(new Event.PathsChanged(Map.of()));
         Desired desired = ConfigFile.load(write(WEB, ""));
@@ -169,6 +171,21 @@ class ReloadTest {
 
     private Snapshot snapshot() {
         return operations.status();
+    }
+
+    @Test
+    void systemd_can_be_told_the_new_status_before_the_caller_learns_the_result() {
+        List<String> told = new ArrayList<>();
+        ended = () -> {
+            assertThat(ReloadRecord.read(directory.resolve("record")).flatMap(ReloadRecord.Entry::result)).isEmpty();
+            told.add(NodeSummary.of(snapshot()));
+        };
+        write("", "");
+        reload();
+        write(WEB, "");
+        reload();
+
+        assertThat(told).containsExactly("no proxy, so nothing is forwarded", "1 proxy, 2 targets");
     }
 
     @Test

@@ -67,11 +67,23 @@ public final class SystemdNotifier implements AutoCloseable {
         }
     }
 
+    /** Sends the status now if it has changed. systemd has it when this returns. */
+    public synchronized void refresh() {
+        String now = now();
+        if (!now.equals(told)) {
+            send("STATUS=" + now, now);
+        }
+    }
+
     /** Sends a message, with the status if that has changed. */
     private synchronized void tell(String message) {
         String now = now();
+        send(now.equals(told) ? message : message + "\nSTATUS=" + now, now);
+    }
+
+    private void send(String message, String now) {
         try {
-            messages.accept(now.equals(told) ? message : message + "\nSTATUS=" + now);
+            messages.accept(message);
             told = now;
             failing = false;
         } catch (BpfException unheard) {

@@ -42,10 +42,12 @@ public final class Reload {
     private final ManagementServers servers;
     private final ReloadCounts counts;
     private final ReloadRecord record;
+    private final Runnable ended;
 
     /**
      * @param unresolved returns those of some host names that have no known address
      * @param clusters reads the files of the cluster settings again
+     * @param ended runs after each reload, before anybody learns its result; must not throw
      */
     public Reload(
             Operations operations,
@@ -53,13 +55,15 @@ public final class Reload {
             Function<Cluster, ClusterReload> clusters,
             ManagementServers servers,
             ReloadCounts counts,
-            ReloadRecord record) {
+            ReloadRecord record,
+            Runnable ended) {
         this.operations = operations;
         this.unresolved = unresolved;
         this.clusters = clusters;
         this.servers = servers;
         this.counts = counts;
         this.record = record;
+        this.ended = ended;
     }
 
     /**
@@ -96,6 +100,7 @@ public final class Reload {
     private void done(String why, List<Change> changes) {
         Result result = changes.isEmpty() ? Result.UNCHANGED : Result.APPLIED;
         count(result);
+        ended.run();
         record.succeed(result, changes);
         LOG.info("reload ({}): {}", why, summary(changes));
         lines(changes).forEach(line -> LOG.info("  {}", line));
@@ -103,6 +108,7 @@ public final class Reload {
 
     private void refused(Result result, String why, List<String> reasons) {
         count(result);
+        ended.run();
         record.fail(result, reasons);
         LOG.error("reload ({}): {}; what ran before goes on", why, result.word());
         reasons.forEach(line -> LOG.error("  {}", line));

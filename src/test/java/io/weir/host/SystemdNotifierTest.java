@@ -62,4 +62,16 @@ class SystemdNotifierTest {
             receiver.destroy();
         }
     }
+
+    @Test
+    void a_refresh_tells_a_new_status_at_once_and_does_not_feed_the_watchdog() {
+        List<String> told = new CopyOnWriteArrayList<>();
+        AtomicReference<String> status = new AtomicReference<>("no proxy");
+        try (SystemdNotifier notifier = new SystemdNotifier(told::add, status::get, () -> false)) {
+            status.set("1 proxy");
+            notifier.refresh();
+            notifier.refresh();
+            assertThat(told).containsExactly("READY=1\nSTATUS=no proxy", "STATUS=1 proxy");
+        }
+    }
 }
