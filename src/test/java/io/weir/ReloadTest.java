@@ -9,6 +9,7 @@ import io.weir.api.Operations;
 import io.weir.config.ConfigException;
 import io.weir.config.ConfigFile;
 import io.weir.engine.DataplaneException;
+import io.weir.engine.RouteChange;
 import io.weir.engine.Snapshot;
 import io.weir.engine.facts.Event;
 import io.weir.engine.image.Tallies;
@@ -26,6 +27,7 @@ import io.weir.model.ControlPlane.RateLimits;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.ProxyTarget;
+import io.weir.model.Subscription;
 import io.weir.operations.EngineOperations;
 import io.weir.operations.Probes;
 import io.weir.peers.ClusterReload;
@@ -177,7 +179,8 @@ class ReloadTest {
     void systemd_can_be_told_the_new_status_before_the_caller_learns_the_result() {
         List<String> told = new ArrayList<>();
         ended = () -> {
-            assertThat(ReloadRecord.read(directory.resolve("record")).flatMap(ReloadRecord.Entry::result)).isEmpty();
+            assertThat(ReloadRecord.read(directory.resolve("record")).flatMap(ReloadRecord.Entry::result))
+                    .isEmpty();
             told.add(NodeSummary.of(snapshot()));
         };
         write("", "");
@@ -471,6 +474,34 @@ class ReloadTest {
                                     .build(),
                             java.net.http.HttpResponse.BodyHandlers.ofString())
                     .body();
+        }
+    }
+
+    @Test
+    void the_routes_that_a_reload_changes_are_told_together_and_no_others() {
+        String one = "{:ip \"10.0.0.1\" :port 1 :weight 50 :health-check {:type :http :path \"/\"}}";
+        String two = one.replace(":port 1", ":port 2");
+        String routed = WEB.replace(":default-target", """
+                :source-routes [{:source "10.0.0.0/8" :targets [%1$s]}]
+                :sni-routes [{:sni-hostname "a.example" :targets [%1$s] :session-persistence %2$s}]
+                :default-target""");
+        try (Subscription<List<RouteChange>> changes = operations.proxies().subscribeRoutes(4)) {
+            for (String proxies : List.of(
+                    routed.formatted(one + two, false),
+                    routed.formatted(two + one, false),
+                    routed.formatted(two + one, true),
+                    "")) {
+                write(proxies, "");
+                reload();
+            }
+            assertThat(changes.take(4))
+                    .map(step -> step.stream()
+                            .map(change -> change.action() + " " + change.route())
+                            .collect(Collectors.joining(", ")))
+                    .containsExactly(
+                            "ADDED 10.0.0.0/8, ADDED a.example",
+                            "REPLACED a.example",
+                            "REMOVED 10.0.0.0/8, REMOVED a.example");
         }
     }
 }

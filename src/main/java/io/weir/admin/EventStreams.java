@@ -2,6 +2,7 @@ package io.weir.admin;
 
 import io.weir.admin.Route.Access;
 import io.weir.engine.Notice;
+import io.weir.engine.RouteChange;
 import io.weir.model.Feed;
 import io.weir.model.Subscription;
 import io.weir.probe.NameStatus;
@@ -13,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -68,14 +70,13 @@ final class EventStreams implements AutoCloseable {
 
     /** Starts to remember events. */
     void remember() {
-        Subscription<Notice> notices = node.notices().apply(WAITING);
+        Sources sources = new Sources(Set.copyOf(EventView.REMEMBERED));
         Thread.ofVirtual().name("weir-admin-events").start(() -> {
-            try (notices) {
+            try (sources) {
                 while (!closed) {
-                    notices.next(LOOK)
-                            .map(EventView::of)
+                    sources.next().stream()
                             .filter(event -> EventView.REMEMBERED.contains(event.kind()))
-                            .ifPresent(recent::add);
+                            .forEach(recent::add);
                 }
             } catch (InterruptedException stopped) {
                 Thread.currentThread().interrupt();
@@ -123,10 +124,14 @@ final class EventStreams implements AutoCloseable {
     private final class Sources implements AutoCloseable {
 
         private final Subscription<Notice> notices = node.notices().apply(WAITING);
+        private final Subscription<List<RouteChange>> routes;
         private final Subscription<NameStatus> names;
         private final Subscription<FlowEvent> flows;
 
         Sources(Set<String> kinds) {
+            routes = kinds.contains(EventView.ROUTES)
+                    ? node.operations().proxies().subscribeRoutes(WAITING)
+                    : new Feed<List<RouteChange>>().subscribe(1);
             names = kinds.contains(EventView.DNS)
                     ? node.operations().dns().subscribe(WAITING)
                     : new Feed<NameStatus>().subscribe(1);
@@ -138,7 +143,10 @@ final class EventStreams implements AutoCloseable {
         /** The new events. Waits a while if there are none. */
         List<EventView> next() throws InterruptedException {
             List<EventView> views = new ArrayList<>();
-            notices.next(LOOK).map(EventView::of).ifPresent(views::add);
+            Optional<Notice> first = notices.next(LOOK);
+            // Routes come before the weights that follow from them.
+            routes.take(WAITING).forEach(step -> step.forEach(next -> views.add(EventView.of(next))));
+            first.map(EventView::of).ifPresent(views::add);
             notices.take(BATCH).forEach(next -> views.add(EventView.of(next)));
             names.take(BATCH).forEach(next -> views.add(EventView.of(next)));
             flows.take(WAITING).forEach(next -> views.add(EventView.of(next)));
@@ -146,12 +154,13 @@ final class EventStreams implements AutoCloseable {
         }
 
         long lost() {
-            return notices.lost() + names.lost() + flows.lost();
+            return notices.lost() + routes.lost() + names.lost() + flows.lost();
         }
 
         @Override
         public void close() {
             notices.close();
+            routes.close();
             names.close();
             flows.close();
         }

@@ -1,5 +1,7 @@
 package io.weir.admin;
 
+import io.weir.engine.RouteChange;
+import io.weir.model.Target;
 import io.weir.engine.Notice;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
@@ -19,6 +21,7 @@ import java.util.stream.Collectors;
  * @param proxy null when it was removed
  * @param state the new state
  * @param detail for people; may be empty
+ * @param route the server name or the source of the route that has changed; null for other kinds
  */
 record EventView(
         String kind,
@@ -27,20 +30,29 @@ record EventView(
         Optional<String> proxy,
         Optional<String> targetId,
         String state,
-        String detail) {
+        String detail,
+        Optional<String> route) {
 
     static final String CONNECTIONS = "connections";
 
     static final String DNS = "dns";
+    static final String ROUTES = "routes";
+
+    /** The detail of a route names this many targets. */
+    private static final int MAX_NAMED = 8;
 
     /** Kinds that are sent by default. */
-    static final List<String> COMMON = List.of("health", "circuit", "drain", "vip", "cluster", "weights");
+    static final List<String> COMMON = List.of("health", "circuit", "drain", "vip", "cluster", ROUTES, "weights");
 
     /** Kinds that are remembered. Not weights: they follow from these, and change every second with least connections. */
-    static final List<String> REMEMBERED = List.of("health", "circuit", "drain", "vip", "cluster");
+    static final List<String> REMEMBERED = List.of("health", "circuit", "drain", "vip", "cluster", ROUTES);
 
     static final List<String> KINDS =
-            List.of("health", "circuit", "drain", "vip", "cluster", "weights", DNS, CONNECTIONS);
+            List.of("health", "circuit", "drain", "vip", "cluster", ROUTES, "weights", DNS, CONNECTIONS);
+
+    private EventView(String kind, String type, String time, Optional<String> proxy, Optional<String> targetId, String state, String detail) {
+        this(kind, type, time, proxy, targetId, state, detail, Optional.empty());
+    }
 
     static EventView of(Notice notice) {
         return switch (notice) {
@@ -100,6 +112,21 @@ record EventView(
                 connection.place().map(Endpoint::toString),
                 state,
                 detail);
+    }
+
+    static EventView of(RouteChange change) {
+        String state = Refusals.kebab(change.action());
+        return new EventView(ROUTES, Refusals.kebab(change.kind()) + "-route-" + state, now(), Optional.of(change.proxy()), Optional.empty(), state,
+                change.route() + " to " + named(change.group().targets()) + (change.sessionPersistence() ? ", with session persistence" : ""),
+                Optional.of(change.route()));
+    }
+
+    private static String named(List<Target> targets) {
+        String more = targets.size() > MAX_NAMED ? " and " + (targets.size() - MAX_NAMED) + " more" : "";
+        return targets.stream()
+                .limit(MAX_NAMED)
+                .map(target -> target.destination().text() + (targets.size() == 1 ? "" : " (weight " + target.weight() + ")"))
+                .collect(Collectors.joining(", ", "", more));
     }
 
     /** The event of a finished lookup. */

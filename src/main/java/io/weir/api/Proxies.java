@@ -1,6 +1,7 @@
 package io.weir.api;
 
 import io.weir.engine.Notice.WeightsNotice;
+import io.weir.engine.RouteChange;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.Group;
 import io.weir.model.Proxy;
@@ -28,4 +29,12 @@ public interface Proxies {
 
     /** Subscribes to changes of effective weights. */
     Subscription<WeightsNotice> subscribe(int capacity);
+
+    /**
+     * Subscribes to changes of the source routes and SNI routes of all proxies. Those of one step, such as a reload, come as one
+     * list and take one place of the capacity. The default is for programs that implemented an earlier version of this interface.
+     */
+    default Subscription<List<RouteChange>> subscribeRoutes(int capacity) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not tell changes of routes");
+    }
 }

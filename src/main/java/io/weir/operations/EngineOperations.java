@@ -13,6 +13,7 @@ import io.weir.api.SniRoutes;
 import io.weir.engine.Notice.WeightsNotice;
 import io.weir.engine.RefusedException;
 import io.weir.engine.RefusedException.Reason;
+import io.weir.engine.RouteChange;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.HookStatus;
 import io.weir.engine.Snapshot.ProxyStatus;
@@ -190,6 +191,11 @@ public final class EngineOperations implements Operations {
         @Override
         public Subscription<WeightsNotice> subscribe(int capacity) {
             return engine.subscribe(capacity, WeightsNotice.class);
+        }
+
+        @Override
+        public Subscription<List<RouteChange>> subscribeRoutes(int capacity) {
+            return engine.subscribeRoutes(capacity);
         }
     }
 

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.weir.engine.Notice;
 import io.weir.engine.Notice.MemberChange;
 import io.weir.engine.facts.Event;
+import io.weir.lab.Await;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
@@ -69,6 +70,16 @@ class EventsTest {
 
         JsonNode event() throws IOException {
             return new ObjectMapper().readTree(until("data: ").substring(6));
+        }
+
+        String route() throws IOException {
+            until("event: routes");
+            JsonNode event = event();
+            return String.join(
+                    " ",
+                    event.path("proxy").asText(),
+                    event.path("type").asText(),
+                    event.path("detail").asText());
         }
 
         @Override
@@ -138,6 +149,32 @@ class EventsTest {
         }
         assertThat(Rig.json(rig.get("/api/v1/events/recent")).findValuesAsText("type"))
                 .containsExactly("node-suspect", "vip-master");
+    }
+
+    @Test
+    void a_reader_learns_which_route_was_added_replaced_or_removed() throws IOException {
+        String web = "/api/v1/proxies/web";
+        String target = "{\"ip\": \"10.0.0.9\", \"port\": 443}";
+        try (Reader reader = new Reader("")) {
+            rig.post(web + "/sni-routes", "{\"sni-hostname\": \"A.example\", \"target\": " + target + "}");
+            assertThat(reader.route()).isEqualTo("web sni-route-added a.example to 10.0.0.9:443");
+            rig.put(web + "/sni-routes/a.example/targets", target.replace(".9", ".8"));
+            assertThat(reader.route()).isEqualTo("web sni-route-replaced a.example to 10.0.0.8:443");
+            rig.operations.sniRoutes("web").remove("a.example");
+            assertThat(reader.route()).isEqualTo("web sni-route-removed a.example to 10.0.0.8:443");
+
+            rig.post(web + "/routes", "{\"source\": \"172.20.0.0/16\", \"target\": " + target + "}");
+            assertThat(reader.route()).isEqualTo("web source-route-added 172.20.0.0/16 to 10.0.0.9:443");
+            rig.put(web + "/routes/172.20.0.0%2F16/targets", target.replace(".9", ".8"));
+            assertThat(reader.route()).isEqualTo("web source-route-replaced 172.20.0.0/16 to 10.0.0.8:443");
+            rig.delete(web + "/routes/172.20.0.0%2F16");
+            assertThat(reader.route()).isEqualTo("web source-route-removed 172.20.0.0/16 to 10.0.0.8:443");
+        }
+        Await.until(
+                "they are remembered",
+                () -> Rig.json(rig.get("/api/v1/events/recent")).size() == 6);
+        assertThat(Rig.json(rig.get("/api/v1/events/recent")).findValuesAsText("route"))
+                .containsOnly("a.example", "172.20.0.0/16");
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.weir.engine.loop;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.Notice;
 import io.weir.engine.RefusedException;
+import io.weir.engine.RouteChange;
 import io.weir.engine.Snapshot;
 import io.weir.engine.facts.Event.Command;
 import io.weir.engine.facts.Event.Fact;
@@ -12,6 +13,7 @@ import io.weir.engine.image.Tallies;
 import io.weir.model.Feed;
 import io.weir.model.Subscription;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
@@ -30,6 +32,7 @@ public final class Engine implements AutoCloseable {
 
     private final LongSupplier clock;
     private final Feed<Notice> notices = new Feed<>();
+    private final Feed<List<RouteChange>> routes = new Feed<>();
     private final Mailbox mailbox = new Mailbox();
     private final LatestSnapshot published = new LatestSnapshot();
 
@@ -45,7 +48,11 @@ public final class Engine implements AutoCloseable {
      */
     public Engine(Dataplane dataplane, ActiveFlows activeFlows, Tallies tallies, LongSupplier clock, Outbox outbox) {
         this.reconciliation = new Reconciliation(
-                dataplane, activeFlows, tallies, new Reconciliation.Outlet(published, notices), new PeerMail(outbox));
+                dataplane,
+                activeFlows,
+                tallies,
+                new Reconciliation.Outlet(published, notices, routes),
+                new PeerMail(outbox));
         this.clock = clock;
     }
 
@@ -122,6 +129,11 @@ public final class Engine implements AutoCloseable {
     /** Subscribes to changes of one kind. */
     public <K extends Notice> Subscription<K> subscribe(int capacity, Class<K> kind) {
         return notices.subscribe(capacity, kind);
+    }
+
+    /** Subscribes to changes of routes. Those of one snapshot come together. */
+    public Subscription<List<RouteChange>> subscribeRoutes(int capacity) {
+        return routes.subscribe(capacity);
     }
 
     /** Runs the loop in a thread of its own until {@link #close}. */

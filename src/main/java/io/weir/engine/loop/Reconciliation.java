@@ -2,6 +2,7 @@ package io.weir.engine.loop;
 
 import io.weir.engine.DataplaneException;
 import io.weir.engine.Notice;
+import io.weir.engine.RouteChange;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.facts.Event;
@@ -71,8 +72,8 @@ final class Reconciliation {
         this.mail = mail;
     }
 
-    /** Publishes snapshots and notices. */
-    record Outlet(LatestSnapshot snapshots, Feed<Notice> notices) {
+    /** Publishes snapshots, notices and changes of routes. */
+    record Outlet(LatestSnapshot snapshots, Feed<Notice> notices, Feed<List<RouteChange>> routes) {
 
         Snapshot last() {
             return snapshots.get();
@@ -81,7 +82,15 @@ final class Reconciliation {
         void publish(Snapshot next) {
             Snapshot last = last();
             snapshots.post(next);
+            tellRoutes(last, next);
             tell(last, next);
+        }
+
+        private void tellRoutes(Snapshot before, Snapshot after) {
+            List<RouteChange> changes = routes.hasListeners() ? RouteChanges.between(before, after) : List.of();
+            if (!changes.isEmpty()) {
+                routes.tell(changes);
+            }
         }
 
         private void tell(Snapshot before, Snapshot after) {

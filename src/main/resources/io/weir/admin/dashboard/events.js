@@ -28,6 +28,9 @@ const TONES = {
   backup: 'note',
   fault: 'bad',
   stopped: 'warn',
+  added: 'note',
+  replaced: 'note',
+  removed: 'note',
 };
 
 const pause = (milliseconds) => new Promise((resume) => setTimeout(resume, milliseconds));
@@ -37,7 +40,7 @@ export async function listen(told) {
   let wait = FIRST_PAUSE_MS;
   for (;;) {
     try {
-      const reader = await stream('events?kinds=health,circuit,drain,vip,cluster');
+      const reader = await stream('events?kinds=health,circuit,drain,vip,cluster,routes');
       wait = FIRST_PAUSE_MS;
       const before = await get('events/recent');
       byId('event-list').replaceChildren();
@@ -84,7 +87,7 @@ export function add(event) {
       'li',
       { 'data-tone': TONES[event.state] ?? 'none' },
       make('time', { datetime: event.time }, clock(event.time)),
-      make('span', {}, make('span', { class: 'what' }, `${event.kind} ${event.state}`), ` ${about}`),
+      make('span', {}, make('span', { class: 'what' }, `${event.route ? 'route' : event.kind} ${event.state}`), ` ${about}`),
       make('span', { class: 'detail' }, event.detail ?? ''),
     ),
   );
