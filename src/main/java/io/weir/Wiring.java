@@ -15,6 +15,7 @@ import io.weir.dataplane.Detach;
 import io.weir.dataplane.PinnedDataplane;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.RefusedException;
+import io.weir.engine.plan.TrialPlan;
 import io.weir.host.HeldVips;
 import io.weir.host.PinLock;
 import io.weir.host.ReadyFile;
@@ -30,6 +31,7 @@ import io.weir.reload.RunningConfig;
 import io.weir.setup.Network;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -59,6 +61,22 @@ final class Wiring implements CommandServices {
             return new Configuration(
                     read.desired(), refusals(read), read.warnings(), read.notes(), () -> unusableFiles(read));
         });
+    }
+
+    @Override
+    public Configuration check(Path file) {
+        Configuration read = load(file);
+        Optional<String> shortage = TrialPlan.shortage(read.desired());
+        if (shortage.isPresent()) {
+            // A start reports the refusals first. They name the line of an SNI route too many.
+            throw new CommandFailure(
+                    ExitCode.USAGE, read.refusals().isEmpty() ? List.of(shortage.get()) : read.refusals());
+        }
+        List<String> warnings = new ArrayList<>(read.warnings());
+        TrialPlan.shortageWithNames(read.desired())
+                .ifPresent(line -> warnings.add(
+                        "'weir run' would refuse it if each host name had an address of its own: " + line));
+        return new Configuration(read.desired(), read.refusals(), warnings, read.notes(), read.unusableFiles());
     }
 
     private static List<String> refusals(ConfigFile read) {
@@ -209,7 +227,7 @@ final class Wiring implements CommandServices {
 
     @Override
     public List<Finding> examine(Path config) {
-        return new Doctor(network()).examine(() -> load(config));
+        return new Doctor(network()).examine(() -> check(config));
     }
 
     private static <T> T read(Path pinPath, Function<PinnedDataplane, T> view) {

@@ -22,7 +22,8 @@ import picocli.CommandLine.Option;
                     + " proxies[web].default-target[10.0.0.1:80].weight: 50 -> 30. It is asked by its admin API; where"
                     + " that does not answer, or with --pin-path, what it has read last is compared.",
             "",
-            "Exit codes: 0 the file is valid, whatever it changes; 2 it is not; 3 --diff, and no weir runs."
+            "Exit codes: 0 the file is valid, whatever it changes; 2 it is not, or the data path has no room for it;"
+                    + " 3 --diff, and no weir runs."
         })
 final class CheckCommand extends PrintingCommand {
 
@@ -49,7 +50,7 @@ final class CheckCommand extends PrintingCommand {
         }
         source.config(file);
         Path config = source.config(services).orElse(RunOptions.DEFAULT_CONFIG);
-        Configuration configuration = services.load(config);
+        Configuration configuration = services.check(config);
         configuration.requireUsableFiles();
         Desired desired = configuration.desired();
         PrintWriter out = out();

@@ -41,6 +41,11 @@ public interface CommandServices {
     /** Reads and validates a configuration file. */
     Configuration load(Path file);
 
+    /** As {@link #load}, but also fails as a start would if the data path has no room for it. That takes longer. */
+    default Configuration check(Path file) {
+        return load(file);
+    }
+
     /** What is missing on this host at present to run a configuration, one line each. */
     List<String> missingOnHost(Desired desired);
 

@@ -1,6 +1,7 @@
 package io.weir.engine.plan;
 
 import io.weir.engine.GroupName;
+import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot.RouteStatus;
 import io.weir.engine.Snapshot.SniRouteStatus;
 import io.weir.engine.facts.State;
@@ -268,12 +269,16 @@ final class ProxyParts {
             last.ifPresent(groups.removed()::add);
             GroupPlan plan = (persistent ? persistentPlans : plans)
                     .computeIfAbsent(group, key -> GroupPlan.of(name, key, proxy.whenNoTarget(), state));
-            int[] indices = claim(plan);
-            GroupKind kind = served ? kind(plan, persistent) : NO_TABLES;
-            GroupPart part =
-                    new GroupPart(group, persistent, plan, indices, kind, Publication.targets(plan, this::index));
-            groups.added().add(part);
-            return part;
+            try {
+                int[] indices = claim(plan);
+                GroupKind kind = served ? kind(plan, persistent) : NO_TABLES;
+                GroupPart part =
+                        new GroupPart(group, persistent, plan, indices, kind, Publication.targets(plan, this::index));
+                groups.added().add(part);
+                return part;
+            } catch (RefusedException noRoom) {
+                throw new RefusedException(noRoom.reason(), place(name) + ": " + noRoom.getMessage());
+            }
         }
 
         private int index(Endpoint endpoint) {
@@ -294,6 +299,14 @@ final class ProxyParts {
             }
             return indices;
         }
+    }
+
+    private static String place(GroupName name) {
+        return "proxy '" + name.proxy() + "'"
+                + name.serverName()
+                        .or(() -> name.route().map(Source::text))
+                        .map(route -> ", route for " + route)
+                        .orElse("");
     }
 
     private GroupKind kind(GroupPlan plan, boolean persistent) {

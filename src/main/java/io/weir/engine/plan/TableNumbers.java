@@ -119,7 +119,8 @@ final class TableNumbers {
         }
         throw new RefusedException(
                 Reason.NO_ROOM,
-                "no room for the table of another group: all " + SliceSpace.CAPACITY + " slots are taken");
+                "no room for the table of another group: all " + SliceSpace.CAPACITY
+                        + " slots are taken; write fewer groups, or give more of them the same targets and weights");
     }
 
     private Slots filled(List<Member> members, int size, boolean byHost) {

@@ -1,0 +1,73 @@
+package io.weir.engine.plan;
+
+import io.weir.engine.RefusedException;
+import io.weir.engine.facts.Event;
+import io.weir.engine.facts.Observed;
+import io.weir.engine.facts.State;
+import io.weir.engine.facts.TargetEndpoints;
+import io.weir.engine.image.Image;
+import io.weir.model.Desired;
+import io.weir.model.IpAddress;
+import io.weir.model.Proxy;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Plans a configuration for an empty data path, on a host that has all its interfaces. Tables are shared and get smaller when
+ * room is short, so nothing but the plan itself tells whether they fit.
+ */
+public final class TrialPlan {
+
+    /** 240.0.0.0, which is reserved: the addresses that stand in for host names begin here. */
+    private static final int STAND_INS = 0xf000_0000;
+
+    private TrialPlan() {}
+
+    /** What the data path has no room for, even if host names take none; empty if all fits. */
+    public static Optional<String> shortage(Desired desired) {
+        return shortage(desired, Map.of());
+    }
+
+    /** The same if each host name has one address of its own; empty without host names. */
+    public static Optional<String> shortageWithNames(Desired desired) {
+        Map<String, List<IpAddress>> names = new HashMap<>();
+        desired.proxies().stream()
+                .flatMap(Proxy::hosts)
+                .forEach(host -> names.putIfAbsent(host, List.of(standIn(names.size()))));
+        return names.isEmpty() ? Optional.empty() : shortage(desired, names);
+    }
+
+    private static IpAddress standIn(int number) {
+        return IpAddress.ofBytes(
+                ByteBuffer.allocate(Integer.BYTES).putInt(STAND_INS + number).array());
+    }
+
+    private static Optional<String> shortage(Desired desired, Map<String, List<IpAddress>> names) {
+        State state = State.UNKNOWN
+                .with(Observed.NOTHING.withLinks(links(desired)).withNames(names))
+                .with(desired);
+        Image empty = Image.empty(new Image.Parameters(desired.settings().timeouts(), false, false, 0));
+        try {
+            Derive.derive(state, Derivation.recovered(empty, 0), new Installed(empty, Set.of()), 0);
+            return Optional.empty();
+        } catch (RefusedException noRoom) {
+            return Optional.of(String.valueOf(noRoom.getMessage()));
+        }
+    }
+
+    private static Map<String, Event.Link> links(Desired desired) {
+        Map<String, Event.Link> links = new HashMap<>();
+        for (Proxy proxy : desired.proxies()) {
+            Stream<String> zones =
+                    TargetEndpoints.endpoints(proxy, Observed.NOTHING).flatMap(target -> target.zone().stream());
+            Stream.concat(proxy.listen().interfaces().stream(), zones)
+                    .forEach(name -> links.putIfAbsent(name, new Event.Link(links.size() + 1)));
+        }
+        return links;
+    }
+}
