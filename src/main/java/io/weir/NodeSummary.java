@@ -2,6 +2,7 @@ package io.weir;
 
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.TargetStatus;
+import io.weir.model.Plural;
 import java.util.List;
 
 /** A node in one line, for whoever lists services. */
@@ -16,16 +17,12 @@ final class NodeSummary {
         List<TargetStatus> targets =
                 snapshot.proxies().stream().flatMap(proxy -> proxy.allTargets()).toList();
         long without = targets.stream().filter(target -> target.weight() == 0).count();
-        String summary = count(snapshot.proxies().size(), "proxy", "proxies") + ", "
-                + count(targets.size(), "target", "targets")
+        String summary = Plural.of(snapshot.proxies().size(), "proxy", "proxies") + ", "
+                + Plural.of(targets.size(), "target")
                 + (without == 0 ? "" : ", " + without + " of them without new connections");
         return snapshot.unattached()
                 .flatMap(why -> why.lines().findFirst()) // the verifier's text may follow
                 .map(why -> summary + "; " + why)
                 .orElse(summary);
-    }
-
-    private static String count(int number, String one, String several) {
-        return number + " " + (number == 1 ? one : several);
     }
 }

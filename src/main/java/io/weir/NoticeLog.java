@@ -3,6 +3,7 @@ package io.weir;
 import io.weir.engine.CircuitStatus;
 import io.weir.engine.DrainStatus;
 import io.weir.engine.Notice;
+import io.weir.model.Plural;
 import io.weir.model.Subscription;
 import io.weir.policy.HealthTrack;
 import io.weir.policy.VipRole;
@@ -49,7 +50,9 @@ final class NoticeLog implements AutoCloseable {
     private void logLost() {
         long now = notices.lost();
         if (now > lost) {
-            LOG.warn("{} changes of targets came too fast to be written here: see 'weir status'", now - lost);
+            LOG.warn(
+                    "{} of targets came too fast to be written here: see 'weir status'",
+                    Plural.of(now - lost, "change"));
             lost = now;
         }
     }
@@ -87,7 +90,7 @@ final class NoticeLog implements AutoCloseable {
                 yield new Line(
                         isBad,
                         "drain of target " + target + ": " + word(status.state()) + ", " + status.current() + " of "
-                                + status.initial() + " connections left");
+                                + Plural.of(status.initial(), "connection") + " left");
             }
             case Notice.WeightsNotice _, Notice.MemberNotice _ ->
                 new Line(false, ""); // the cluster logs the nodes itself

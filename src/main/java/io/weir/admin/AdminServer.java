@@ -128,7 +128,12 @@ public final class AdminServer implements AutoCloseable {
         }
         Answer answer = route.handler().answer(request);
         if (route.access() == Access.WRITE) {
-            LOG.info("admin API: {} {} by {}", route.method(), context.path(), context.ip());
+            LOG.info(
+                    "admin API: {} {} by {}{}",
+                    route.method(),
+                    context.path(),
+                    context.ip(),
+                    answer.subject().map(what -> ": " + what).orElse(""));
         }
         answer.headers().forEach(context::header);
         if (!(answer.body() instanceof Answer.Stream stream)) {

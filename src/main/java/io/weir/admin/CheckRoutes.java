@@ -31,8 +31,13 @@ final class CheckRoutes {
         return List.of(Route.post("checks", "Check any address once; the result counts for nothing")
                 .takes(Shape.config("CheckRequest"))
                 .answers(Shape.of(ProbeRoutes.CheckView.class))
-                .by(request ->
-                        Answer.ok(ProbeRoutes.view(node.operations().health().once(probe(request.body()))))));
+                .by(this::check));
+    }
+
+    private Answer check(Request request) {
+        Probe probe = probe(request.body());
+        return Answer.ok(ProbeRoutes.view(node.operations().health().once(probe)))
+                .about(probe.target().toString());
     }
 
     private Probe probe(Object body) {

@@ -73,7 +73,8 @@ final class ClusterRoutes {
                     case "drained" -> new Decision.Drained(target, timeout.orElseGet(this::drainTimeout));
                     default -> new Decision.Undrained(target);
                 });
-        return Answer.done("all nodes are told that " + target.endpoint() + " of " + proxy + " is " + fact);
+        return Answer.done("all nodes are told that " + target.endpoint() + " of " + proxy + " is " + fact)
+                .about(target + " is " + fact);
     }
 
     private Duration drainTimeout() {

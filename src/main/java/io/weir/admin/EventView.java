@@ -1,11 +1,12 @@
 package io.weir.admin;
 
-import io.weir.engine.RouteChange;
-import io.weir.model.Target;
 import io.weir.engine.Notice;
+import io.weir.engine.RouteChange;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
+import io.weir.model.Plural;
 import io.weir.model.ProxyTarget;
+import io.weir.model.Target;
 import io.weir.probe.NameStatus;
 import io.weir.stats.FlowEvent;
 import java.time.Instant;
@@ -50,7 +51,14 @@ record EventView(
     static final List<String> KINDS =
             List.of("health", "circuit", "drain", "vip", "cluster", ROUTES, "weights", DNS, CONNECTIONS);
 
-    private EventView(String kind, String type, String time, Optional<String> proxy, Optional<String> targetId, String state, String detail) {
+    private EventView(
+            String kind,
+            String type,
+            String time,
+            Optional<String> proxy,
+            Optional<String> targetId,
+            String state,
+            String detail) {
         this(kind, type, time, proxy, targetId, state, detail, Optional.empty());
     }
 
@@ -70,7 +78,7 @@ record EventView(
                         "drain-" + Refusals.kebab(status.state()),
                         target,
                         Refusals.kebab(status.state()),
-                        status.current() + " of " + status.initial() + " connections left");
+                        status.current() + " of " + Plural.of(status.initial(), "connection") + " left");
             case Notice.WeightsNotice(String proxy) ->
                 new EventView("weights", "weights-updated", now(), Optional.of(proxy), Optional.empty(), "updated", "");
             case Notice.VipNotice(String instance, var role, String why) ->
@@ -101,7 +109,7 @@ record EventView(
         String detail = event instanceof FlowEvent.Closed closed
                 ? peers + ", " + Refusals.kebab(closed.ending()) + " after "
                         + closed.duration().toMillis() + " ms, "
-                        + closed.totals().bytesToTarget() + " bytes to target, "
+                        + Plural.of(closed.totals().bytesToTarget(), "byte") + " to target, "
                         + closed.totals().bytesToClient() + " to client"
                 : peers;
         return new EventView(
@@ -116,8 +124,15 @@ record EventView(
 
     static EventView of(RouteChange change) {
         String state = Refusals.kebab(change.action());
-        return new EventView(ROUTES, Refusals.kebab(change.kind()) + "-route-" + state, now(), Optional.of(change.proxy()), Optional.empty(), state,
-                change.route() + " to " + named(change.group().targets()) + (change.sessionPersistence() ? ", with session persistence" : ""),
+        return new EventView(
+                ROUTES,
+                Refusals.kebab(change.kind()) + "-route-" + state,
+                now(),
+                Optional.of(change.proxy()),
+                Optional.empty(),
+                state,
+                change.route() + " to " + named(change.group().targets())
+                        + (change.sessionPersistence() ? ", with session persistence" : ""),
                 Optional.of(change.route()));
     }
 
@@ -125,7 +140,8 @@ record EventView(
         String more = targets.size() > MAX_NAMED ? " and " + (targets.size() - MAX_NAMED) + " more" : "";
         return targets.stream()
                 .limit(MAX_NAMED)
-                .map(target -> target.destination().text() + (targets.size() == 1 ? "" : " (weight " + target.weight() + ")"))
+                .map(target ->
+                        target.destination().text() + (targets.size() == 1 ? "" : " (weight " + target.weight() + ")"))
                 .collect(Collectors.joining(", ", "", more));
     }
 

@@ -40,7 +40,7 @@ final class InterfaceRoutes {
         List<String> names = fields.texts("interfaces", "write a list of interface names, at least one");
         fields.close();
         node.operations().interfaces().attach(names);
-        return Answer.ok(all());
+        return Answer.ok(all()).about(String.join(", ", names));
     }
 
     private Answer detach(Request request) {

@@ -22,12 +22,16 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /** Writes views as JSON with names in kebab-case, and reads requests as plain trees. */
 final class Json {
 
     /** The deepest configuration nests eight levels. */
     private static final int MAX_DEPTH = 32;
+
+    private static final Pattern INTERNALS = Pattern.compile(
+            " \\(for \\w+ starting at \\[Source.*|: enable `.*| \\(consider enabling `.*|, from `[^`]*`");
 
     private static final ObjectMapper MAPPER = mapper();
 
@@ -96,10 +100,25 @@ final class Json {
         }
     }
 
-    /** Jackson quotes a word that has no quotation marks. It can be a key, so it is left out. */
+    /**
+     * Jackson's messages name its classes and switches, which are of no use to a caller. It also quotes a word that has no quotation
+     * marks. That can be a key, so it is left out.
+     */
     private static String reason(JsonProcessingException refused) {
         String message = String.valueOf(refused.getOriginalMessage());
-        return message.startsWith("Unrecognized token") ? "a string stands in double quotes" : message;
+        if (message.startsWith("Unrecognized token")) {
+            return "a string stands in double quotes";
+        }
+        if (message.startsWith("Unexpected end-of-input")) {
+            return "it ends too early; close each string and bracket";
+        }
+        if (message.startsWith("Trailing token")) {
+            return "more follows its end; send one value";
+        }
+        if (message.contains("ALLOW_COMMENTS")) {
+            return "JSON has no comments";
+        }
+        return INTERNALS.matcher(message).replaceAll("");
     }
 
     private static String place(JsonProcessingException refused) {

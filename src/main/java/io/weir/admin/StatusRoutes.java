@@ -10,7 +10,6 @@ import io.weir.stats.DataPathCounts.Verdict;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /** Liveness, readiness and status of the node. */
@@ -132,7 +131,7 @@ final class StatusRoutes {
         node.cluster().behind().ifPresent(why -> {
             throw Refusals.unavailable("not-ready", why);
         });
-        return new Answer(200, new ReadyView(true, ""), Map.of());
+        return Answer.ok(new ReadyView(true, ""));
     }
 
     private StatusView status() {

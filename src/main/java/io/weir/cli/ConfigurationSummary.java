@@ -3,6 +3,7 @@ package io.weir.cli;
 import io.weir.model.Desired;
 import io.weir.model.IpAddress;
 import io.weir.model.Listen;
+import io.weir.model.Plural;
 import io.weir.model.Proxy;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -33,7 +34,7 @@ final class ConfigurationSummary {
 
     private static String sniRoutes(Proxy proxy) {
         int routes = proxy.sniRoutes().size();
-        return routes == 0 ? "" : " with " + routes + (routes == 1 ? " SNI route" : " SNI routes");
+        return routes == 0 ? "" : " with " + Plural.of(routes, "SNI route");
     }
 
     /**

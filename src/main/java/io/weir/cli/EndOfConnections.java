@@ -3,6 +3,7 @@ package io.weir.cli;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.weir.model.Plural;
 import java.io.PrintWriter;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -76,6 +77,6 @@ record EndOfConnections(CommandServices services, Map<String, Optional<String>> 
     }
 
     private static String text(long count) {
-        return count + (count == 1 ? " connection" : " connections");
+        return Plural.of(count, "connection");
     }
 }

@@ -17,6 +17,7 @@ import io.weir.model.Cluster;
 import io.weir.model.Cluster.Sync;
 import io.weir.model.HealthCheck;
 import io.weir.model.NodeId;
+import io.weir.model.Plural;
 import io.weir.model.ProxyTarget;
 import io.weir.model.Subscription;
 import io.weir.policy.Decision;
@@ -111,7 +112,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         peers.onFacts((peer, frame) -> {
             if (!locked(() -> exchange.received(peer, frame, readClock()))) {
                 throw new IllegalArgumentException(
-                        "a frame of " + frame.length + " bytes from " + peer + " holds no facts");
+                        "a frame of " + Plural.of(frame.length, "byte") + " from " + peer + " holds no facts");
             }
         });
         peers.present().stream()

@@ -1,5 +1,6 @@
 package io.weir.config;
 
+import io.weir.model.Plural;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -30,7 +31,7 @@ final class Findings {
         List<ConfigError> sorted = new ArrayList<>(errors);
         sorted.sort(Comparator.comparingInt(ConfigError::line));
         if (unsaid > 0) {
-            sorted.add(new ConfigError("", sorted.getLast().line(), "and " + unsaid + " errors more"));
+            sorted.add(new ConfigError("", sorted.getLast().line(), "and " + Plural.of(unsaid, "error") + " more"));
         }
         return List.copyOf(sorted);
     }

@@ -1,5 +1,6 @@
 package io.weir.config;
 
+import io.weir.model.Plural;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -35,7 +36,8 @@ public final class Secrets {
             }
             return text.value().matches(pattern)
                     ? Optional.of(text.value())
-                    : value.refuse("found a string of " + text.value().length() + " characters; " + allowed);
+                    : value.refuse(
+                            "found a string of " + Plural.of(text.value().length(), "character") + "; " + allowed);
         };
         return Kind.of(
                 reader, key -> key, () -> JsonSchema.type("string", "pattern", "^" + pattern + "$", "writeOnly", true));

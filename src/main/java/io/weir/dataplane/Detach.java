@@ -4,6 +4,7 @@ import io.weir.engine.DataplaneException;
 import io.weir.libbpf.Interfaces;
 import io.weir.libbpf.TcDirection;
 import io.weir.libbpf.TcFilter;
+import io.weir.model.Plural;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -58,8 +59,8 @@ public final class Detach {
     private static void releaseNextHops(HostRecord record, List<String> done) {
         int released = record.others().isEmpty() ? NextHopNeighbours.releaseAll() : 0;
         if (released > 0) {
-            done.add("released " + released + (released == 1 ? " neighbour" : " neighbours")
-                    + " whose MAC addresses the kernel kept known");
+            done.add("released " + Plural.of(released, "neighbour whose MAC address", "neighbours whose MAC addresses")
+                    + " the kernel kept known");
         }
     }
 

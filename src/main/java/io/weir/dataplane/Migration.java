@@ -2,6 +2,7 @@ package io.weir.dataplane;
 
 import io.weir.libbpf.BpfMap;
 import io.weir.libbpf.Btf;
+import io.weir.model.Plural;
 import java.lang.foreign.Arena;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -203,7 +204,7 @@ final class Migration {
 
     /** One line about what was done. */
     String summary() {
-        return moved + " flows were copied"
+        return Plural.of(moved, "flow was", "flows were") + " copied"
                 + (lost == 0 ? "" : ", " + lost + " found no room: raise :max-connections")
                 + (left.isEmpty() ? "" : "; not copied: " + String.join(", ", left));
     }

@@ -2,6 +2,7 @@ package io.weir.dataplane;
 
 import io.weir.engine.DataplaneException;
 import io.weir.libbpf.BpfMap;
+import io.weir.model.Plural;
 import io.weir.model.Settings;
 import java.util.ArrayList;
 import java.util.List;
@@ -268,8 +269,9 @@ final class Takeover {
     }
 
     private void summarize(Set<String> adopted) {
-        String done =
-                adopted.isEmpty() && migrations.isEmpty() ? "made new maps" : "adopted " + adopted.size() + " maps";
+        String done = adopted.isEmpty() && migrations.isEmpty()
+                ? "made new maps"
+                : "adopted " + Plural.of(adopted.size(), "map");
         StringBuilder text = new StringBuilder(done);
         migrations.forEach(migration -> text.append("; ").append(migration.summary()));
         summary = text + "; the tables take " + MemoryEstimate.of(objects).text();

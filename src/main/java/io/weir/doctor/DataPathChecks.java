@@ -12,6 +12,7 @@ import io.weir.host.PinLock;
 import io.weir.libbpf.Interfaces;
 import io.weir.libbpf.NetworkLink;
 import io.weir.model.Desired;
+import io.weir.model.Plural;
 import io.weir.model.Settings.XdpMode;
 import io.weir.stats.DataPathCounts.Table;
 import java.nio.file.Path;
@@ -137,7 +138,7 @@ public final class DataPathChecks {
                         .finding());
         verdicts.forEach((reason, packets) -> {
             if (REMEDIES.containsKey(reason)) {
-                findings.add(warning(packets + " packets were counted as " + reason.text()
+                findings.add(warning(Plural.of(packets, "packet was", "packets were") + " counted as " + reason.text()
                         + ": if that still rises in 'weir status', " + REMEDIES.get(reason)));
             }
         });

@@ -15,7 +15,7 @@ record Limit(String what, long used, long most, String remedy) {
     private static final int NEAR_PERCENT = 90;
 
     Finding finding() {
-        String text = used + " of " + most + " " + what + " are in use";
+        String text = used + " of " + most + " " + what + (used == 1 ? " is" : " are") + " in use";
         return 100 * used >= NEAR_PERCENT * most ? warning(text + ": " + remedy) : good(text);
     }
 }

@@ -1,5 +1,6 @@
 package io.weir.flow;
 
+import io.weir.model.Plural;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
@@ -28,14 +29,15 @@ final class FlowFrameReader {
             }
             FlowFrame read = body(FlowFrameType.ofNumber(frame.get()), frame);
             if (frame.hasRemaining()) {
-                throw new MalformedFlowFrameException(frame.remaining() + " bytes are too many");
+                throw new MalformedFlowFrameException(
+                        Plural.of(frame.remaining(), "byte is", "bytes are") + " too many");
             }
             if (hasSplices(read) != (version == FlowFrameWriter.SPLICED_VERSION)) {
                 throw new MalformedFlowFrameException("its content is not of version " + version);
             }
             return read;
         } catch (BufferUnderflowException tooShort) {
-            throw new MalformedFlowFrameException("it ends too early, after " + bytes.length + " bytes");
+            throw new MalformedFlowFrameException("it ends too early, after " + Plural.of(bytes.length, "byte"));
         }
     }
 

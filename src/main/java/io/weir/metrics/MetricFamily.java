@@ -1,6 +1,7 @@
 package io.weir.metrics;
 
 import io.prometheus.client.Collector.Type;
+import io.weir.model.Plural;
 import io.weir.stats.Distribution;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -65,7 +66,8 @@ final class MetricFamily {
 
     private List<String> checked(String... values) {
         if (values.length != labels.size()) {
-            throw new IllegalArgumentException(name + " has " + labels.size() + " labels, not " + values.length);
+            throw new IllegalArgumentException(
+                    name + " has " + Plural.of(labels.size(), "label") + ", not " + values.length);
         }
         return List.of(values);
     }

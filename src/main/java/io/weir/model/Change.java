@@ -12,15 +12,23 @@ import java.util.Optional;
  */
 public record Change(String path, Optional<String> before, Optional<String> after, boolean needsRestart) {
 
-    private static final int MAX_LENGTH = 100;
+    private static final int MAX_LENGTH = 2000;
 
-    /** One line: {@code PATH: OLD -> NEW}, long values cut short. */
+    /**
+     * One line: {@code PATH: OLD -> NEW}. A changed value is whole, because the difference can be anywhere in it. What was added or
+     * removed can be a proxy with thousands of routes, and is cut short then.
+     */
     public String line() {
+        if (before.isPresent() && after.isPresent()) {
+            return path + ": " + before.get() + " -> " + after.get();
+        }
         return path + ": " + before.map(Change::shortened).orElse("none") + " -> "
                 + after.map(Change::shortened).orElse("none");
     }
 
     private static String shortened(String text) {
-        return text.length() <= MAX_LENGTH ? text : text.substring(0, MAX_LENGTH) + "…";
+        return text.length() <= MAX_LENGTH
+                ? text
+                : text.substring(0, MAX_LENGTH) + "… (" + Plural.of(text.length() - MAX_LENGTH, "more character") + ")";
     }
 }

@@ -107,8 +107,8 @@ public record Cluster(
 
         public Sync {
             if (checkers.isPresent() && (!health || checkers.getAsInt() < FEWEST_CHECKERS)) {
-                throw new IllegalArgumentException("checks cannot be shared by " + checkers.getAsInt() + " nodes"
-                        + (health ? "" : " that do not share health"));
+                throw new IllegalArgumentException("checks cannot be shared by "
+                        + Plural.of(checkers.getAsInt(), "node") + (health ? "" : " without shared health"));
             }
         }
     }

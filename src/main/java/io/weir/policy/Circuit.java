@@ -2,6 +2,7 @@ package io.weir.policy;
 
 import io.weir.model.CircuitBreaker;
 import io.weir.model.NodeId;
+import io.weir.model.Plural;
 import java.util.OptionalLong;
 
 /**
@@ -138,14 +139,14 @@ public sealed interface Circuit {
         if (!tooMany) {
             return Transition.stayed(new Closed(window));
         }
-        String why = total.errors() + " errors in " + total.concluded() + " connections within "
-                + breaker.window().toMillis() + " ms";
+        String why = Plural.of(total.errors(), "error") + " in " + Plural.of(total.concluded(), "connection")
+                + " within " + breaker.window().toMillis() + " ms";
         return Transition.to(new Open(now, false, total.concluded(), why), why);
     }
 
     private static Transition<Circuit> tried(Trial trial, long usual, CircuitBreaker breaker, long now) {
         if (trial.seen().errors() > 0) {
-            String why = trial.seen().errors() + " errors on trial";
+            String why = Plural.of(trial.seen().errors(), "error") + " on trial";
             return Transition.to(new Open(now, false, usual, why), why);
         }
         if (isDue(settledAt(trial), now)) {

@@ -1,6 +1,7 @@
 package io.weir.policy;
 
 import io.weir.model.NodeId;
+import io.weir.model.Plural;
 import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -127,7 +128,7 @@ public sealed interface Drain {
             when now >= counted.deadline() ->
                 Transition.to(
                         new TimedOut(counted, now),
-                        counted.current() + " connections were left after "
+                        Plural.of(counted.current(), "connection was", "connections were") + " left after "
                                 + counted.timeout().toMillis() + " ms");
             case Draining draining -> Transition.stayed(new Draining(counted));
             case Completed completed -> Transition.stayed(new Completed(counted, completed.at()));

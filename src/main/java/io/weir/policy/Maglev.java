@@ -1,6 +1,7 @@
 package io.weir.policy;
 
 import io.weir.model.Endpoint;
+import io.weir.model.Plural;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -60,7 +61,8 @@ public final class Maglev {
     /** The same for targets that are placed by these names, each different. */
     public static int[] slots(String[] names, int[] weights, int size) {
         if (names.length != weights.length) {
-            throw new IllegalArgumentException(names.length + " targets with " + weights.length + " weights");
+            throw new IllegalArgumentException(
+                    Plural.of(names.length, "target") + " with " + Plural.of(weights.length, "weight"));
         }
         int[] order = IntStream.range(0, names.length)
                 .filter(i -> weights[i] > 0)

@@ -2,6 +2,7 @@ package io.weir.probe;
 
 import io.weir.files.OwnFiles;
 import io.weir.model.IpAddress;
+import io.weir.model.Plural;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -44,7 +45,7 @@ final class DnsCacheFile {
                 }
             }
             if (damaged > 0) {
-                LOG.warn("{}: {} damaged lines were left out", file, damaged);
+                LOG.warn("{}: {} left out", file, Plural.of(damaged, "damaged line was", "damaged lines were"));
             }
         } catch (NoSuchFileException first) {
             return names;

@@ -2,6 +2,7 @@ package io.weir.stats;
 
 import io.weir.files.UntrustedFileException;
 import io.weir.model.AccessLog;
+import io.weir.model.Plural;
 import io.weir.model.Subscription;
 import io.weir.stats.FlowEvent.Closed;
 import java.io.ByteArrayOutputStream;
@@ -144,7 +145,10 @@ final class AccessLogWriter implements AutoCloseable {
     private void recovered() {
         if (failing) {
             failing = false;
-            LOG.info("access log {}: written again; {} lines were lost in all", file.path(), counts().lost());
+            LOG.info(
+                    "access log {}: written again; {} lost in all",
+                    file.path(),
+                    Plural.of(counts().lost(), "line was", "lines were"));
         }
     }
 

@@ -2,11 +2,15 @@ package io.weir.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.engine.image.Write;
 import java.net.http.HttpResponse;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 class SniRoutesTest {
 
@@ -39,6 +43,22 @@ class SniRoutesTest {
         assertThat(Rig.json(rig.get(ROUTES))).isEmpty();
         assertThat(Rig.json(rig.post(ROUTES, changed.path("config").toString())))
                 .isEqualTo(changed);
+    }
+
+    @Test
+    void the_log_names_the_route_that_was_added() {
+        Logger log = (Logger) LoggerFactory.getLogger(AdminServer.class);
+        ListAppender<ILoggingEvent> lines = new ListAppender<>();
+        lines.start();
+        log.addAppender(lines);
+        try {
+            rig.post(ROUTES, route("a.example", false));
+        } finally {
+            log.detachAppender(lines);
+        }
+        assertThat(lines.list)
+                .map(ILoggingEvent::getFormattedMessage)
+                .contains("admin API: POST " + ROUTES + " by 127.0.0.1: created " + ROUTES + "/a.example");
     }
 
     @Test

@@ -44,7 +44,7 @@ class HostChecksTest {
                                 "900 of 1000 ipv4 neighbours are in use: sysctl -w net.ipv4.neigh.default.gc_thresh3=2000"),
                         good("899 of 1000 connections that the firewall tracks are in use"),
                         warning("99 of 100 MB of memory are in use: add some, or lower :max-connections"),
-                        warning("1 of 1 open files of weir are in use: raise LimitNOFILE with 'systemctl edit weir'"));
+                        warning("1 of 1 open files of weir is in use: raise LimitNOFILE with 'systemctl edit weir'"));
     }
 
     @Test

@@ -96,6 +96,15 @@ class CircuitTest {
     }
 
     @Test
+    void one_error_is_said_in_the_singular() {
+        Event error = new Event.Counted(new Sample(1, 1, 1));
+        CircuitBreaker strict = new CircuitBreaker(true, 1, 0.5, 3, Duration.ofSeconds(30), 1, Duration.ofMinutes(1));
+
+        assertThat(Circuit.CLOSED.on(error, strict, 1000).why()).isEqualTo("1 error in 1 connection within 60000 ms");
+        assertThat(state("HALF_OPEN").on(error, strict, 1000).why()).isEqualTo("1 error on trial");
+    }
+
+    @Test
     void a_cut_off_target_says_what_cut_it_off() {
         Transition<Circuit> opened = Circuit.CLOSED.on(new Event.Counted(new Sample(7, 7, 5)), BREAKER, 1000);
 

@@ -5,6 +5,7 @@ import io.weir.cluster.facts.FactFrame.Count;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
+import io.weir.model.Plural;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.HybridTime;
 import io.weir.policy.SharedFact;
@@ -38,17 +39,19 @@ final class FactReader {
 
     static FactFrame read(byte[] frame) throws MalformedFactsException {
         if (frame.length > FactWriter.LONGEST + 1_000) {
-            throw new MalformedFactsException("a frame has " + frame.length + " bytes");
+            throw new MalformedFactsException("a frame has " + Plural.of(frame.length, "byte"));
         }
         FactReader reader = new FactReader(frame);
         try {
             FactFrame read = reader.frame();
             if (reader.in.hasRemaining()) {
-                throw new MalformedFactsException(reader.in.remaining() + " bytes follow the end of a frame");
+                throw new MalformedFactsException(
+                        Plural.of(reader.in.remaining(), "byte follows", "bytes follow") + " the end of a frame");
             }
             return read;
         } catch (BufferUnderflowException truncated) {
-            throw new MalformedFactsException("a frame of " + frame.length + " bytes ends too early", truncated);
+            throw new MalformedFactsException(
+                    "a frame of " + Plural.of(frame.length, "byte") + " ends too early", truncated);
         } catch (IllegalArgumentException | ArithmeticException impossible) {
             throw new MalformedFactsException(String.valueOf(impossible.getMessage()), impossible);
         }

@@ -1,6 +1,7 @@
 package io.weir.cluster.link;
 
 import io.weir.model.KeyFile;
+import io.weir.model.Plural;
 import io.weir.model.SavedText;
 import io.weir.model.UnusableFileException;
 import java.io.IOException;
@@ -152,6 +153,6 @@ public final class Keyring {
 
     @Override
     public String toString() {
-        return keys.size() + (keys.size() == 1 ? " key" : " keys");
+        return Plural.of(keys.size(), "key");
     }
 }

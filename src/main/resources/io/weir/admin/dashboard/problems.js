@@ -54,7 +54,7 @@ function* ofPackets(seen) {
     const now = seen.verdictRates.of(verdict.reason)?.last ?? 0;
     const tone = toneOf(verdict);
     if (now > 0 && tone !== null) {
-      const title = `${verdict.reason}: ${short(now)} packets a second ${OUTCOMES[verdict.verdict] ?? verdict.verdict}`;
+      const title = `${verdict.reason}: ${short(now)} ${short(now) === '1' ? 'packet' : 'packets'} a second ${OUTCOMES[verdict.verdict] ?? verdict.verdict}`;
       yield { ...problem(tone, `packets ${verdict.reason}`, title, ''), advice: meaningOf(verdict) };
     }
   }
@@ -64,7 +64,7 @@ function* ofGroups(seen) {
   for (const rows of groupsOf(seen.rows)) {
     const { proxy, where } = rows[0];
     if (rows.every((row) => row.weight === 0)) {
-      yield { ...problem('bad', `none ${rows[0].group}`, `${where}: nobody takes new connections`, `all ${plural(rows.length, 'target')} are out`), find: proxy };
+      yield { ...problem('bad', `none ${rows[0].group}`, `${where}: nobody takes new connections`, rows.length === 1 ? 'the one target is out' : `all ${plural(rows.length, 'target')} are out`), find: proxy };
     } else if (rows.some((row) => row.state.name === 'failing')) {
       const causes = [...new Set(rows.map(causeOf).filter(Boolean))].slice(0, CAUSES).join('; ');
       const title = `${where}: all targets fail, and keep their weights because none is better`;
