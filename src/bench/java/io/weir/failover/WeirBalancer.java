@@ -105,7 +105,16 @@ public final class WeirBalancer implements Balancer {
 
     /** The number of peers' flows that it has taken over since its data path was loaded. */
     public long promoted() {
-        String name = "lb_promoted_connections_total ";
+        return metric("lb_promoted_connections_total");
+    }
+
+    /** The number of peers' flows that it holds ready. */
+    public long held() {
+        return metric("lb_cluster_conntrack_sync");
+    }
+
+    private long metric(String metric) {
+        String name = metric + " ";
         return metrics().stream()
                 .filter(line -> line.startsWith(name))
                 .mapToLong(line -> (long) Double.parseDouble(line.substring(name.length())))

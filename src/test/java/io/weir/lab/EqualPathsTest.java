@@ -43,9 +43,17 @@ class EqualPathsTest {
             rack.spread(Place.ONE);
             try (CheckingClient client = CheckingClient.start(rack)) {
                 client.hold(CONNECTIONS);
+                Await.until("the other node holds them ready", () -> two.held() == CONNECTIONS);
                 List<String> seen = new ArrayList<>();
-                seen.add(move(client, "spread over both", () -> rack.spread(Place.ONE, Place.TWO)));
                 seen.add(move(client, "to the other one alone", () -> rack.spread(Place.TWO)));
+                // A node keeps a flow until its peer has had a packet two seconds later. Before, it has nothing to take
+                // over.
+                Await.until("the first node has given them up", () -> {
+                    client.mark();
+                    allAnswer(client);
+                    return one.held() == CONNECTIONS;
+                });
+                seen.add(move(client, "spread over both", () -> rack.spread(Place.ONE, Place.TWO)));
                 seen.add(move(client, "spread anew", () -> rack.spread(Place.TWO, Place.ONE)));
                 // In each direction, the routers' hash sends some packets to the other node.
                 Await.until("both nodes have taken over", () -> one.promoted() > 0 && two.promoted() > 0);
@@ -63,11 +71,15 @@ class EqualPathsTest {
     private static String move(CheckingClient client, String what, Runnable move) {
         client.mark();
         move.run();
+        return "%s, longest stall %.0f ms"
+                .formatted(what, allAnswer(client).of(Group.BUSY).stall(1));
+    }
+
+    private static Outcome allAnswer(CheckingClient client) {
         Outcome outcome = client.survey(WATCH, Await.LONG);
         assertThat(outcome.failures()).isEmpty();
         assertThat(outcome.total()).isEqualTo(CONNECTIONS);
         assertThat(outcome.survivors()).isEqualTo(CONNECTIONS);
-        return "%s, longest stall %.0f ms"
-                .formatted(what, outcome.of(Group.BUSY).stall(1));
+        return outcome;
     }
 }
