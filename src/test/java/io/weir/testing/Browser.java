@@ -80,15 +80,23 @@ public final class Browser implements AutoCloseable {
                 Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", dark ? "dark" : "light"))));
     }
 
-    /** Makes the clock of the next pages run faster, to test what they show after minutes. */
+    /**
+     * Shortens the pauses of the next pages and moves their clock over the rest, to test what they show after minutes. Their work takes
+     * the time that it really takes: else a page on a busy machine would think that its node is lost.
+     */
     public void hasten(int times) {
         devTools("Page.addScriptToEvaluateOnNewDocument", Map.of("source", """
                         const now = performance.now.bind(performance);
-                        performance.now = () => %1$d * now();
-                        for (const name of ['setTimeout', 'setInterval']) {
-                          const wait = window[name];
-                          window[name] = (work, time, ...rest) => wait(work, time / %1$d, ...rest);
-                        }
+                        const wait = window.setTimeout;
+                        let skipped = 0;
+                        performance.now = () => now() + skipped;
+                        window.setTimeout = (work, time = 0, ...rest) => {
+                          const due = performance.now() + time;
+                          return wait(() => {
+                            skipped += Math.max(0, due - performance.now());
+                            work(...rest);
+                          }, time / %d);
+                        };
                         """.formatted(times)));
     }
 
