@@ -24,6 +24,9 @@ final class Sni implements Part {
 
     private static final int CONNECTIONS = 64;
 
+    /** What a load balancer adds to a handshake is less than a shared machine's speed changes between two rounds. */
+    private static final int ROUNDS_FACTOR = 5;
+
     @Override
     public String name() {
         return "sni";
@@ -94,7 +97,7 @@ final class Sni implements Part {
     private static void handshakes(TlsEnds ends, List<Contender> contenders, Effort effort, Consumer<Row> rows) {
         Map<Kind, Row> costs = new EnumMap<>(Kind.class);
         for (Kind kind : List.of(Kind.FULL, Kind.RESUMED, Kind.RECORDED)) {
-            Rounds rounds = Rounds.take(ends, kind, contenders, CONNECTIONS, effort.trafficRounds(), 800 * effort.loadSeconds());
+            Rounds rounds = Rounds.take(ends, kind, contenders, CONNECTIONS, ROUNDS_FACTOR * effort.trafficRounds(), 400 * effort.loadSeconds());
             Row rate = rounds.row(kind.text, "handshakes a second", Result::perSecond);
             for (Hook hook : Hook.values()) {
                 rate = rate.with(Goal.atLeast(hook + " SNI / HAProxy", rate.ratio(hook.byName(), HAPROXY), 1.5));
