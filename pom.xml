@@ -165,8 +165,7 @@
           <!-- Most of a lab's time is waiting. Every name on the host has the process's number in it. -->
           <forkCount>2</forkCount>
           <reuseForks>true</reuseForks>
-          <!-- The quick compiler alone, as in a node: the other one would take a tenth of all processor time. -->
-          <argLine>--enable-native-access=ALL-UNNAMED -Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</argLine>
+          <argLine>--enable-native-access=ALL-UNNAMED -Xmx1g -XX:+UseSerialGC</argLine>
           <excludedGroups>${weir.excluded}</excludedGroups>
           <trimStackTrace>true</trimStackTrace>
           <useFile>true</useFile>
