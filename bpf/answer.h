@@ -171,8 +171,7 @@ __noinline int answer_icmp(hook_context *context, struct packet *packet, __u32 m
 	bool v4;
 
 	if (!answer || !packet || !settings ||
-	    !limit_take(&answer->full_at, bpf_jiffies64() * ANSWER_RATE, settings->hz,
-			settings->hz * (__u64)ANSWER_RATE, LIMIT_TAKE))
+	    !limit_take(&answer->full_at, ANSWER_RATE, settings->hz, settings->hz * (__u64)ANSWER_RATE, LIMIT_TAKE))
 		return 0;
 	v4 = packet->family == FAMILY_V4;
 	header = answer_header_length(packet);

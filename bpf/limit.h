@@ -24,12 +24,13 @@ enum limit_ask {
 
 /*
  * Takes one connection from a bucket, if it has one. If a bucket is fuller than a burst allows, it was filled at another rate,
- * and starts again.
+ * and starts again. The clock is read after the bucket: by an earlier time, one that another CPU has just emptied would look the same.
  */
-static __always_inline bool limit_take(__u64 *full_at, __u64 now, __u64 cost, __u64 room, enum limit_ask ask)
+static __always_inline bool limit_take(__u64 *full_at, __u64 rate, __u64 cost, __u64 room, enum limit_ask ask)
 {
 	for (int i = 0; i < LIMIT_TRIES; i++) {
 		__u64 before = *(volatile __u64 *)full_at;
+		__u64 now = bpf_jiffies64() * rate;
 		__u64 from = before > now && before - now <= room ? before : now;
 
 		if (from - now + cost > room)
@@ -54,12 +55,12 @@ static __always_inline struct source_key source_key_of(const struct entry *entry
 /* One of a table's clients gives way to one that is new; who comes again then finds his bucket full. */
 static __always_inline bool limit_source(const struct entry *entry, const struct settings *settings, enum limit_ask ask)
 {
-	__u64 now = bpf_jiffies64() * settings->source_rate;
+	__u64 rate = settings->source_rate;
 	__u64 cost = settings->hz;
 	__u64 room = cost * settings->source_burst;
 	struct source_key key = source_key_of(entry);
 	__u64 *full_at = bpf_map_lookup_elem(&source_limits, &key);
-	__u64 first = now + cost;
+	__u64 first = bpf_jiffies64() * rate + cost;
 
 	if (!full_at) {
 		if (ask == LIMIT_LOOK || !bpf_map_update_elem(&source_limits, &key, &first, BPF_NOEXIST))
@@ -67,16 +68,15 @@ static __always_inline bool limit_source(const struct entry *entry, const struct
 		full_at = bpf_map_lookup_elem(&source_limits, &key);
 	}
 	/* If there is no memory, or the entry was removed at once, the connection is allowed. */
-	return !full_at || limit_take(full_at, now, cost, room, ask);
+	return !full_at || limit_take(full_at, rate, cost, room, ask);
 }
 
 static __always_inline bool limit_target(__u32 target, const struct settings *settings, enum limit_ask ask)
 {
-	__u64 now = bpf_jiffies64() * settings->target_rate;
 	__u64 cost = settings->hz;
 	__u64 *full_at = bpf_map_lookup_elem(&target_limits, &target);
 
-	return !full_at || limit_take(full_at, now, cost, cost * settings->target_burst, ask);
+	return !full_at || limit_take(full_at, settings->target_rate, cost, cost * settings->target_burst, ask);
 }
 
 /* What is asked of a limit when a flow begins. Only TCP can prove that its client is real, so the rest has no such limit. */

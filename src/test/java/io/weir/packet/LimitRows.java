@@ -132,7 +132,7 @@ final class LimitRows {
                         .counting(Reason.SOURCE_LIMITED));
     }
 
-    private static RateLimits sources(int perSecond, int burst) {
+    static RateLimits sources(int perSecond, int burst) {
         return RateLimits.ofSources(new Rate(perSecond, burst));
     }
 

@@ -1,0 +1,67 @@
+package io.weir.packet;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.dataplane.BpfObjects;
+import io.weir.dataplane.ObjectFiles;
+import io.weir.libbpf.BpfProgram;
+import io.weir.libbpf.TestRun;
+import io.weir.model.IpAddress.Family;
+import io.weir.testing.KernelTest;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+
+/** Two processors ask one limit of new connections, while the kernel's clock goes on. */
+@KernelTest
+class LimitRaceTest extends SurroundedTest {
+
+    private static final int BURST = 100;
+    private static final int CONNECTIONS = 1000;
+    private static final int REPEATS = 200;
+    private static final int ONE_A_JIFFY = Setup.HZ;
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+    private final AtomicInteger opened = new AtomicInteger();
+
+    @Test
+    void a_flood_gets_its_burst_once() {
+        surroundings.inside(() -> {
+            try (DataPath path = new DataPath(surroundings, ObjectFiles.shipped(), Row.ROOMY);
+                    ExecutorService second = Executors.newSingleThreadExecutor()) {
+                path.install(Setup.usual().withLimits(LimitRows.sources(ONE_A_JIFFY, BURST)));
+                BpfProgram program = path.objects().program(BpfObjects.INGRESS);
+                long began = path.tables().jiffies();
+                Future<?> other = second.submit(() -> flood(program, 10_000));
+                flood(program, 20_000);
+                other.get();
+                assertThat(opened.longValue())
+                        .isLessThanOrEqualTo(BURST + path.tables().jiffies() - began);
+            }
+            return null;
+        });
+    }
+
+    /** Sends the SYN of one port after the other, each until it is let through, and so rewritten. */
+    private void flood(BpfProgram program, int firstPort) {
+        int index = surroundings.index(Side.CLIENTS);
+        for (int port = firstPort; opened.get() < CONNECTIONS; port++) {
+            Transport.Tcp syn = new Transport.Tcp(port, Role.VIP.port(), Transport.SYN, 1, 0, new byte[0], new byte[0]);
+            byte[] frame = Packet.between(Family.V4, Role.CLIENT, Role.VIP, syn).frame();
+            long deadline = System.nanoTime() + PATIENCE.toNanos();
+            TestRun once = TestRun.skb(frame, index, index);
+            // Repeated in the kernel, so that the clock ticks while the program runs.
+            TestRun often = new TestRun(frame, once.context(), once.room(), REPEATS, once.flags());
+            while (Arrays.equals(program.run(often).packet(), frame)) {
+                if (System.nanoTime() - deadline > 0) {
+                    throw new AssertionError("the SYN of port " + port + " is never let through");
+                }
+            }
+            opened.incrementAndGet();
+        }
+    }
+}
