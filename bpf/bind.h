@@ -5,6 +5,7 @@
  *   stage      packet                                  what is sent                         next stage
  *   (none)     client's SYN                            SYN-ACK with a cookie                (none)
  *   (none)     client's, with the cookie               as in READING
+ *   (none)     client's, after its hello gave way      an RST, see loss_of()                (none)
  *   READING    client's bytes, but not the name yet    their acknowledgment                 READING
  *   READING    the name, or none, or the time is up    the client's SYN, to the target      CALLING
  *   CALLING    target's SYN-ACK                        the kept bytes, to the target        OVER, or OWING if some were acknowledged

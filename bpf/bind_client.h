@@ -269,7 +269,7 @@ __noinline int bind_begin(hook_context *context, struct packet *packet, __u32 wa
 
 /* Any segment but a SYN, under the lock of its set. */
 static __always_inline int bind_client(hook_context *context, struct packet *packet, struct hello_scratch *work,
-				       __u32 now)
+				       struct scratch *new, __u32 now)
 {
 	__u32 way = hello_find(&packet->key, work->hash);
 	struct hello *hello = hello_at(work->hash, way);
@@ -279,8 +279,10 @@ static __always_inline int bind_client(hook_context *context, struct packet *pac
 		hello->closed |= FLOW_FIN_CLIENT;
 	if (!hello || !is_of_hello(hello, &work->in)) {
 		stranger = work->has_sni ? stranger_examine(packet, now) : STRANGER_OTHER;
-		if (stranger != STRANGER_NEW && !hello && hello_is_lost(work->hash, &work->in))
+		if (stranger != STRANGER_NEW && !hello && hello_is_lost(work->hash, &work->in)) {
+			half_open_mark(&new->entry, FLOW_NONE, now); /* or its timeout would count against the target */
 			return bind_reset(context, packet, work, REASON_CONNECTION_UNKNOWN);
+		}
 		if (stranger != STRANGER_NEW)
 			return stranger == STRANGER_EARLY || (hello && keeps_out(hello, &work->in)) ?
 				       refuse(REASON_HELLO_DROPPED) :

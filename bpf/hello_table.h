@@ -133,8 +133,8 @@ __noinline int way_to_take(struct hello_set *set)
 }
 
 /*
- * Where a set remembers the cookie of a hello that gave way with acknowledged bytes; 0 if none. Its client will not send these again, and
- * would wait in vain.
+ * Where a set remembers the cookie of a hello that gave way with acknowledged bytes. Its client will not send these again, and would wait
+ * in vain. An empty place holds 0.
  */
 static __always_inline __u32 *loss_of(struct hello_set *set, __u32 hash)
 {

@@ -118,7 +118,7 @@ static __always_inline int bind(hook_context *context, struct packet *packet, st
 	work->hash = ends_hash(&work->arrival.key, 0);
 	if (!set_lock(work->hash))
 		return refuse(REASON_HELLO_DROPPED);
-	verdict = sender == SENDER_CLIENT ? bind_client(context, packet, work, now) :
+	verdict = sender == SENDER_CLIENT ? bind_client(context, packet, work, new, now) :
 					    bind_target(context, packet, work, new, now);
 	set_unlock(work->hash);
 	return verdict;

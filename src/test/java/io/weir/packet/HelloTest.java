@@ -198,6 +198,7 @@ class HelloTest extends SurroundedTest {
 
             givesWayAfter(calling, 50, () -> calling.calls(calling.bytes(50, end), Outcome.ROUTED));
             story.client(calling.bytes(50, end)).answered(Reason.CONNECTION_UNKNOWN, calling.reset());
+            assertThat(path.tables().read().halfOpen()).isEmpty();
 
             givesWayAfter(repeating, 50, () -> {});
             repeating.calls(
