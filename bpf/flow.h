@@ -153,6 +153,7 @@ static __always_inline void flow_close(struct flow *flow, bool by_target, __u8 t
 
 		if (!is_in(CONFIRMED, state_of(word)))
 			return;
+		flow->seen = now; /* first: expiry would hold the earlier time against the shorter timeout */
 		if (!flow_turn(flow, word, state_of(closed), flags_of(closed)))
 			continue;
 		if (by_target && tcp_flags & TCP_RST && state_of(word) == FLOW_ESTABLISHED &&
@@ -164,7 +165,6 @@ static __always_inline void flow_close(struct flow *flow, bool by_target, __u8 t
 		}
 		break;
 	}
-	flow->seen = now;
 }
 
 /*
@@ -215,9 +215,11 @@ static __always_inline void flow_wake(__u32 place, struct flow *flow, const stru
 {
 	__u64 word = flow_word(flow);
 
-	if (state_of(word) != FLOW_SILENT || !flow_turn(flow, word, FLOW_ESTABLISHED, flags_of(word)))
+	if (state_of(word) != FLOW_SILENT)
 		return;
-	flow->seen = now;
+	flow->seen = now; /* first, or expiry could hush it again */
+	if (!flow_turn(flow, word, FLOW_ESTABLISHED, flags_of(word)))
+		return;
 	if (flow->protocol != IPPROTO_UDP) {
 		count_connections(low24_of(flow->proxy), flow->target, 0, 1);
 		return;

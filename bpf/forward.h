@@ -168,7 +168,8 @@ static __always_inline void hop_store(struct flow *flow, __u64 word, const struc
 	if (before == HOP_BUSY || __sync_val_compare_and_swap(&flow->hop.interface, before, HOP_BUSY) != before)
 		return;
 	flow->asked = moment == flow->asked ? moment - 1 : moment;
-	__sync_fetch_and_add(&flow->hop.interface, 0); /* keeps the stores in their order */
+	/* Keeps the stores in their order. An addition whose result is not used would not, on arm64. */
+	__sync_lock_test_and_set(&flow->hop.interface, HOP_BUSY);
 	__builtin_memcpy(flow->hop.destination_mac, hop->destination_mac, 2 * ETH_ALEN);
 	flow->hop.mtu = hop->mtu;
 	flow->hop.generation = hop->generation;

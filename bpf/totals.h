@@ -9,26 +9,22 @@
 /* Only with SETTINGS_TOTALS. A global function: the verifier looks at it once, and its stack is free again before the next. */
 __noinline int count_totals(__u32 place, __u32 direction, __u32 bytes)
 {
-	struct flow_totals first = {};
+	struct flow_totals none = {};
 	struct flow_totals *known;
 	__u32 key = place;
 
 	direction &= 1;
 	known = bpf_map_lookup_elem(&totals, &key);
-	if (known) {
-		__sync_fetch_and_add(&known->packets[direction], 1);
-		__sync_fetch_and_add(&known->bytes[direction], bytes);
+	if (!known) { /* another CPU may be first */
+		bpf_map_update_elem(&totals, &key, &none, BPF_NOEXIST);
+		known = bpf_map_lookup_elem(&totals, &key);
+	}
+	if (!known) {
+		count_reason(REASON_NO_MEMORY);
 		return 0;
 	}
-	if (direction == DIRECTION_FORWARD) {
-		first.packets[DIRECTION_FORWARD] = 1;
-		first.bytes[DIRECTION_FORWARD] = bytes;
-	} else {
-		first.packets[DIRECTION_REPLY] = 1;
-		first.bytes[DIRECTION_REPLY] = bytes;
-	}
-	if (bpf_map_update_elem(&totals, &key, &first, BPF_NOEXIST))
-		count_reason(REASON_NO_MEMORY);
+	__sync_fetch_and_add(&known->packets[direction], 1);
+	__sync_fetch_and_add(&known->bytes[direction], bytes);
 	return 0;
 }
 

@@ -40,7 +40,10 @@ __noinline int wait_begin(hook_context *context, struct packet *packet)
 	/* None goes round any more: those that are still counted are lost, as when somebody switches the interfaces off. */
 	if (line->fragments && elapsed(line->seen, now) > settings->hz)
 		line->fragments = 0;
-	if (__sync_fetch_and_add(&line->fragments, 1) >= WAITING_MOST) {
+	if (!line->fragments) /* before it is counted, or another CPU would take this one for lost */
+		line->seen = now;
+	/* Below 0 if one has come back that was taken for lost. */
+	if ((__s32)__sync_fetch_and_add(&line->fragments, 1) >= WAITING_MOST) {
 		__sync_fetch_and_add(&line->fragments, -1);
 		return refuse(REASON_FRAGMENT_UNKNOWN);
 	}

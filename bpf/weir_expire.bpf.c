@@ -95,7 +95,8 @@ __noinline int flow_examine(__u32 place, __u32 now)
 		return 0;
 	word = flow_word(flow);
 	protocol = flow->protocol;
-	seen = *(const volatile __u32 *)&flow->seen; /* once: a record that is renewed from now on stays */
+	/* After the state, see flow_close(); and once, so that a record which is renewed from now on stays. */
+	seen = *(const volatile __u32 *)after(word, &flow->seen);
 	idle = elapsed(seen, now);
 	if (is_in(HALF_OPEN, state_of(word))) {
 		expiry->counting++;
@@ -109,10 +110,10 @@ __noinline int flow_examine(__u32 place, __u32 now)
 		presence = presence_of(word, protocol, settings);
 		if (idle > memory_of(word, protocol, settings, expiry))
 			flow_expire(place, flow, expiry, settings, now);
-		else if (idle > presence)
-			flow_hush(place, flow, settings, now);
-		else
+		else if (idle <= presence)
 			flow_wake(place, flow, settings, now); /* a packet came while it fell silent */
+		else if (state_of(word) == FLOW_ESTABLISHED)
+			flow_hush(place, flow, settings, now);
 	}
 	return 0;
 }
