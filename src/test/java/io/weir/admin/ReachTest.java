@@ -54,7 +54,7 @@ class ReachTest {
             Proxies replaceTargets                             PUT proxies/{name}/targets
             Proxies list                                       GET proxies
             Proxies find                                       GET proxies/{name}
-            Proxies subscribe                                  GET events
+            Proxies subscribe subscribeRoutes                  GET events
             Routes add                                         POST proxies/{name}/routes
             Routes remove                                      DELETE proxies/{name}/routes/{source}
             Routes replaceTargets                              PUT proxies/{name}/routes/{source}/targets
