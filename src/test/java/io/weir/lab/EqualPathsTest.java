@@ -46,8 +46,7 @@ class EqualPathsTest {
                 Await.until("the other node holds them ready", () -> two.held() == CONNECTIONS);
                 List<String> seen = new ArrayList<>();
                 seen.add(move(client, "to the other one alone", () -> rack.spread(Place.TWO)));
-                // A node keeps a flow until its peer has had a packet two seconds later. Before, it has nothing to take
-                // over.
+                // A node keeps a flow until its peer has had a packet two seconds later.
                 Await.until("the first node has given them up", () -> {
                     client.mark();
                     allAnswer(client);

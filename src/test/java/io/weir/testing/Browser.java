@@ -81,7 +81,7 @@ public final class Browser implements AutoCloseable {
     }
 
     /**
-     * Shortens the pauses of the next pages and moves their clock over the rest, to test what they show after minutes. Their work takes
+     * Shortens the timeouts of the next pages and moves their clock over the rest, to test what they show after minutes. Their work takes
      * the time that it really takes: else a page on a busy machine would think that its node is lost.
      */
     public void hasten(int times) {
