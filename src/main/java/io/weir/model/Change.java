@@ -1,5 +1,6 @@
 package io.weir.model;
 
+import java.util.function.UnaryOperator;
 import java.util.Optional;
 
 /**
@@ -12,23 +13,32 @@ import java.util.Optional;
  */
 public record Change(String path, Optional<String> before, Optional<String> after, boolean needsRestart) {
 
-    private static final int MAX_LENGTH = 2000;
+    private static final int MAX_LENGTH = 100;
+    private static final int MAX_DETAILED_LENGTH = 2000;
+
+    /** One line: {@code PATH: OLD -> NEW}, long values cut short. */
+    public String line() {
+        return lineWith(Change::shortened);
+    }
 
     /**
-     * One line: {@code PATH: OLD -> NEW}. A changed value is whole, because the difference can be anywhere in it. What was added or
-     * removed can be a proxy with thousands of routes, and is cut short then.
+     * As {@link #line()}, but a changed value is whole, because the difference can be anywhere in it. What was added or removed can
+     * be a proxy with thousands of routes, and is cut after 2,000 characters.
      */
-    public String line() {
-        if (before.isPresent() && after.isPresent()) {
-            return path + ": " + before.get() + " -> " + after.get();
-        }
-        return path + ": " + before.map(Change::shortened).orElse("none") + " -> "
-                + after.map(Change::shortened).orElse("none");
+    public String detailedLine() {
+        return lineWith(before.isPresent() && after.isPresent() ? UnaryOperator.identity() : Change::bounded);
+    }
+
+    private String lineWith(UnaryOperator<String> shown) {
+        return path + ": " + before.map(shown).orElse("none") + " -> " + after.map(shown).orElse("none");
     }
 
     private static String shortened(String text) {
-        return text.length() <= MAX_LENGTH
-                ? text
-                : text.substring(0, MAX_LENGTH) + "… (" + Plural.of(text.length() - MAX_LENGTH, "more character") + ")";
+        return text.length() <= MAX_LENGTH ? text : text.substring(0, MAX_LENGTH) + "…";
+    }
+
+    private static String bounded(String text) {
+        int more = text.length() - MAX_DETAILED_LENGTH;
+        return more <= 0 ? text : text.substring(0, MAX_DETAILED_LENGTH) + "… (" + Plural.of(more, "more character") + ")";
     }
 }

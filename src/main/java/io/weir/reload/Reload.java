@@ -190,7 +190,7 @@ public final class Reload {
     private static List<String> lines(List<Change> changes) {
         Stream<String> more =
                 changes.size() > MAX_LISTED ? Stream.of("and " + (changes.size() - MAX_LISTED) + " more") : Stream.of();
-        return Stream.concat(changes.stream().limit(MAX_LISTED).map(Change::line), more)
+        return Stream.concat(changes.stream().limit(MAX_LISTED).map(Change::detailedLine), more)
                 .toList();
     }
 }

@@ -42,8 +42,8 @@ class ChangesTest {
                 row(
                         web(A + B, ""),
                         web(A + B, ":source-routes [{:source \"10.0.0.0/8\" :target {:host \"a.example\" :port 1}}]"),
-                        "proxies[web].source-routes[10.0.0.0/8]: none -> {:source \"10.0.0.0/8\" :targets [{:host \"a.example\" :port 1"
-                                + " :dns-refresh-seconds 30 :weight 100}] :session-persistence false}"),
+                        "proxies[web].source-routes: none -> [{:source \"10.0.0.0/8\" :targets [{:host \"a.example\" :port 1"
+                                + " :dns-refresh-seconds 30 :weight 100}] :s…"),
                 row(
                         web(A + B, ":circuit-breaker {:enabled true}"),
                         web(A + B, ":circuit-breaker {:enabled true :min-requests 3}"),
@@ -144,9 +144,17 @@ class ChangesTest {
     void a_changed_value_is_whole_and_only_a_huge_new_one_is_cut() {
         String same = "x".repeat(2000);
 
-        assertThat(new Change("a", Optional.of(same + 1), Optional.of(same + 2), false).line())
+        assertThat(new Change("a", Optional.of(same + 1), Optional.of(same + 2), false).detailedLine())
                 .isEqualTo("a: " + same + "1 -> " + same + "2");
-        assertThat(new Change("a", Optional.empty(), Optional.of(same + 123), false).line())
+        assertThat(new Change("a", Optional.empty(), Optional.of(same + 123), false).detailedLine())
                 .isEqualTo("a: none -> " + same + "… (3 more characters)");
+    }
+
+    @Test
+    void the_line_for_programs_cuts_both_values_after_100_characters() {
+        String same = "x".repeat(100);
+
+        assertThat(new Change("a", Optional.of(same + 1), Optional.of(same + 2), false).line())
+                .isEqualTo("a: " + same + "… -> " + same + "…");
     }
 }
