@@ -1,5 +1,6 @@
 package io.weir.admin;
 
+import java.util.concurrent.ConcurrentHashMap;
 import io.weir.admin.Route.Access;
 import io.weir.engine.Notice;
 import io.weir.engine.RouteChange;
@@ -14,7 +15,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -37,6 +37,7 @@ final class EventStreams implements AutoCloseable {
     private final AtomicLong dropped = new AtomicLong();
     private final RecentEvents recent = new RecentEvents();
     private final AtomicInteger disconnections = new AtomicInteger();
+    private final Set<RouteBacklog> backlogs = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
 
     EventStreams(ManagedNode node) {
@@ -68,7 +69,7 @@ final class EventStreams implements AutoCloseable {
                         .by(request -> Answer.ok(stream(request))));
     }
 
-    /** Starts to remember events. */
+    /** Starts to remember events, and to bound what waits for readers that are stuck. */
     void remember() {
         Sources sources = new Sources(Set.copyOf(EventView.REMEMBERED));
         Thread.ofVirtual().name("weir-admin-events").start(() -> {
@@ -77,6 +78,7 @@ final class EventStreams implements AutoCloseable {
                     sources.next().stream()
                             .filter(event -> EventView.REMEMBERED.contains(event.kind()))
                             .forEach(recent::add);
+                    backlogs.forEach(RouteBacklog::collect);
                 }
             } catch (InterruptedException stopped) {
                 Thread.currentThread().interrupt();
@@ -124,42 +126,51 @@ final class EventStreams implements AutoCloseable {
     private final class Sources implements AutoCloseable {
 
         private final Subscription<Notice> notices = node.notices().apply(WAITING);
-        private final Subscription<List<RouteChange>> routes;
+        private final RouteBacklog routes;
         private final Subscription<NameStatus> names;
         private final Subscription<FlowEvent> flows;
 
+        /** Notices that wait for the routes before them, because weights follow from routes. */
+        private final List<Notice> held = new ArrayList<>();
+
         Sources(Set<String> kinds) {
-            routes = kinds.contains(EventView.ROUTES)
+            routes = new RouteBacklog(kinds.contains(EventView.ROUTES)
                     ? node.operations().proxies().subscribeRoutes(WAITING)
-                    : new Feed<List<RouteChange>>().subscribe(1);
+                    : new Feed<List<RouteChange>>().subscribe(1));
             names = kinds.contains(EventView.DNS)
                     ? node.operations().dns().subscribe(WAITING)
                     : new Feed<NameStatus>().subscribe(1);
             flows = kinds.contains(EventView.CONNECTIONS)
                     ? node.stats().subscribe(WAITING)
                     : new Feed<FlowEvent>().subscribe(1);
+            backlogs.add(routes);
         }
 
-        /** The new events. Waits a while if there are none. */
+        /** The next batch of events. Waits a while if there are none. */
         List<EventView> next() throws InterruptedException {
             List<EventView> views = new ArrayList<>();
-            Optional<Notice> first = notices.next(LOOK);
-            // Routes come before the weights that follow from them.
-            routes.take(WAITING).forEach(step -> step.forEach(next -> views.add(EventView.of(next))));
-            first.map(EventView::of).ifPresent(views::add);
-            notices.take(BATCH).forEach(next -> views.add(EventView.of(next)));
+            if (held.isEmpty() && routes.isEmpty()) {
+                notices.next(LOOK).ifPresent(held::add);
+            }
+            held.addAll(notices.take(BATCH - held.size()));
+            routes.take(BATCH).forEach(next -> views.add(EventView.of(next)));
+            if (routes.isEmpty()) {
+                held.forEach(next -> views.add(EventView.of(next)));
+                held.clear();
+            }
             names.take(BATCH).forEach(next -> views.add(EventView.of(next)));
             flows.take(WAITING).forEach(next -> views.add(EventView.of(next)));
             return views;
         }
 
-        long lost() {
-            return notices.lost() + routes.lost() + names.lost() + flows.lost();
+        boolean hasLost() {
+            return routes.hasLost() || notices.lost() + names.lost() + flows.lost() > 0;
         }
 
         @Override
         public void close() {
             notices.close();
+            backlogs.remove(routes);
             routes.close();
             names.close();
             flows.close();
@@ -173,7 +184,7 @@ final class EventStreams implements AutoCloseable {
         while (!closed && disconnections.get() == before) {
             StringBuilder text = new StringBuilder();
             sources.next().forEach(next -> append(text, next, kinds));
-            if (sources.lost() > 0) {
+            if (sources.hasLost()) {
                 dropped.incrementAndGet();
                 send(out, text + "event: dropped\ndata: {\"reason\":\"read too slowly: events were lost\"}\n\n");
                 return;

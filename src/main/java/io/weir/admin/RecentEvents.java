@@ -9,12 +9,20 @@ final class RecentEvents {
 
     private static final int KEPT = 100;
 
+    /** Routes are counted apart: one reload can change thousands, which would push out all else. */
+    private static final int KEPT_ROUTES = 20;
+
     private final Deque<EventView> latest = new ArrayDeque<>();
+    private final Deque<EventView> routes = new ArrayDeque<>();
+    private final Deque<EventView> others = new ArrayDeque<>();
 
     synchronized void add(EventView event) {
+        boolean isRoute = event.kind().equals(EventView.ROUTES);
+        Deque<EventView> alike = isRoute ? routes : others;
         latest.addFirst(event);
-        if (latest.size() > KEPT) {
-            latest.removeLast();
+        alike.addFirst(event);
+        if (alike.size() > (isRoute ? KEPT_ROUTES : KEPT)) {
+            latest.removeLastOccurrence(alike.removeLast());
         }
     }
 

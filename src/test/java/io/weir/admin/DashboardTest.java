@@ -354,4 +354,15 @@ class DashboardTest {
         browser.keep("sni-routes");
         assertThat(browser.complaints()).isEmpty();
     }
+
+    @Test
+    void events_of_routes_push_no_others_out_of_the_list() {
+        openPage();
+        fails("10.0.0.1:8080", "connection refused");
+        browser.await("the failure is listed", "document.querySelector('#event-list li')");
+        rig.setSniRoutes(101);
+
+        browser.await("the last route is listed", "document.querySelector('#event-list').innerText.includes('n100.example')");
+        assertThat(browser.text("#event-list")).contains("health unhealthy", "n81.example").doesNotContain("n80.example");
+    }
 }

@@ -1,5 +1,8 @@
 package io.weir.admin;
 
+import io.weir.model.Proxy;
+import java.util.ArrayList;
+import java.util.stream.IntStream;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.weir.api.Connections;
@@ -380,5 +383,16 @@ public final class Rig implements AutoCloseable {
         client.close();
         admin.close();
         operations.close();
+    }
+
+    /** Gives the first proxy the routes n0.example, n1.example and so on, in one step. */
+    void setSniRoutes(int count) {
+        Desired running = operations.status().desired().orElseThrow();
+        List<Proxy> proxies = new ArrayList<>(running.proxies());
+        Proxy first = proxies.getFirst();
+        proxies.set(0, first.withSniRoutes(IntStream.range(0, count)
+                .mapToObj(number -> new SniRoute("n" + number + ".example", first.defaultGroup(), false))
+                .toList()));
+        engine.submit(new Event.Apply(new Desired(proxies, running.settings()))).join();
     }
 }

@@ -5,6 +5,8 @@ import { get, Refused, stream } from './api.js';
 import { clock } from './words.js';
 
 const KEPT = 100;
+// Routes are counted apart: one reload can change thousands, which would push out all else.
+const KEPT_ROUTES = 20;
 const FIRST_PAUSE_MS = 1000;
 const LONGEST_PAUSE_MS = 15000;
 const SAME_MS = 1000;
@@ -82,14 +84,15 @@ export function add(event) {
   const list = byId('event-list');
   show(byId('no-event'), false);
   const about = [event['target-id'], event.proxy && `in ${event.proxy}`].filter(Boolean).join(' ');
+  const [of, kept] = event.route ? ['route', KEPT_ROUTES] : ['other', KEPT];
   list.prepend(
     make(
       'li',
-      { 'data-tone': TONES[event.state] ?? 'none' },
+      { 'data-tone': TONES[event.state] ?? 'none', 'data-of': of },
       make('time', { datetime: event.time }, clock(event.time)),
       make('span', {}, make('span', { class: 'what' }, `${event.route ? 'route' : event.kind} ${event.state}`), ` ${about}`),
       make('span', { class: 'detail' }, event.detail ?? ''),
     ),
   );
-  while (list.childElementCount > KEPT) list.lastElementChild.remove();
+  list.querySelectorAll(`[data-of="${of}"]`)[kept]?.remove();
 }
