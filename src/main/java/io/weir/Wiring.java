@@ -68,10 +68,27 @@ final class Wiring implements CommandServices {
         Configuration read = load(file);
         Optional<String> shortage = TrialPlan.shortage(read.desired());
         if (shortage.isPresent()) {
-            // A start reports the refusals first. They name the line of an SNI route too many.
-            throw new CommandFailure(
-                    ExitCode.USAGE, read.refusals().isEmpty() ? List.of(shortage.get()) : read.refusals());
+            throw new CommandFailure(ExitCode.USAGE, refusedFor(shortage.get(), read).refusals());
         }
+        return warnedOfNames(read);
+    }
+
+    /** As {@link #check}, but a shortage of room is only a refusal, so that the doctor goes on. */
+    Configuration loadForDoctor(Path file) {
+        Configuration read = load(file);
+        return TrialPlan.shortage(read.desired())
+                .map(shortage -> refusedFor(shortage, read))
+                .orElseGet(() -> warnedOfNames(read));
+    }
+
+    /** A start reports other refusals first. They name the line of an SNI route too many. */
+    private static Configuration refusedFor(String shortage, Configuration read) {
+        return read.refusals().isEmpty()
+                ? new Configuration(read.desired(), List.of(shortage), read.warnings(), read.notes(), read.unusableFiles())
+                : read;
+    }
+
+    private static Configuration warnedOfNames(Configuration read) {
         List<String> warnings = new ArrayList<>(read.warnings());
         TrialPlan.shortageWithNames(read.desired())
                 .ifPresent(line -> warnings.add(
@@ -227,7 +244,7 @@ final class Wiring implements CommandServices {
 
     @Override
     public List<Finding> examine(Path config) {
-        return new Doctor(network()).examine(() -> check(config));
+        return new Doctor(network()).examine(() -> loadForDoctor(config));
     }
 
     private static <T> T read(Path pinPath, Function<PinnedDataplane, T> view) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.weir.cli.Finding;
 import io.weir.cli.CommandFailure;
 import io.weir.config.ConfigFile;
 import io.weir.engine.facts.Event;
@@ -90,5 +91,16 @@ class RoomCheckTest {
         assertThat(program.check(file(6000, PAIR.replace(":ip \"10.0.0.2\"", ":host \"app.example\"")))
                         .warnings())
                 .anySatisfy(line -> assertThat(line).contains("if each host name", "slots are taken"));
+    }
+
+    @Test
+    void the_doctor_finds_a_shortage_and_goes_on() throws IOException {
+        Path file = Files.writeString(directory.resolve("weir.edn"), """
+                {:proxies [{:name "web" :listen {:interfaces [%s] :ports [%s]} :default-target {:host "a.invalid" :port 1}}]}
+                """.formatted(numbered(600, "\"elsewhere#\" "), numbered(60, "#0 ")));
+
+        assertThat(new Doctor(new SetupHost(), false).examine(() -> program.loadForDoctor(file)))
+                .contains(Finding.problem("72000 listeners are too many: the data path holds 65536"))
+                .anyMatch(finding -> finding.text().contains("elsewhere600"));
     }
 }
