@@ -1,7 +1,12 @@
 package io.weir;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.weir.api.Proxies;
+import io.weir.engine.RefusedException;
+import java.lang.reflect.Proxy;
+import java.lang.reflect.InvocationHandler;
 import io.weir.testing.ProgramApi;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,5 +27,14 @@ class ProgramApiTest {
         assertThat(ProgramApi.lines())
                 .isNotEmpty()
                 .noneMatch(line -> line.matches(".*io\\.weir\\.(engine\\.[a-z]+|operations|dataplane|libbpf)\\..*"));
+    }
+
+    @Test
+    void an_earlier_implementation_of_proxies_refuses_to_tell_routes() {
+        Proxies earlier = (Proxies) Proxy.newProxyInstance(
+                Proxies.class.getClassLoader(), new Class<?>[] {Proxies.class}, InvocationHandler::invokeDefault);
+
+        assertThat(catchThrowableOfType(RefusedException.class, () -> earlier.subscribeRoutes(1)).reason())
+                .isEqualTo(RefusedException.Reason.UNSUPPORTED);
     }
 }

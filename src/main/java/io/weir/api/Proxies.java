@@ -1,5 +1,6 @@
 package io.weir.api;
 
+import io.weir.engine.RefusedException;
 import io.weir.engine.Notice.WeightsNotice;
 import io.weir.engine.RouteChange;
 import io.weir.engine.Snapshot.ProxyStatus;
@@ -32,9 +33,10 @@ public interface Proxies {
 
     /**
      * Subscribes to changes of the source routes and SNI routes of all proxies. Those of one step, such as a reload, come as one
-     * list and take one place of the capacity. The default is for programs that implemented an earlier version of this interface.
+     * list and take one place of the capacity. The default is for programs that implemented an earlier version of this interface:
+     * it refuses with UNSUPPORTED.
      */
     default Subscription<List<RouteChange>> subscribeRoutes(int capacity) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not tell changes of routes");
+        throw new RefusedException(RefusedException.Reason.UNSUPPORTED, getClass().getName() + " does not implement subscribeRoutes");
     }
 }
