@@ -44,7 +44,7 @@ final class Daemon implements CommandServices.RunningNode {
     private final Path pinPath;
     private final HeapWatch heap;
 
-    /** Is set last, because it says that the node is ready. Reloads can come before. */
+    /** Set last, because it says that the node is ready. Reloads can come before. */
     private volatile Optional<SystemdNotifier> systemd = Optional.empty();
 
     /** @throws IllegalStateException if a port is taken; the start of the load balancer is then undone */

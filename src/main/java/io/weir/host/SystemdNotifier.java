@@ -1,5 +1,7 @@
 package io.weir.host;
 
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import io.weir.libbpf.BpfException;
 import io.weir.libbpf.NotifySocket;
 import java.time.Duration;
@@ -23,15 +25,21 @@ public final class SystemdNotifier implements AutoCloseable {
     private static final int TURNS_OF_SILENCE = 10;
 
     private final Consumer<String> messages;
+    private final Consumer<String> offers;
+    private final Lock sending = new ReentrantLock();
     private final Supplier<String> status;
     private final BooleanSupplier works;
     private final Thread thread;
     private volatile String told = "";
     private boolean failing;
 
-    /** @param works whether the node still handles events */
-    SystemdNotifier(Consumer<String> messages, Supplier<String> status, BooleanSupplier works) {
+    /**
+     * @param offers sends as {@code messages} does, but fails where that would wait
+     * @param works whether the node still handles events
+     */
+    SystemdNotifier(Consumer<String> messages, Consumer<String> offers, Supplier<String> status, BooleanSupplier works) {
         this.messages = messages;
+        this.offers = offers;
         this.status = status;
         this.works = works;
         tell("READY=1");
@@ -41,7 +49,7 @@ public final class SystemdNotifier implements AutoCloseable {
     /** Tells the service manager that started this process; empty if none did, or if it does not want to know. */
     public static Optional<SystemdNotifier> ofThisProcess(Supplier<String> status, BooleanSupplier works) {
         return Optional.ofNullable(System.getenv("NOTIFY_SOCKET"))
-                .map(path -> new SystemdNotifier(message -> NotifySocket.send(path, message), status, works));
+                .map(path -> new SystemdNotifier(message -> NotifySocket.send(path, message), message -> NotifySocket.offer(path, message), status, works));
     }
 
     private void run() {
@@ -67,23 +75,33 @@ public final class SystemdNotifier implements AutoCloseable {
         }
     }
 
-    /** Sends the status now if it has changed. systemd has it when this returns. */
-    public synchronized void refresh() {
-        String now = now();
-        if (!now.equals(told)) {
-            send("STATUS=" + now, now);
+    /**
+     * Puts a changed status into systemd's queue, which systemd reads in its own time. Never waits: if the queue is full or another
+     * message is being sent, the next turn sends the status.
+     */
+    public void refresh() {
+        if (!sending.tryLock()) {
+            return;
+        }
+        try {
+            String now = now();
+            if (!now.equals(told)) {
+                offers.accept("STATUS=" + now);
+                told = now;
+            }
+        } catch (BpfException unheard) {
+            LOG.debug("the status is left to the next turn", unheard);
+        } finally {
+            sending.unlock();
         }
     }
 
     /** Sends a message, with the status if that has changed. */
-    private synchronized void tell(String message) {
-        String now = now();
-        send(now.equals(told) ? message : message + "\nSTATUS=" + now, now);
-    }
-
-    private void send(String message, String now) {
+    private void tell(String message) {
+        sending.lock();
         try {
-            messages.accept(message);
+            String now = now();
+            messages.accept(now.equals(told) ? message : message + "\nSTATUS=" + now);
             told = now;
             failing = false;
         } catch (BpfException unheard) {
@@ -91,6 +109,8 @@ public final class SystemdNotifier implements AutoCloseable {
                 LOG.warn("systemd cannot be told how this node is: {}", unheard.getMessage());
             }
             failing = true;
+        } finally {
+            sending.unlock();
         }
     }
 

@@ -16,6 +16,7 @@ public final class NotifySocket {
     private static final int AF_UNIX = 1;
     private static final int SOCK_DGRAM_CLOEXEC = 0x80002;
     private static final int MSG_NOSIGNAL = 0x4000;
+    private static final int MSG_DONTWAIT = 0x40;
 
     /** Of struct sockaddr_un: the family, then the path. */
     private static final int FAMILY_BYTES = 2;
@@ -29,12 +30,21 @@ public final class NotifySocket {
     private NotifySocket() {}
 
     /**
-     * Sends one message.
+     * Sends one message. Waits while the receiver's queue is full.
      *
      * @param path of the socket; one that begins with {@code @} is not in the file system
      * @throws BpfException if nobody takes it
      */
     public static void send(String path, String message) {
+        transmit(path, message, MSG_NOSIGNAL);
+    }
+
+    /** As {@link #send}, but fails with EAGAIN if the receiver's queue is full. */
+    public static void offer(String path, String message) {
+        transmit(path, message, MSG_NOSIGNAL | MSG_DONTWAIT);
+    }
+
+    private static void transmit(String path, String message, int flags) {
         byte[] name = path.getBytes(StandardCharsets.UTF_8);
         if (name.length >= PATH_BYTES) {
             throw new BpfException("sending to " + path + ", whose name is too long", Errno.EINVAL);
@@ -53,7 +63,7 @@ public final class NotifySocket {
                     socket,
                     arena.allocateFrom(JAVA_BYTE, text),
                     (long) text.length,
-                    MSG_NOSIGNAL,
+                    flags,
                     address,
                     FAMILY_BYTES + name.length);
         } finally {

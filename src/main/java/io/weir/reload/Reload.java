@@ -47,7 +47,7 @@ public final class Reload {
     /**
      * @param unresolved returns those of some host names that have no known address
      * @param clusters reads the files of the cluster settings again
-     * @param ended runs after each reload, before anybody learns its result; must not throw
+     * @param ended runs after each reload, before anybody learns its result; must neither throw nor wait
      */
     public Reload(
             Operations operations,

@@ -2,6 +2,10 @@ package io.weir.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.libbpf.BpfException;
+import io.weir.libbpf.Errno;
+import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
 import io.weir.lab.Await;
 import io.weir.libbpf.NotifySocket;
 import java.nio.file.Files;
@@ -21,7 +25,7 @@ class SystemdNotifierTest {
         List<String> told = new CopyOnWriteArrayList<>();
         AtomicReference<String> status = new AtomicReference<>("1 proxy");
         AtomicBoolean works = new AtomicBoolean(true);
-        try (SystemdNotifier _ = new SystemdNotifier(told::add, status::get, works::get)) {
+        try (SystemdNotifier _ = new SystemdNotifier(told::add, told::add, status::get, works::get)) {
             assertThat(told).containsExactly("READY=1\nSTATUS=1 proxy");
             status.set("2 proxies");
             Await.until("the new status is told", () -> told.contains("WATCHDOG=1\nSTATUS=2 proxies"));
@@ -35,7 +39,7 @@ class SystemdNotifierTest {
         Iterator<String> statuses = List.of("1 proxy", "", "2 proxies").iterator();
         AtomicReference<String> last = new AtomicReference<>("");
         try (SystemdNotifier _ = new SystemdNotifier(
-                told::add,
+                told::add, told::add,
                 () -> {
                     last.set(statuses.hasNext() ? statuses.next() : last.get());
                     if (last.get().isEmpty()) {
@@ -67,11 +71,39 @@ class SystemdNotifierTest {
     void a_refresh_tells_a_new_status_at_once_and_does_not_feed_the_watchdog() {
         List<String> told = new CopyOnWriteArrayList<>();
         AtomicReference<String> status = new AtomicReference<>("no proxy");
-        try (SystemdNotifier notifier = new SystemdNotifier(told::add, status::get, () -> false)) {
+        try (SystemdNotifier notifier = new SystemdNotifier(told::add, told::add, status::get, () -> false)) {
             status.set("1 proxy");
             notifier.refresh();
             notifier.refresh();
             assertThat(told).containsExactly("READY=1\nSTATUS=no proxy", "STATUS=1 proxy");
+        }
+    }
+
+    @Test
+    void a_status_that_finds_the_queue_full_goes_with_the_next_message() {
+        List<String> told = new CopyOnWriteArrayList<>();
+        AtomicReference<String> status = new AtomicReference<>("no proxy");
+        Consumer<String> full = _ -> {
+            throw new BpfException("sending", Errno.EAGAIN);
+        };
+        try (SystemdNotifier notifier = new SystemdNotifier(told::add, full, status::get, () -> false)) {
+            status.set("1 proxy");
+            notifier.refresh();
+        }
+        assertThat(told).containsExactly("READY=1\nSTATUS=no proxy", "STOPPING=1\nSTATUS=1 proxy");
+    }
+
+    @Test
+    void a_refresh_does_not_wait_for_a_message_that_is_stuck() {
+        Semaphore room = new Semaphore(1);
+        SystemdNotifier notifier = new SystemdNotifier(_ -> room.acquireUninterruptibly(), _ -> {}, () -> "1 proxy", () -> false);
+        Thread.ofPlatform().start(notifier::close);
+        try {
+            Await.until("the second message is stuck", room::hasQueuedThreads);
+            Thread refresh = Thread.ofPlatform().start(notifier::refresh);
+            Await.until("the refresh has returned", () -> !refresh.isAlive());
+        } finally {
+            room.release();
         }
     }
 }
