@@ -31,7 +31,7 @@ final class Findings {
         List<ConfigError> sorted = new ArrayList<>(errors);
         sorted.sort(Comparator.comparingInt(ConfigError::line));
         if (unsaid > 0) {
-            sorted.add(new ConfigError("", sorted.getLast().line(), "and " + Plural.of(unsaid, "error") + " more"));
+            sorted.add(new ConfigError("", sorted.getLast().line(), "and " + Plural.of(unsaid, "more error")));
         }
         return List.copyOf(sorted);
     }

@@ -40,7 +40,7 @@ final class HostileTextTest {
                 .endsWith(
                         "config.edn:1000: proxies[999]: found the number 1; a proxy is a map with :name, :listen and"
                                 + " :default-target",
-                        "config.edn:1000: and 4000 errors more");
+                        "config.edn:1000: and 4000 more errors");
     }
 
     @Test
