@@ -68,7 +68,8 @@ final class Wiring implements CommandServices {
         Configuration read = load(file);
         Optional<String> shortage = TrialPlan.shortage(read.desired());
         if (shortage.isPresent()) {
-            throw new CommandFailure(ExitCode.USAGE, refusedFor(shortage.get(), read).refusals());
+            throw new CommandFailure(
+                    ExitCode.USAGE, refusedFor(shortage.get(), read).refusals());
         }
         return warnedOfNames(read);
     }
@@ -84,7 +85,8 @@ final class Wiring implements CommandServices {
     /** A start reports other refusals first. They name the line of an SNI route too many. */
     private static Configuration refusedFor(String shortage, Configuration read) {
         return read.refusals().isEmpty()
-                ? new Configuration(read.desired(), List.of(shortage), read.warnings(), read.notes(), read.unusableFiles())
+                ? new Configuration(
+                        read.desired(), List.of(shortage), read.warnings(), read.notes(), read.unusableFiles())
                 : read;
     }
 

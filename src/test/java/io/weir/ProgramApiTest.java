@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.weir.api.Proxies;
 import io.weir.engine.RefusedException;
-import java.lang.reflect.Proxy;
-import java.lang.reflect.InvocationHandler;
 import io.weir.testing.ProgramApi;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -34,7 +34,8 @@ class ProgramApiTest {
         Proxies earlier = (Proxies) Proxy.newProxyInstance(
                 Proxies.class.getClassLoader(), new Class<?>[] {Proxies.class}, InvocationHandler::invokeDefault);
 
-        assertThat(catchThrowableOfType(RefusedException.class, () -> earlier.subscribeRoutes(1)).reason())
+        assertThat(catchThrowableOfType(RefusedException.class, () -> earlier.subscribeRoutes(1))
+                        .reason())
                 .isEqualTo(RefusedException.Reason.UNSUPPORTED);
     }
 }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.weir.cli.Finding;
 import io.weir.cli.CommandFailure;
+import io.weir.cli.Finding;
 import io.weir.config.ConfigFile;
 import io.weir.engine.facts.Event;
 import io.weir.engine.image.Tallies;
@@ -95,7 +95,8 @@ class RoomCheckTest {
 
     @Test
     void the_doctor_finds_a_shortage_and_goes_on() throws IOException {
-        Path file = Files.writeString(directory.resolve("weir.edn"), """
+        Path file = Files.writeString(
+                directory.resolve("weir.edn"), """
                 {:proxies [{:name "web" :listen {:interfaces [%s] :ports [%s]} :default-target {:host "a.invalid" :port 1}}]}
                 """.formatted(numbered(600, "\"elsewhere#\" "), numbered(60, "#0 ")));
 

@@ -1,6 +1,5 @@
 package io.weir.admin;
 
-import java.util.concurrent.ConcurrentHashMap;
 import io.weir.admin.Route.Access;
 import io.weir.engine.Notice;
 import io.weir.engine.RouteChange;
@@ -17,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -134,9 +134,10 @@ final class EventStreams implements AutoCloseable {
         private final List<Notice> held = new ArrayList<>();
 
         Sources(Set<String> kinds) {
-            routes = new RouteBacklog(kinds.contains(EventView.ROUTES)
-                    ? node.operations().proxies().subscribeRoutes(WAITING)
-                    : new Feed<List<RouteChange>>().subscribe(1));
+            routes = new RouteBacklog(
+                    kinds.contains(EventView.ROUTES)
+                            ? node.operations().proxies().subscribeRoutes(WAITING)
+                            : new Feed<List<RouteChange>>().subscribe(1));
             names = kinds.contains(EventView.DNS)
                     ? node.operations().dns().subscribe(WAITING)
                     : new Feed<NameStatus>().subscribe(1);

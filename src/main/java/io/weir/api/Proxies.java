@@ -1,7 +1,7 @@
 package io.weir.api;
 
-import io.weir.engine.RefusedException;
 import io.weir.engine.Notice.WeightsNotice;
+import io.weir.engine.RefusedException;
 import io.weir.engine.RouteChange;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.Group;
@@ -37,6 +37,7 @@ public interface Proxies {
      * it refuses with UNSUPPORTED.
      */
     default Subscription<List<RouteChange>> subscribeRoutes(int capacity) {
-        throw new RefusedException(RefusedException.Reason.UNSUPPORTED, getClass().getName() + " does not implement subscribeRoutes");
+        throw new RefusedException(
+                RefusedException.Reason.UNSUPPORTED, getClass().getName() + " does not implement subscribeRoutes");
     }
 }

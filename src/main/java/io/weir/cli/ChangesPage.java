@@ -50,6 +50,7 @@ final class ChangesPage {
         if (changes.isEmpty()) {
             out.println("nothing has changed");
         }
-        changes.forEach(change -> out.println(change.detailedLine() + (change.needsRestart() ? " (needs a restart)" : "")));
+        changes.forEach(
+                change -> out.println(change.detailedLine() + (change.needsRestart() ? " (needs a restart)" : "")));
     }
 }

@@ -65,7 +65,8 @@ public final class Changes {
         if (before instanceof Map<?, ?> old && after instanceof Map<?, ?> young) {
             both(old, young).forEach(key -> compare(Paths.key(path, key), old.get(key), young.get(key)));
         } else if (path.endsWith(".sni-routes") && (before == null || after == null)) {
-            // A change for each name, also of the first routes and the last: one line for all would be cut short. The first and
+            // A change for each name, also of the first routes and the last: one line for all would be cut short. The
+            // first and
             // the last source routes are one change, because callers of the API know them by that path.
             compare(path, before == null ? List.of() : before, after == null ? List.of() : after);
         } else if (named(before).isPresent() && named(after).isPresent()) {

@@ -1,11 +1,11 @@
 package io.weir.host;
 
-import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.ReentrantLock;
 import io.weir.libbpf.BpfException;
 import io.weir.libbpf.NotifySocket;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -37,7 +37,8 @@ public final class SystemdNotifier implements AutoCloseable {
      * @param offers sends as {@code messages} does, but fails where that would wait
      * @param works whether the node still handles events
      */
-    SystemdNotifier(Consumer<String> messages, Consumer<String> offers, Supplier<String> status, BooleanSupplier works) {
+    SystemdNotifier(
+            Consumer<String> messages, Consumer<String> offers, Supplier<String> status, BooleanSupplier works) {
         this.messages = messages;
         this.offers = offers;
         this.status = status;
@@ -49,7 +50,11 @@ public final class SystemdNotifier implements AutoCloseable {
     /** Tells the service manager that started this process; empty if none did, or if it does not want to know. */
     public static Optional<SystemdNotifier> ofThisProcess(Supplier<String> status, BooleanSupplier works) {
         return Optional.ofNullable(System.getenv("NOTIFY_SOCKET"))
-                .map(path -> new SystemdNotifier(message -> NotifySocket.send(path, message), message -> NotifySocket.offer(path, message), status, works));
+                .map(path -> new SystemdNotifier(
+                        message -> NotifySocket.send(path, message),
+                        message -> NotifySocket.offer(path, message),
+                        status,
+                        works));
     }
 
     private void run() {

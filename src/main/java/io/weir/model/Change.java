@@ -1,7 +1,7 @@
 package io.weir.model;
 
-import java.util.function.UnaryOperator;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /**
  * A value that differs between two configurations.
@@ -30,7 +30,8 @@ public record Change(String path, Optional<String> before, Optional<String> afte
     }
 
     private String lineWith(UnaryOperator<String> shown) {
-        return path + ": " + before.map(shown).orElse("none") + " -> " + after.map(shown).orElse("none");
+        return path + ": " + before.map(shown).orElse("none") + " -> "
+                + after.map(shown).orElse("none");
     }
 
     private static String shortened(String text) {
@@ -39,6 +40,8 @@ public record Change(String path, Optional<String> before, Optional<String> afte
 
     private static String bounded(String text) {
         int more = text.length() - MAX_DETAILED_LENGTH;
-        return more <= 0 ? text : text.substring(0, MAX_DETAILED_LENGTH) + "… (" + Plural.of(more, "more character") + ")";
+        return more <= 0
+                ? text
+                : text.substring(0, MAX_DETAILED_LENGTH) + "… (" + Plural.of(more, "more character") + ")";
     }
 }

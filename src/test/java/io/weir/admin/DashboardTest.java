@@ -362,7 +362,10 @@ class DashboardTest {
         browser.await("the failure is listed", "document.querySelector('#event-list li')");
         rig.setSniRoutes(101);
 
-        browser.await("the last route is listed", "document.querySelector('#event-list').innerText.includes('n100.example')");
-        assertThat(browser.text("#event-list")).contains("health unhealthy", "n81.example").doesNotContain("n80.example");
+        browser.await(
+                "the last route is listed", "document.querySelector('#event-list').innerText.includes('n100.example')");
+        assertThat(browser.text("#event-list"))
+                .contains("health unhealthy", "n81.example")
+                .doesNotContain("n80.example");
     }
 }

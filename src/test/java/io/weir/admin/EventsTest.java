@@ -255,7 +255,9 @@ class EventsTest {
     @Test
     void many_routes_of_one_step_all_come_before_their_weights_and_push_out_no_other_event() throws IOException {
         force(false);
-        Await.until("it is remembered", () -> rig.get("/api/v1/events/recent").body().contains("target-forced"));
+        Await.until(
+                "it is remembered",
+                () -> rig.get("/api/v1/events/recent").body().contains("target-forced"));
         try (Reader reader = new Reader("")) {
             rig.setSniRoutes(600);
             for (int i = 0; i < 600; i++) {
@@ -263,7 +265,9 @@ class EventsTest {
             }
             assertThat(reader.event().path("kind").asText()).isEqualTo("weights");
         }
-        Await.until("the last is remembered", () -> rig.get("/api/v1/events/recent").body().contains("n599.example"));
+        Await.until(
+                "the last is remembered",
+                () -> rig.get("/api/v1/events/recent").body().contains("n599.example"));
         assertThat(Rig.json(rig.get("/api/v1/events/recent")).findValuesAsText("kind"))
                 .hasSize(21)
                 .endsWith("routes", "health");

@@ -1,8 +1,5 @@
 package io.weir.admin;
 
-import io.weir.model.Proxy;
-import java.util.ArrayList;
-import java.util.stream.IntStream;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.weir.api.Connections;
@@ -24,6 +21,7 @@ import io.weir.model.Group;
 import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
 import io.weir.model.Protocol;
+import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
 import io.weir.model.SniRoute;
 import io.weir.model.Subscription;
@@ -54,6 +52,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -65,6 +64,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 
 /** The admin API with a running engine and a data path in memory, on its own port. */
 public final class Rig implements AutoCloseable {
@@ -390,9 +390,11 @@ public final class Rig implements AutoCloseable {
         Desired running = operations.status().desired().orElseThrow();
         List<Proxy> proxies = new ArrayList<>(running.proxies());
         Proxy first = proxies.getFirst();
-        proxies.set(0, first.withSniRoutes(IntStream.range(0, count)
-                .mapToObj(number -> new SniRoute("n" + number + ".example", first.defaultGroup(), false))
-                .toList()));
+        proxies.set(
+                0,
+                first.withSniRoutes(IntStream.range(0, count)
+                        .mapToObj(number -> new SniRoute("n" + number + ".example", first.defaultGroup(), false))
+                        .toList()));
         engine.submit(new Event.Apply(new Desired(proxies, running.settings()))).join();
     }
 }

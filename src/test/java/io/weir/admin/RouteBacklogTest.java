@@ -2,11 +2,11 @@ package io.weir.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.model.Target;
-import io.weir.model.Endpoint;
 import io.weir.engine.RouteChange;
+import io.weir.model.Endpoint;
 import io.weir.model.Feed;
 import io.weir.model.Group;
+import io.weir.model.Target;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -18,7 +18,8 @@ class RouteBacklogTest {
 
     private void step(int changes, String name) {
         Group group = new Group(List.of(Target.of(Endpoint.parse("10.0.0.1:443"))));
-        feed.tell(Collections.nCopies(changes, new RouteChange("web", RouteChange.Kind.SNI, name, RouteChange.Action.ADDED, group, false)));
+        feed.tell(Collections.nCopies(
+                changes, new RouteChange("web", RouteChange.Kind.SNI, name, RouteChange.Action.ADDED, group, false)));
     }
 
     @Test

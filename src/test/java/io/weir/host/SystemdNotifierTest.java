@@ -2,19 +2,19 @@ package io.weir.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.lab.Await;
 import io.weir.libbpf.BpfException;
 import io.weir.libbpf.Errno;
-import java.util.concurrent.Semaphore;
-import java.util.function.Consumer;
-import io.weir.lab.Await;
 import io.weir.libbpf.NotifySocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -39,7 +39,8 @@ class SystemdNotifierTest {
         Iterator<String> statuses = List.of("1 proxy", "", "2 proxies").iterator();
         AtomicReference<String> last = new AtomicReference<>("");
         try (SystemdNotifier _ = new SystemdNotifier(
-                told::add, told::add,
+                told::add,
+                told::add,
                 () -> {
                     last.set(statuses.hasNext() ? statuses.next() : last.get());
                     if (last.get().isEmpty()) {
@@ -96,7 +97,8 @@ class SystemdNotifierTest {
     @Test
     void a_refresh_does_not_wait_for_a_message_that_is_stuck() {
         Semaphore room = new Semaphore(1);
-        SystemdNotifier notifier = new SystemdNotifier(_ -> room.acquireUninterruptibly(), _ -> {}, () -> "1 proxy", () -> false);
+        SystemdNotifier notifier =
+                new SystemdNotifier(_ -> room.acquireUninterruptibly(), _ -> {}, () -> "1 proxy", () -> false);
         Thread.ofPlatform().start(notifier::close);
         try {
             Await.until("the second message is stuck", room::hasQueuedThreads);
