@@ -90,7 +90,7 @@ final class EventStreams implements AutoCloseable {
         Set<String> kinds = request.query("kinds")
                 .map(text -> new TreeSet<>(List.of(text.split(","))))
                 .orElseGet(() -> new TreeSet<>(EventView.COMMON));
-        if (!EventView.KINDS.containsAll(kinds)) {
+        if (kinds.isEmpty() || !EventView.KINDS.containsAll(kinds)) {
             throw Refusal.invalid("?kinds", "the kinds are " + String.join(", ", EventView.KINDS));
         }
         if (kinds.contains(EventView.CONNECTIONS) && !request.may(Access.CLIENTS)) {

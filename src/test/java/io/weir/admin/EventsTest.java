@@ -184,6 +184,7 @@ class EventsTest {
             assertThat(reader.event().path("kind").asText()).isEqualTo("weights");
         }
         assertThat(rig.get("/api/v1/events?kinds=nothing").statusCode()).isEqualTo(422);
+        assertThat(rig.get("/api/v1/events?kinds=,").statusCode()).isEqualTo(422);
     }
 
     @Test
