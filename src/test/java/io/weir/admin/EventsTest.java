@@ -46,12 +46,17 @@ class EventsTest {
         final BufferedReader lines;
 
         Reader(String query) throws IOException {
+            this(query, "HTTP/1.1");
+        }
+
+        /** @param version HTTP/1.0 has no chunks, which can end within an event of a large batch */
+        Reader(String query, String version) throws IOException {
             URI url = URI.create(rig.admin.url());
             socket = new Socket();
             socket.setReceiveBufferSize(4096);
             socket.connect(new java.net.InetSocketAddress(url.getHost(), url.getPort()));
             socket.getOutputStream()
-                    .write(("GET /api/v1/events" + query + " HTTP/1.1\r\nHost: localhost\r\n\r\n")
+                    .write(("GET /api/v1/events" + query + " " + version + "\r\nHost: localhost\r\n\r\n")
                             .getBytes(StandardCharsets.US_ASCII));
             lines = new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
             until(": weir"); // from now on
@@ -259,7 +264,7 @@ class EventsTest {
         Await.until(
                 "it is remembered",
                 () -> rig.get("/api/v1/events/recent").body().contains("target-forced"));
-        try (Reader reader = new Reader("")) {
+        try (Reader reader = new Reader("", "HTTP/1.0")) {
             rig.setSniRoutes(600);
             for (int i = 0; i < 600; i++) {
                 assertThat(reader.event().path("route").asText()).isEqualTo("n" + i + ".example");
