@@ -39,7 +39,8 @@ package_now() {
     archive_classes "$root"
     describe_package "$root" "$version" "$architecture"
     set_times "$root"
-    dpkg-deb --root-owner-group -Zxz -z1 --threads-max=1 --build "$root" "$file" >/dev/null
+    # xz would save a sixth of the bytes and take twice as long to unpack. lintian refuses zstd.
+    dpkg-deb --root-owner-group -Zgzip -z6 --build "$root" "$file" >/dev/null
     say "${file#"$ROOT/"}: $(mebibytes "$(stat -c %s "$file")"), installed $(mebibytes "$(du -sb "$root" | cut -f 1)")," \
         "of it $(mebibytes "$(du -sb "$root/$HOME_OF_PACKAGE/runtime" | cut -f 1)") Java and" \
         "$(mebibytes "$(stat -c %s "$root/$HOME_OF_PACKAGE/weir.jsa")") its archive; $((SECONDS - began)) s"
