@@ -10,6 +10,8 @@ ROOT_OF_MACHINES=${ROOT_OF_MACHINES:-$PWD/target/machines/$SUITE} SHARED=$(mktem
 OLD=$PWD/target/upgrade/$REVISION
 # shellcheck source=src/test/machines/machines.sh
 . src/test/machines/machines.sh
+# shellcheck source=src/test/machines/download.sh
+. src/test/machines/download.sh
 trap 'clean_up; rm -rf "$SHARED"' EXIT
 
 fail() { echo "FAILED: $*" >&2; in_machine lb journalctl --no-pager -u weir -n 30 >&2 || true; exit 1; }
@@ -26,7 +28,7 @@ network
 ip netns add "$PREFIX-client"
 plug client eth0 clients 192.0.2.9/24
 boot web 1 backends
-in_machine web sh -ec 'head -c 64M /dev/urandom >/var/www/html/large; systemctl start nginx; ip route add default via 10.0.0.254'
+in_machine web sh -ec 'systemctl start nginx; ip route add default via 10.0.0.254'
 boot lb 251
 in_machine lb ip address add 192.0.2.80/32 dev eth0
 in_machine lb ip address add 10.0.0.254/24 dev eth1
@@ -41,9 +43,7 @@ EDN
 nsenter --net="/run/netns/$PREFIX-lb" "$OLD/weir" run -c "$SHARED/old.edn" >"$SHARED/old.log" 2>&1 &
 OLD_PROCESS=$!
 await "the earlier one forwards" grep -q " ready: " "$SHARED/old.log"
-TIME=120 client --limit-rate 4M http://192.0.2.80/large | sha256sum >"$SHARED/sum" &
-DOWNLOAD=$!
-sleep 2 # of the download
+download
 kill "$OLD_PROCESS"
 wait "$OLD_PROCESS" || true
 
@@ -51,7 +51,5 @@ in_machine lb mkdir -p /etc/weir
 sed 's/ *:settings.*/ :settings {}}/' "$SHARED/old.edn" >"$MACHINES/lb/root/etc/weir/weir.edn"
 in_machine lb apt-get install -y -q -o Dpkg::Options::=--force-confold /shared/weir.deb >"$SHARED/log" 2>&1 || fail "$(tail -n 5 "$SHARED/log")"
 in_machine lb systemctl --quiet is-active weir || fail "it does not run: $(tail -n 5 "$SHARED/log")"
-in_machine lb journalctl --no-pager -u weir -o cat | grep "were copied" || fail "no connection was copied"
-wait "$DOWNLOAD"
-[[ $(<"$SHARED/sum") == "$(in_machine web cat /var/www/html/large | sha256sum)" ]] || fail "the download broke"
-echo "the download went on from $REVISION to the package"
+in_machine lb journalctl --no-pager -u weir -o cat | grep -E ' [1-9][0-9]* flows? (was|were) copied' || fail "no connection was copied"
+downloaded "from $REVISION to the package"

@@ -10,9 +10,10 @@ PACKAGE=$(readlink -f "$1") SUITE=${2:-bookworm}
 ROOT_OF_MACHINES=${ROOT_OF_MACHINES:-$PWD/target/machines/$SUITE} SHARED=$(mktemp -d)
 # shellcheck source=src/test/machines/machines.sh
 . src/test/machines/machines.sh
+# shellcheck source=src/test/machines/download.sh
+. src/test/machines/download.sh
 trap 'clean_up; rm -rf "$SHARED"' EXIT
 
-LARGE=64 # MB
 say() { echo "$*"; }
 fail() { echo "FAILED: $*" >&2; in_machine lb journalctl --no-pager -u weir -n 30 >&2 || true; exit 1; }
 client() { ip netns exec "$PREFIX-client" curl --silent --fail --max-time "${TIME:-3}" "$@"; }
@@ -28,19 +29,6 @@ measure() {
     say "start to ready: $(((active - started) / 1000)) ms; resident: $(($(lb awk '/^VmRSS/ { print $2 }' "/proc/$process/status") / 1024)) MB"
 }
 
-# A download that lasts over what is done meanwhile.
-download() {
-    TIME=60 client --limit-rate 8M http://192.0.2.80/large | sha256sum >"$SHARED/sum" &
-    DOWNLOAD=$!
-}
-
-downloaded() {
-    if ! wait "$DOWNLOAD" || [[ $(<"$SHARED/sum") != "$(in_machine web cat /var/www/html/large | sha256sum)" ]]; then
-        fail "a download broke: $1"
-    fi
-    say "a download of $LARGE MB went on: $1"
-}
-
 clean_up
 debian_root "$SUITE" "$ROOT_OF_MACHINES"
 cp "$PACKAGE" "$SHARED/weir.deb"
@@ -49,7 +37,7 @@ network
 ip netns add "$PREFIX-client"
 plug client eth0 clients 192.0.2.9/24 2001:db8::9/64
 boot web 1 backends
-in_machine web sh -ec "hostname >/var/www/html/index.html; head -c ${LARGE}M /dev/urandom >/var/www/html/large
+in_machine web sh -ec "hostname >/var/www/html/index.html
     systemctl start nginx; ip route add default via 10.0.0.254; ip -6 route add default via 2001:db8:1::fe"
 boot lb 251
 # The addresses of this host, also after a reboot.
@@ -75,7 +63,9 @@ say "installed: it runs as $(lb ps -o user= -p "$(lb systemctl show weir --value
 lb weir setup --yes --vip 192.0.2.80 --vip 2001:db8::80 --target 10.0.0.1:80 --target '[2001:db8:1::1]:80' >/dev/null
 lb systemctl reload weir
 serves >/dev/null || fail "it does not serve after a reload"
-say "set up: it serves IPv4 and IPv6; $(lb systemctl show weir --value -p StatusText)"
+status=$(lb systemctl show weir --value -p StatusText)
+[[ $status == "2 proxies, 2 targets" ]] || fail "after the reload, systemd has the status '$status'"
+say "set up: it serves IPv4 and IPv6; $status"
 
 lb cp /etc/weir/weir.edn /shared/good.edn
 lb sh -c 'echo "{:proxies [{}]}" >/etc/weir/weir.edn'

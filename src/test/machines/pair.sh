@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# From two bare hosts to a VIP that survives the death of one, by the scripts of vagrant/; then an upgrade of both under traffic.
+# From two bare hosts to a VIP that survives the death of one, by the scripts of vagrant/.
 #
 #   pair.sh PACKAGE [SUITE]     a package of ./weir package; bookworm or trixie
 set -euo pipefail

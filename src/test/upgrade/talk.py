@@ -1,5 +1,10 @@
-"""Talks over held connections and opens new ones: talk.py ADDRESS PORT SECONDS. Exits with 1 if any was lost or refused."""
+"""Talks over held connections and opens new ones: talk.py ADDRESS PORT SECONDS.
 
+It ends SECONDS after SIGUSR1, so it outlasts whatever came before the signal. Exits with 1 if a connection was lost or refused.
+"""
+
+import math
+import signal
 import socket
 import sys
 import time
@@ -20,10 +25,16 @@ def exchange(connection, message):
 
 
 def main(address, port, seconds):
+    end = math.inf
+
+    def wind_up(*_):
+        nonlocal end
+        end = time.monotonic() + float(seconds)
+
+    signal.signal(signal.SIGUSR1, wind_up)
     service = (address, int(port))
     held = [socket.create_connection(service, timeout=10) for _ in range(HELD)]
     print("connected", flush=True)
-    end = time.monotonic() + float(seconds)
     exchanges, fresh, slowest, lost = 0, 0, 0.0, []
     while time.monotonic() < end:
         for connection in list(held):

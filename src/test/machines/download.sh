@@ -1,0 +1,35 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=bash
+# A download from the machine web through the VIP that lasts over what is done meanwhile. Sourced after machines.sh, by a script that
+# has client, fail and SHARED.
+
+LARGE=128 # MB: far more than the sockets' buffers hold
+
+download() {
+    in_machine web sh -c "head -c ${LARGE}M /dev/urandom >/var/www/html/large"
+    touch "$SHARED/slow"
+    TIME=180 client http://192.0.2.80/large | trickle | sha256sum >"$SHARED/sum" &
+    DOWNLOAD=$!
+    await "the download has begun" is_sending
+}
+
+# Passes on 640 KB a second until downloaded asks for the rest.
+trickle() {
+    while [[ -e $SHARED/slow ]]; do
+        head -c 64K
+        sleep 0.1
+    done
+    cat
+}
+
+is_sending() { ip netns exec "$PREFIX-web" ss -Htn state established sport = :80 | awk '$2 > 0 { found = 1 } END { exit !found }'; }
+
+# Takes what was done meanwhile, in words.
+downloaded() {
+    is_sending || fail "a download ended too early: $1"
+    rm "$SHARED/slow"
+    if ! wait "$DOWNLOAD" || [[ $(<"$SHARED/sum") != "$(in_machine web cat /var/www/html/large | sha256sum)" ]]; then
+        fail "a download broke: $1"
+    fi
+    echo "a download of $LARGE MB went on: $1"
+}
