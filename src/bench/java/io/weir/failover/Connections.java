@@ -105,7 +105,7 @@ public final class Connections {
                 }
                 long now = System.nanoTime();
                 room.wheel().turn(now);
-                open(now);
+                open(last, now);
                 survey.paused(now - last);
                 last = now;
             }
@@ -114,7 +114,11 @@ public final class Connections {
         }
     }
 
-    private void open(long now) {
+    /**
+     * Opens what was due at the last turn of the wheel. The descriptors that a turn closes are free only after the next selection,
+     * and after a pause they are thousands.
+     */
+    private void open(long last, long now) {
         for (int i = 0; i < AT_ONCE && !vacant.isEmpty(); i++) {
             int place = vacant.pop();
             Talk talk = talk(kindOf(place), now);
@@ -124,12 +128,13 @@ public final class Connections {
                 held.add(talk);
             }
         }
-        while (perSecond > 0 && nextYoung <= now) {
+        while (perSecond > 0 && nextYoung <= last) {
             nextYoung += TimeUnit.SECONDS.toNanos(1) / perSecond;
             Talk talk = talk(Kind.YOUNG, now);
             young.add(talk);
             survey.attempted(talk);
-            room.wheel().at(now + lifetime(), _ -> retire(talk));
+            // From when it was due, so that those opened late are not on top of YOUNG.
+            room.wheel().at(nextYoung + lifetime(), _ -> retire(talk));
         }
     }
 
