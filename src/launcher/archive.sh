@@ -23,10 +23,10 @@ record_classes() {
     return "$status"
 }
 
-# A Java, a class path, the file to write, and more options of Java.
+# A Java, a class path, a list of classes, the file to write, and more options of Java.
 dump_archive() {
-    "$1/bin/java" "${JVM_OPTIONS[@]}" -Xshare:dump -XX:SharedClassListFile="$TARGET/archive.classes" -XX:SharedArchiveFile="$3" \
-        "${@:4}" -cp "$2" >"$TARGET/archive.log" 2>&1
+    "$1/bin/java" "${JVM_OPTIONS[@]}" -Xshare:dump -XX:SharedClassListFile="$3" -XX:SharedArchiveFile="$4" \
+        "${@:5}" -cp "$2" >"$TARGET/archive.log" 2>&1
 }
 
 write_training() {

@@ -114,7 +114,7 @@ train() {
     rm -f "$TARGET"/weir{.jsa,.aot,-verbs.aot} # also those of earlier launchers
     if ! record_classes "$JAVA_HOME" "$(runtime_class_path)"; then
         say "the node will start slower, because its training failed: $TARGET/training.log has its words"
-    elif dump_archive "$JAVA_HOME" "$(runtime_class_path)" "$TARGET/weir.jsa.new" -XX:+AOTClassLinking; then
+    elif dump_archive "$JAVA_HOME" "$(runtime_class_path)" "$TARGET/archive.classes" "$TARGET/weir.jsa.new" -XX:+AOTClassLinking; then
         mv -f "$TARGET"/weir.jsa{.new,}
     else
         say "the node will start slower, because Java could not archive its classes: $TARGET/archive.log has its words"

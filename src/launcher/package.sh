@@ -2,7 +2,7 @@
 # shellcheck shell=bash
 # Builds the Debian package: the node with a trimmed Java runtime of its own and an archive of its classes, and what stands in
 # packaging/. Sourced by weir. The same commit gives the same bytes with the same tools, wherever the tree stands: all times are the
-# commit's, and all lists are sorted. Only who cannot run a node gets a smaller archive.
+# commit's, and all lists are sorted.
 
 PACKAGING_PACKAGES=(strip=binutils git=git)
 
@@ -13,12 +13,16 @@ JAVA_MODULES=java.base,java.logging,java.management,java.naming,java.net.http,ja
 HOME_OF_PACKAGE=usr/lib/weir
 JARS_OF_PACKAGE=usr/share/weir/lib
 
+# What goes into the archive. It is kept with the sources because no two trainings are sure to load the same: timers and threads decide.
+ARCHIVED_CLASSES=packaging/archive.classes
+
 run_package() {
+    [[ -z $* || $* == --train ]] || die "package: unknown argument '$*': it takes only --train"
     need_packages "${RUNTIME_PACKAGES[@]}" "${BUILD_PACKAGES[@]}" "${PACKAGING_PACKAGES[@]}"
     find_java
     mount_bpffs
     build_program
-    alone package_now
+    alone package_now "$@"
 }
 
 package_now() {
@@ -36,7 +40,9 @@ package_now() {
     copy_program "$root"
     copy_surroundings "$root"
     set_times "$root"
+    [[ ${1:-} != --train ]] || train_package "$root"
     archive_classes "$root"
+    warn_of_stale_classes
     describe_package "$root" "$version" "$architecture"
     set_times "$root"
     # xz would save a sixth of the bytes and take twice as long to unpack. lintian refuses zstd.
@@ -118,21 +124,30 @@ copy_surroundings() {
 archive_classes() {
     local path
     path=$(packaged_class_path "$1")
-    mount_bpffs
-    can_run_node || say "no node can run here, so that of the package will start slower: that takes root, and a BPF file system"
-    record_classes "$1/$HOME_OF_PACKAGE/runtime" "$path" || die "the package's program does not run: $TARGET/training.log has its words"
-    keep_steady_classes "$TARGET/archive.classes"
     # The archive names the jars as they are named here: without the place of the tree.
-    (cd "$1" && dump_archive "$HOME_OF_PACKAGE/runtime" "${path//"$1/"/}" "$HOME_OF_PACKAGE/weir.jsa") ||
+    (cd "$1" && dump_archive "$HOME_OF_PACKAGE/runtime" "${path//"$1/"/}" "$ROOT/$ARCHIVED_CLASSES" "$HOME_OF_PACKAGE/weir.jsa") ||
         die "Java could not archive its classes: $TARGET/archive.log has its words"
 }
 
-# Whether something ends early, and which thread waits for which, is another each time: these classes are left out. A lambda for an
-# interface of picocli, whose class files are old, would keep all others that implement it out of the archive.
-keep_steady_classes() {
-    grep -v -e '^@cp' -e 'Exception' -e 'Error' -e 'Throwable' -e 'CompletableFuture\$' -e 'InnocuousForkJoinWorkerThread' \
-        -e 'ConcurrentHashMap.CounterCell' -e '^@lambda-proxy.*)Lpicocli/' "$1" | sort -u >"$1.steady"
-    mv "$1.steady" "$1"
+train_package() {
+    can_run_node || die "package: --train runs a node: that takes root, and a BPF file system"
+    record_classes "$1/$HOME_OF_PACKAGE/runtime" "$(packaged_class_path "$1")" ||
+        die "the package's program does not run: $TARGET/training.log has its words"
+    trained_classes >"$ROOT/$ARCHIVED_CLASSES"
+    say "wrote $ARCHIVED_CLASSES: commit it"
+}
+
+# Of the last training. Places in constant pools (@cp) move with each change of a class. A lambda for an interface of picocli, whose
+# class files are old, would keep all others that implement it out of the archive.
+trained_classes() { grep -v -e '^@cp' -e '^@lambda-proxy.*)Lpicocli/' "$TARGET/archive.classes" | sort -u; }
+
+# Compares with the training of the source tree's build. What is not in the archive is loaded from the jars.
+warn_of_stale_classes() {
+    local missing
+    [[ -r $TARGET/archive.classes ]] || return 0
+    missing=$(trained_classes | comm -23 - "$ROOT/$ARCHIVED_CLASSES" | wc -l)
+    ((missing * 20 < $(wc -l <"$ROOT/$ARCHIVED_CLASSES"))) ||
+        say "the node will start slower, because $ARCHIVED_CLASSES lacks $missing of its classes: 'sudo ./weir package --train' renews it"
 }
 
 packaged_class_path() {
