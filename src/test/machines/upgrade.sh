@@ -17,7 +17,12 @@ SERVER=
 trap '[[ -z $SERVER ]] || kill "$SERVER" || true; clean_up; rm -rf "$SHARED"' EXIT
 
 # A program of the benchmarks in a network namespace. It takes the place of the shell that calls it, which runs in the background.
-program() { exec nsenter --net="/run/netns/$PREFIX-$1" "$JAVA_HOME/bin/java" -Xmx512m -cp "$CLASSES" "io.weir.failover.$2" "${@:3}"; }
+# It gets the processors before the machines do: a client that waits for one takes answered handshakes for refused ones. Where the
+# kernel shares them out by session (autogroup), only the session's niceness counts.
+program() {
+    exec setsid nice -n -10 sh -c '[ ! -e /proc/self/autogroup ] || echo -10 >/proc/self/autogroup; exec "$@"' - \
+        nsenter --net="/run/netns/$PREFIX-$1" "$JAVA_HOME/bin/java" -Xmx512m -cp "$CLASSES" "io.weir.failover.$2" "${@:3}"
+}
 
 install_on() {
     in_machine "$1" apt-get install -y -q "/shared/$2.deb" >"$SHARED/$1.log" 2>&1 ||
@@ -76,6 +81,8 @@ for lb in "${order[@]}"; do
     echo "$lb is upgraded to $(in_machine "$lb" dpkg-query -W -f '${Version}' weir)"
 done
 ask survey PT5S PT10S >"$SHARED/outcome"
+kill -0 "$SERVER" 2>/dev/null || { echo "FAILED: the server has ended: $(head -n 5 "$SHARED/server.log")" >&2; exit 1; }
+ip netns exec "$PREFIX-client" nstat -asz TcpExtTCPSynRetrans | awk '/SynRetrans/ { print $2, "SYNs were sent again" }'
 python3 - "$SHARED/outcome" <<'PYTHON'
 import json, sys
 outcome = json.load(open(sys.argv[1]))
