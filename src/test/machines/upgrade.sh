@@ -67,7 +67,7 @@ ask() {
     local answer
     echo "$*" >&"${CLIENT[1]}"
     read -r answer <&"${CLIENT[0]}" || answer="the client has ended"
-    [[ $answer == done* ]] || { echo "$*: $answer" >&2; exit 1; }
+    [[ $answer == done* ]] || { echo "$*: $answer; the server said: $(head -n 5 "$SHARED/server.log")" >&2; exit 1; }
     echo "${answer#done }"
 }
 ask hold "${CONNECTIONS:-10000}" >/dev/null

@@ -133,7 +133,7 @@ public final class Connections {
             Talk talk = talk(Kind.YOUNG, now);
             young.add(talk);
             survey.attempted(talk);
-            // From when it was due, so that those opened late are not on top of YOUNG.
+            // From when it was due, so that at most YOUNG are open.
             room.wheel().at(nextYoung + lifetime(), _ -> retire(talk));
         }
     }

@@ -71,7 +71,18 @@ public final class DrillServer {
     }
 
     private void accept(ServerSocketChannel listener) throws IOException {
-        for (SocketChannel client = listener.accept(); client != null; client = listener.accept()) {
+        while (true) {
+            SocketChannel client;
+            try {
+                client = listener.accept();
+            } catch (IOException failed) {
+                // After a pause the descriptors run out, until the connections that ended meanwhile are closed.
+                System.out.println("connections wait in the backlog: " + failed.getMessage());
+                return;
+            }
+            if (client == null) {
+                return;
+            }
             client.configureBlocking(false);
             client.setOption(StandardSocketOptions.TCP_NODELAY, true);
             Session session = new Session(client);
