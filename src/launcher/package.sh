@@ -21,6 +21,7 @@ run_package() {
     need_packages "${RUNTIME_PACKAGES[@]}" "${BUILD_PACKAGES[@]}" "${PACKAGING_PACKAGES[@]}"
     find_java
     mount_bpffs
+    [[ $* != --train ]] || can_run_node || die "package: --train runs a node: that takes root, and a BPF file system"
     build_program
     alone package_now "$@"
 }
@@ -130,7 +131,6 @@ archive_classes() {
 }
 
 train_package() {
-    can_run_node || die "package: --train runs a node: that takes root, and a BPF file system"
     record_classes "$1/$HOME_OF_PACKAGE/runtime" "$(packaged_class_path "$1")" ||
         die "the package's program does not run: $TARGET/training.log has its words"
     trained_classes >"$ROOT/$ARCHIVED_CLASSES"
