@@ -41,7 +41,8 @@ package_now() {
     copy_program "$root"
     copy_surroundings "$root"
     set_times "$root"
-    [[ ${1:-} != --train ]] || train_package "$root"
+    train_package "$root"
+    [[ ${1:-} != --train ]] || renew_archived_classes
     archive_classes "$root"
     warn_of_stale_classes
     describe_package "$root" "$version" "$architecture"
@@ -130,9 +131,13 @@ archive_classes() {
         die "Java could not archive its classes: $TARGET/archive.log has its words"
 }
 
+# Also where the list is not renewed: it shows that the trimmed runtime has all that the program needs.
 train_package() {
     record_classes "$1/$HOME_OF_PACKAGE/runtime" "$(packaged_class_path "$1")" ||
         die "the package's program does not run: $TARGET/training.log has its words"
+}
+
+renew_archived_classes() {
     trained_classes >"$ROOT/$ARCHIVED_CLASSES"
     say "wrote $ARCHIVED_CLASSES: commit it"
 }
@@ -141,10 +146,9 @@ train_package() {
 # class files are old, would keep all others that implement it out of the archive.
 trained_classes() { grep -v -e '^@cp' -e '^@lambda-proxy.*)Lpicocli/' "$TARGET/archive.classes" | sort -u; }
 
-# Compares with the training of the source tree's build. What is not in the archive is loaded from the jars.
+# Only a warning: what is not in the archive is loaded from the jars.
 warn_of_stale_classes() {
     local missing
-    [[ -r $TARGET/archive.classes ]] || return 0
     missing=$(trained_classes | comm -23 - "$ROOT/$ARCHIVED_CLASSES" | wc -l)
     ((missing * 20 < $(wc -l <"$ROOT/$ARCHIVED_CLASSES"))) ||
         say "the node will start slower, because $ARCHIVED_CLASSES lacks $missing of its classes: 'sudo ./weir package --train' renews it"
