@@ -10,6 +10,7 @@ import sys
 import time
 
 HELD = 20
+LONGEST_SECONDS = 600
 
 
 def exchange(connection, message):
@@ -32,6 +33,7 @@ def main(address, port, seconds):
         end = time.monotonic() + float(seconds)
 
     signal.signal(signal.SIGUSR1, wind_up)
+    signal.alarm(LONGEST_SECONDS)  # whoever was to send SIGUSR1 may have been killed
     service = (address, int(port))
     held = [socket.create_connection(service, timeout=10) for _ in range(HELD)]
     print("connected", flush=True)

@@ -103,7 +103,7 @@ held() { in_host "$1" curl -s http://127.0.0.1:9090/metrics | awk '$1 == "lb_clu
 # shellcheck disable=SC2317 # await calls it
 together() { in_host new curl -s http://127.0.0.1:9090/metrics | grep -q '^lb_cluster_nodes_total{state="alive",*} 2'; }
 await "both nodes know each other" together
-nsenter --net=/run/netns/weirmix-client python3 "$here/talk.py" 192.0.2.80 80 25 >"$work/talk.log" 2>&1 &
+nsenter --net=/run/netns/weirmix-client python3 "$here/talk.py" 192.0.2.80 80 30 >"$work/talk.log" 2>&1 &
 talk=$!
 processes+=("$talk")
 await "the node of this revision holds the connections of the earlier one" held new

@@ -76,7 +76,7 @@ processes+=($!)
 "${lb[@]}" "$old/weir" run -c "$work/web.edn" >"$work/old.log" 2>&1 &
 former=$!
 await "ready:" "$work/old.log"
-"${client[@]}" python3 "$here/talk.py" 192.0.2.80 80 25 >"$work/talk.log" 2>&1 &
+"${client[@]}" python3 "$here/talk.py" 192.0.2.80 80 30 >"$work/talk.log" 2>&1 &
 talk=$!
 processes+=("$talk")
 await connected "$work/talk.log"
