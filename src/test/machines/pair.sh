@@ -42,6 +42,11 @@ done
 for lb in lb-1 lb-2; do
     in_machine "$lb" ip -brief address show dev eth0 | grep -q 192.0.2.80 && active=$lb
 done
+if in_machine "$active" dpkg --remove weir >"$SHARED/remove.log" 2>&1 || ! grep VIP "$SHARED/remove.log" ||
+    ! in_machine "$active" systemctl --quiet is-active weir || ! in_machine "$active" weir-ready; then
+    echo "FAILED: the host with the VIP must refuse to remove the package, and go on: $(<"$SHARED/remove.log")" >&2
+    exit 1
+fi
 say "$active has the VIP, and dies"
 cut "$active"
 await "the VIP answers again" client http://192.0.2.80/
