@@ -10,6 +10,7 @@ new=$(cd "$here/../../.." && pwd)
 old=$new/target/upgrade/$revision
 work=$(mktemp -d)
 processes=()
+# shellcheck disable=SC2317 # what await calls uses it
 in_host() { nsenter --net="/run/netns/weirmix-$1" "${@:2}"; }
 
 # shellcheck disable=SC2317 # it is called by the trap
@@ -92,7 +93,8 @@ for host in old new; do
 done
 sed -i 's/:bind-address "[^"]*"/:bind-address "10.77.2.2"/' "$work/new.edn"
 
-in_host server python3 "$here/echo.py" 10.77.2.9 8080 &
+# Not by in_host: a function in the background is a shell, whose child would outlive the clean-up.
+nsenter --net=/run/netns/weirmix-server python3 "$here/echo.py" 10.77.2.9 8080 &
 processes+=($!)
 for host in old new; do
 	nsenter --net="/run/netns/weirmix-$host" "${!host}/weir" run -c "$work/$host.edn" >"$work/$host.log" 2>&1 &
