@@ -106,6 +106,7 @@ WEIR_ASSERT_SIZE(struct span, 4);
 /* A connection that waits for its target, see bind.h. */
 struct hello {
 	struct arrival arrival;
+	__u64 route;  /* see route_hash(); 0: its name has none */
 	__u32 hash;   /* of its ends */
 	__u32 proxy;
 	__u32 first;  /* the sequence number of the client's first byte */
@@ -130,7 +131,7 @@ struct hello {
 	__u8 name[2 * NAME_ROOM];
 	__u8 bytes[HELLO_ROOM + HELLO_PART];
 };
-WEIR_ASSERT_SIZE(struct hello, 19552);
+WEIR_ASSERT_SIZE(struct hello, 19560);
 
 /* See hello_table.h. */
 struct hello_set {

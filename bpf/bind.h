@@ -25,6 +25,7 @@
 #define WEIR_BIND_H
 
 #include "open.h"
+#include "route_mark.h"
 #include "tick.h"
 
 /* In place of a verdict. */

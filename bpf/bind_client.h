@@ -102,6 +102,7 @@ __noinline int bind_call(hook_context *context, struct hello *hello, __u32 now)
 	if (!hello || !settings || !work)
 		return drop_unwritten();
 	work->routed = hello->outcome == HELLO_ROUTED && sni_route_find(hello);
+	hello->route = work->routed ? route_hash(&work->name) : 0;
 	if (hello->stage == STAGE_READING) {
 		count_hello(hello->proxy,
 			    hello->outcome == HELLO_ROUTED && !work->routed ? HELLO_UNKNOWN_NAME : hello->outcome);

@@ -104,6 +104,7 @@ __noinline int bind_splice(struct hello *hello, __u32 now)
 	flow->scales = scales_between(cookie_scale(hello->cookie), work->in.scale);
 	if (flow->created)
 		flow->created = microseconds() - flow->created;
+	route_mark(&new->entry, hello->route, now);
 	earlier_finish(hello, now);
 	if (!hello->owed)
 		return REASON_NONE; /* written when it is confirmed */

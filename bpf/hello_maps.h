@@ -25,6 +25,14 @@ struct {
 	__type(value, struct hello);
 } hellos SEC(".maps");
 
+/* By a flow's place, see route_mark.h. The node sets the size. */
+struct {
+	__uint(type, BPF_MAP_TYPE_ARRAY);
+	__uint(max_entries, WEIR_CONNECTIONS);
+	__type(key, __u32);
+	__type(value, __u64);
+} route_marks SEC(".maps");
+
 /* By proxy * 2 + (IPv6 ? 1 : 0), all around: two that share one offer the lesser size. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);

@@ -40,7 +40,8 @@ final class ConnectionRoutes {
     /**
      * @param proxy null if it was removed
      * @param target null if it was removed
-     * @param helloRead whether it came through a listener with SNI routes; the server name is not kept
+     * @param helloRead whether it came through a listener with SNI routes
+     * @param sniRoute null if it took none, began on another node, or no proxy has that route any more
      * @param packetsForward from client to target; null without statistics
      * @param packetsReverse from target to client
      */
@@ -54,6 +55,7 @@ final class ConnectionRoutes {
             long ageSec,
             long idleSec,
             boolean helloRead,
+            Optional<String> sniRoute,
             Optional<Long> packetsForward,
             Optional<Long> bytesForward,
             Optional<Long> packetsReverse,
@@ -166,6 +168,7 @@ final class ConnectionRoutes {
                 flow.age().toSeconds(),
                 flow.idle().toSeconds(),
                 flow.splice().isPresent(),
+                flow.sniRoute(),
                 flow.totals().map(Flow.Totals::packetsToTarget),
                 flow.totals().map(Flow.Totals::bytesToTarget),
                 flow.totals().map(Flow.Totals::packetsToClient),

@@ -50,7 +50,8 @@ final class ConnectionRows {
                 .put("state", ConnectionOptions.word(flow.state()))
                 .put("age-sec", flow.age().toSeconds())
                 .put("idle-sec", flow.idle().toSeconds())
-                .put("hello-read", flow.splice().isPresent());
+                .put("hello-read", flow.splice().isPresent())
+                .put("sni-route", flow.sniRoute().orElse(null));
         flow.totals()
                 .ifPresentOrElse(
                         totals -> row.put("packets-forward", totals.packetsToTarget())
@@ -66,7 +67,7 @@ final class ConnectionRows {
 
     /**
      * A table of the rows. It shows the proxy if a node returned them, else the VIP. It shows bytes if they are
-     * counted, and whose hello was read if any was.
+     * counted, and SNI routes if any hello was read.
      */
     static Table table(ArrayNode rows) {
         boolean named = rows.valueStream().anyMatch(row -> row.path("proxy").isTextual());
@@ -83,7 +84,7 @@ final class ConnectionRows {
                 "IDLE s",
                 counted ? "TO" : "",
                 counted ? "FROM" : "",
-                read ? "HELLO" : "");
+                read ? "SNI ROUTE" : "");
         rows.forEach(row -> table.row(
                 row.path("protocol").asText(),
                 row.path("client").asText(),
@@ -94,7 +95,7 @@ final class ConnectionRows {
                 row.path("idle-sec").asLong(),
                 bytes(row.path("bytes-forward")),
                 bytes(row.path("bytes-reverse")),
-                row.path("hello-read").asBoolean() ? "read" : ""));
+                row.path("hello-read").asBoolean() ? row.path("sni-route").asText("-") : ""));
         return table;
     }
 

@@ -27,7 +27,8 @@ record FlowPlaces(int buckets, long key) {
         return (int) ((hash * FINISH >>> 32) * buckets >>> 32);
     }
 
-    private static long mix(long hash, long word) {
+    /** As {@code hash_mix} of {@code hash.h}. */
+    static long mix(long hash, long word) {
         long mixed = (hash ^ word) * MIX;
         return mixed ^ mixed >>> 32;
     }

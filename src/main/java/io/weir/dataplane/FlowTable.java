@@ -23,25 +23,27 @@ final class FlowTable {
     private final Function<String, BpfMap> maps;
     private final Jiffies jiffies;
     private final boolean counting;
-    private final StoredFlow record = new StoredFlow();
+    private final Optional<BpfMap> marks;
 
     /**
      * @param maps the maps by name; the caller closes them
      * @param settings tells whether totals are kept; reading them costs one more lookup for each flow
+     * @param marks of SNI routes; a data path that never had such a route has none
      */
-    FlowTable(Function<String, BpfMap> maps, SettingsTable settings) {
-        this(maps, settings.jiffies(), settings.parameters(settings.jiffies()).totals());
+    FlowTable(Function<String, BpfMap> maps, SettingsTable settings, Optional<BpfMap> marks) {
+        this(maps, settings.jiffies(), settings.parameters(settings.jiffies()).totals(), marks);
     }
 
-    private FlowTable(Function<String, BpfMap> maps, Jiffies jiffies, boolean counting) {
+    private FlowTable(Function<String, BpfMap> maps, Jiffies jiffies, boolean counting, Optional<BpfMap> marks) {
         this.maps = maps;
         this.jiffies = jiffies;
         this.counting = counting;
+        this.marks = marks;
     }
 
-    /** A table that reads no totals. */
+    /** A table that reads neither totals nor SNI routes. */
     static FlowTable withoutTotals(Function<String, BpfMap> maps, Jiffies jiffies) {
-        return new FlowTable(maps, jiffies, false);
+        return new FlowTable(maps, jiffies, false, Optional.empty());
     }
 
     /** At most {@code limit} of the wanted flows, in no order. */
@@ -95,32 +97,10 @@ final class FlowTable {
 
     /** This node's flow between a client and a VIP. */
     Optional<TrackedFlow> find(Flow.Peer client, Flow.Peer vip, Protocol protocol) {
-        BpfMap table = maps.apply(MapShape.FLOWS);
-        try (SettingsTable settings = new SettingsTable(maps.apply(MapShape.SETTINGS));
-                Reader reader = reader();
-                Arena arena = Arena.ofConfined()) {
-            MemorySegment bucket = FlowAbi.FlowBucket.LAYOUT.allocate(arena);
-            MemorySegment key = arena.allocate(ValueLayout.JAVA_INT);
-            int first = settings.places().bucket(client, protocol.number());
-            List<TrackedFlow> found = new ArrayList<>();
-            for (int next = 0; next < Sizes.NEIGHBOURS && found.isEmpty(); next++) {
-                key.set(ValueLayout.JAVA_INT, 0, first ^ next);
-                if (!table.lookup(key, bucket)) {
-                    break;
-                }
-                record.each(first ^ next, bucket, stored -> {
-                    if (stored.protocol() == protocol.number()
-                            && stored.client().equals(client)
-                            && stored.vip().equals(vip)) {
-                        reader.read(stored).ifPresent(found::add);
-                    }
-                    return found.isEmpty();
-                });
-                if (FlowAbi.FlowBucket.SPILLED.get(bucket) == 0) {
-                    break;
-                }
-            }
-            return found.stream().findFirst();
+        try (Reader reader = reader()) {
+            return new FlowLookup(maps, reader.arena)
+                    .find(client, vip, protocol, stored -> stored.state().isConfirmed())
+                    .flatMap(reader::read);
         }
     }
 
@@ -129,6 +109,8 @@ final class FlowTable {
         private final Arena arena = Arena.ofConfined();
         private final Optional<FlowTotals> totals =
                 counting ? Optional.of(new FlowTotals(maps.apply(MapShape.TOTALS), arena)) : Optional.empty();
+        private final Optional<RouteMarks> routes =
+                marks.map(map -> new RouteMarks(map, maps.apply(MapShape.SNI_ROUTES), arena));
         private final long now = Counters.jiffies(maps.apply(MapShape.EXPIRY));
 
         private Reader() {}
@@ -149,7 +131,8 @@ final class FlowTable {
                     jiffies.since(FlowAbi.Flow.SEEN.get(memory), now),
                     jiffies.since(FlowAbi.Flow.CREATED.get(memory), now),
                     totals.flatMap(kept -> kept.of(stored)),
-                    stored.splice());
+                    stored.splice(),
+                    routes.flatMap(known -> known.of(stored)));
             return Optional.of(new TrackedFlow(
                     flow, stored.proxy(), FlowAbi.Flow.TARGET.getInt(memory), state == FlowState.SILENT));
         }

@@ -204,16 +204,23 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
 
     /** At most {@code limit} confirmed flows, in no order. */
     public List<Flow> flows(int limit) {
-        return KernelErrors.translate(
-                () -> new FlowTable(loaded.objects()::map, tables.settings()).read(_ -> true, limit));
+        return KernelErrors.translate(() -> flowTable().read(_ -> true, limit));
     }
 
     @Override
     public void walk(Predicate<TrackedFlow> visitor) {
         KernelErrors.translate(() -> {
-            new FlowTable(loaded.objects()::map, tables.settings()).walk(visitor);
+            flowTable().walk(visitor);
             return true;
         });
+    }
+
+    private FlowTable flowTable() {
+        BpfObjects objects = loaded.objects();
+        return new FlowTable(
+                objects::map,
+                tables.settings(),
+                Optional.ofNullable(objects.maps().get(MapShape.ROUTE_MARKS)));
     }
 
     @Override

@@ -72,7 +72,8 @@ public final class PinnedDataplane implements AutoCloseable {
 
     /** At most {@code limit} of the wanted confirmed flows, in no order. */
     public List<Flow> flows(Predicate<Flow> wanted, int limit) {
-        return KernelErrors.translate(() -> new FlowTable(this::map, tables.settings()).read(wanted, limit));
+        Optional<BpfMap> marks = Optional.ofNullable(maps.get(MapShape.ROUTE_MARKS));
+        return KernelErrors.translate(() -> new FlowTable(this::map, tables.settings(), marks).read(wanted, limit));
     }
 
     private BpfMap map(String name) {

@@ -66,6 +66,8 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
         return Optional.ofNullable(Map.of(
                         MapShape.FLOWS,
                         buckets(),
+                        MapShape.ROUTE_MARKS,
+                        buckets() << StoredFlow.WAY_BITS,
                         MapShape.TOTALS,
                         totals ? maxConnections : Math.min(maxConnections, TOTALS_LATER))
                 .get(map));

@@ -10,7 +10,7 @@ import java.util.function.Predicate;
 final class StoredFlow {
 
     /** The way's bits in the number of a place, see {@code table.h}. */
-    private static final int WAY_BITS = 5;
+    static final int WAY_BITS = 5;
 
     private MemorySegment flow = MemorySegment.NULL;
     private MemorySegment addresses = MemorySegment.NULL;
@@ -19,7 +19,7 @@ final class StoredFlow {
     /**
      * Visits the records of a bucket.
      *
-     * @param visitor returns whether to go on
+     * @param visitor returns whether to go on; if not, this object stays at that record
      * @return whether to go on
      */
     boolean each(int bucketIndex, MemorySegment bucket, Predicate<StoredFlow> visitor) {
@@ -94,7 +94,7 @@ final class StoredFlow {
         return flow;
     }
 
-    /** The number of its place, by which its totals are found. */
+    /** The number of its place, by which its totals and its mark are found. */
     int place() {
         return place;
     }

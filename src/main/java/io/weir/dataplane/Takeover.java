@@ -132,6 +132,8 @@ final class Takeover {
         rest(sources, jiffies);
         migrations.forEach(migration -> migration.complete(since(began, jiffies)));
         migrations.forEach(migration -> migration.closeEnded(migrations, switched));
+        rest(sources, jiffies);
+        sources.forEach(source -> RouteMarks.copy(source.maps(), objects));
         steps.after(Step.COMPLETED);
         sets.retireOthers();
         steps.after(Step.RETIRED);

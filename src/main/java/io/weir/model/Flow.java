@@ -15,6 +15,8 @@ import java.util.Optional;
  * @param age the time since it was confirmed
  * @param totals packets and bytes; zeros unless statistics are kept
  * @param splice present if it came through a listener with SNI routes, which read its hello
+ * @param sniRoute the name of the SNI route that it took, as in {@code *.example.com}; empty if it took none, began on another node, or no
+ *     proxy has that route any more
  */
 public record Flow(
         Peer client,
@@ -25,7 +27,8 @@ public record Flow(
         Duration idle,
         Duration age,
         Optional<Totals> totals,
-        Optional<Splice> splice) {
+        Optional<Splice> splice,
+        Optional<String> sniRoute) {
 
     /** A connection that is not spliced. */
     public Flow(
@@ -37,7 +40,7 @@ public record Flow(
             Duration idle,
             Duration age,
             Optional<Totals> totals) {
-        this(client, vip, target, protocol, state, idle, age, totals, Optional.empty());
+        this(client, vip, target, protocol, state, idle, age, totals, Optional.empty(), Optional.empty());
     }
 
     public enum State {

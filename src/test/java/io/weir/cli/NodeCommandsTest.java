@@ -347,13 +347,16 @@ class NodeCommandsTest {
     }
 
     @Test
-    void connections_whose_hello_was_read_are_marked() throws IOException {
-        rig.flows.add(3);
+    void connections_whose_hello_was_read_show_their_sni_route() throws IOException {
+        rig.flows.add(5);
 
         assertThat(json("connections", "--json").findValuesAsText("hello-read"))
-                .containsExactly("false", "false", "true");
+                .containsExactly("false", "false", "true", "false", "true");
+        assertThat(json("connections", "--json").findValuesAsText("sni-route"))
+                .containsExactly("null", "null", "*.example.com", "null", "null");
         assertThat(run("connections")).isEqualTo(ExitCode.DONE);
-        assertThat(out.toString()).containsPattern("FROM +HELLO\\n(.* 200\\n){2}.* 200 +read\\n");
+        assertThat(out.toString())
+                .containsPattern("FROM +SNI ROUTE\\n(.* 200\\n){2}.* 200 +\\*.example.com\\n.* 200\\n.* 200 +-\\n");
     }
 
     @Test

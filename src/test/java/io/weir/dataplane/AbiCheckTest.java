@@ -173,6 +173,6 @@ class AbiCheckTest {
      */
     @Test
     void the_hash_is_that_of_the_layouts_in_force() {
-        assertThat(AbiCheck.hash()).isEqualTo("054f0ea2e583");
+        assertThat(AbiCheck.hash()).isEqualTo("d7ceace35dd6");
     }
 }

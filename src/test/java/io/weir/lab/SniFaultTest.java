@@ -143,6 +143,7 @@ class SniFaultTest {
             established.greet(HELLO);
             Program node = sni.run(":max-connections 150000");
             established.exchange(1);
+            assertThat(sni.routeOf(established)).contains("exact.a.test");
             assertThat(sni.reached(Site.VIP_V4, HELLO)).isEqualTo("exact");
             node.stop();
         }

@@ -1,9 +1,13 @@
 package io.weir.lab;
 
+import io.weir.dataplane.PinnedDataplane;
 import io.weir.lab.Site.Frames;
+import io.weir.model.Flow;
+import io.weir.model.IpAddress;
 import io.weir.model.Settings.XdpMode;
 import java.io.IOException;
 import java.util.Locale;
+import java.util.Optional;
 
 /**
  * A site whose VIPs have SNI routes on port 443. Beside those of {@link TlsServers}, each name leads to the {@link Tenant} of its first
@@ -73,6 +77,16 @@ final class SniSite implements AutoCloseable {
 
     String reached(String vip, byte[] first) throws IOException {
         return Visit.reached(client, vip, PORT, first);
+    }
+
+    /** The SNI route that the pinned table has for an open connection. */
+    Optional<String> routeOf(Visit visit) {
+        Flow.Peer end = new Flow.Peer(
+                IpAddress.parse(visit.socket().getLocalAddress().getHostAddress()),
+                visit.socket().getLocalPort());
+        try (PinnedDataplane pinned = PinnedDataplane.open(weir.pins()).orElseThrow()) {
+            return pinned.flows(flow -> flow.client().equals(end), 1).getFirst().sniRoute();
+        }
     }
 
     /** A counter of a host's TCP, by its name in nstat. */

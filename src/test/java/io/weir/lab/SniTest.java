@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
@@ -153,6 +154,23 @@ class SniTest {
                 assertThat(visit.greet(hello(name + ".a.test", 0))).isEqualTo(name);
                 visit.socket().setSoLinger(true, 0);
             }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
+    void a_connection_is_listed_with_its_own_route_and_not_that_of_the_ports_last_one(String vip) throws Exception {
+        assertThat(routeOf(vip, hello("Exact.A.test.", 0))).contains("exact.a.test");
+        assertThat(routeOf(vip, hello("a.test", 0))).isEmpty();
+        assertThat(routeOf(vip, hello("other.a.test", 16_300))).contains("*.a.test");
+        assertThat(routeOf(vip, hello("local.test", 0))).contains("local.test");
+    }
+
+    private static Optional<String> routeOf(String vip, byte[] hello) throws Exception {
+        try (Visit visit = Visit.open(sni.client, 20_001, vip, SniSite.PORT)) {
+            visit.greet(hello);
+            visit.socket().setSoLinger(true, 0);
+            return sni.routeOf(visit);
         }
     }
 

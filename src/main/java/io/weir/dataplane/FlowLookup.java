@@ -1,0 +1,53 @@
+package io.weir.dataplane;
+
+import io.weir.libbpf.BpfMap;
+import io.weir.model.Flow;
+import io.weir.model.Protocol;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/** Finds single records of the flow table by their ends. For one thread. */
+final class FlowLookup {
+
+    private final BpfMap table;
+    private final FlowPlaces places;
+    private final MemorySegment key;
+    private final MemorySegment bucket;
+    private final StoredFlow record = new StoredFlow();
+
+    /** @param arena closed after this */
+    FlowLookup(Function<String, BpfMap> maps, Arena arena) {
+        this.table = maps.apply(MapShape.FLOWS);
+        this.key = arena.allocate(ValueLayout.JAVA_INT);
+        this.bucket = FlowAbi.FlowBucket.LAYOUT.allocate(arena);
+        try (SettingsTable settings = new SettingsTable(maps.apply(MapShape.SETTINGS))) {
+            this.places = settings.places();
+        }
+    }
+
+    /** The first wanted record between a client and a VIP. It is valid until the next call. */
+    Optional<StoredFlow> find(Flow.Peer client, Flow.Peer vip, Protocol protocol, Predicate<StoredFlow> wanted) {
+        Predicate<StoredFlow> matches = stored -> stored.protocol() == protocol.number()
+                && stored.client().equals(client)
+                && stored.vip().equals(vip)
+                && wanted.test(stored);
+        int first = places.bucket(client, protocol.number());
+        for (int next = 0; next < Sizes.NEIGHBOURS; next++) {
+            key.set(ValueLayout.JAVA_INT, 0, first ^ next);
+            if (!table.lookup(key, bucket)) {
+                break;
+            }
+            if (!record.each(first ^ next, bucket, matches.negate())) {
+                return Optional.of(record);
+            }
+            if (FlowAbi.FlowBucket.SPILLED.get(bucket) == 0) {
+                break;
+            }
+        }
+        return Optional.empty();
+    }
+}
