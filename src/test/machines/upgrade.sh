@@ -24,14 +24,15 @@ program() {
         nsenter --net="/run/netns/$PREFIX-$1" "$JAVA_HOME/bin/java" -Xmx512m -cp "$CLASSES" "io.weir.failover.$2" "${@:3}"
 }
 
-install_on() {
-    in_machine "$1" apt-get install -y -q "/shared/$2.deb" >"$SHARED/$1.log" 2>&1 ||
+quietly_in() {
+    in_machine "$@" >"$SHARED/$1.log" 2>&1 ||
         { tail -n 20 "$SHARED/$1.log" >&2; exit 1; }
 }
 
 clean_up
 debian_root "$SUITE" "$ROOT_OF_MACHINES"
 cp "$PACKAGE" "$SHARED/weir.deb"
+cp vagrant/upgrade.sh "$SHARED/"
 later_package "$PACKAGE" "$SHARED/later.deb"
 network
 ip netns add "$PREFIX-client"
@@ -46,7 +47,7 @@ boot lb-1 251
 boot lb-2 252
 peer=252
 for lb in lb-1 lb-2; do
-    install_on "$lb" weir
+    quietly_in "$lb" apt-get install -y -q /shared/weir.deb
     [[ ! -e $SHARED/keyring ]] || in_machine "$lb" install -m 640 -g weir /shared/keyring /etc/weir/keyring
     in_machine "$lb" weir setup --yes --vip 192.0.2.10 --vip 2001:db8::10 --port 443 --target 10.0.0.1:8443 \
         --target '[2001:db8:1::1]:8443' --peer "10.0.0.$peer" --gateway 10.0.0.254 --gateway 2001:db8:1::fe >/dev/null
@@ -76,7 +77,7 @@ sleep 3 # of new connections before the upgrade
 ask mark >/dev/null
 ask struck "$(date -u +%Y-%m-%dT%H:%M:%S.%NZ)" >/dev/null
 for lb in "${order[@]}"; do
-    install_on "$lb" later
+    quietly_in "$lb" /shared/upgrade.sh /shared/later.deb
     await "$lb runs the later version" in_machine "$lb" systemctl --quiet is-active weir
     echo "$lb is upgraded to $(in_machine "$lb" dpkg-query -W -f '${Version}' weir)"
 done
