@@ -166,7 +166,7 @@ describe_package() {
     printf 'weir (%s) unstable; urgency=medium\n\n  * Changes: CHANGELOG.md of the source.\n\n -- %s  %s\n' "$version" "$maintainer" \
         "$(date -u -R -d "@$SOURCE_DATE_EPOCH")" | gzip -9n >"$root/usr/share/doc/weir/changelog.gz"
     install -d -m 755 "$root/DEBIAN"
-    for script in postinst prerm postrm; do
+    for script in preinst postinst prerm postrm; do
         install -m 755 "$ROOT/packaging/debian/$script" "$root/DEBIAN/"
     done
     install -m 644 "$ROOT/packaging/debian/conffiles" "$root/DEBIAN/"

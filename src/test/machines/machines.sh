@@ -125,12 +125,13 @@ clean_up() {
     rm -rf "$MACHINES"
 }
 
-# Writes a package with the same files and a later version.
+# Writes a package with the same files and a later version. With a third argument, its command weir runs that line before Java.
 later_package() {
-    local from=$1 to=$2 files
+    local from=$1 to=$2 fault=${3:-} files
     files=$(mktemp -d)
     dpkg-deb --raw-extract "$from" "$files"
     sed -i 's/^Version: .*/&+later/' "$files/DEBIAN/control"
+    [[ -z $fault ]] || sed -i "/^exec /i $fault" "$files/usr/bin/weir"
     dpkg-deb --root-owner-group -Znone --build "$files" "$to" >/dev/null
     rm -r "$files"
 }

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# The life of the package on one host: install, serve, reload, a bad file, a crash, a reboot, an upgrade under traffic, remove and purge.
+# The life of the package on one host: install, serve, reload, a bad file, upgrades under traffic that succeed and that fail, a crash,
+# a reboot, remove and purge.
 #
 #   package.sh PACKAGE [SUITE]     a package of ./weir package; bookworm or trixie
 # shellcheck disable=SC2016 # the machine's shell expands them
@@ -18,6 +19,7 @@ say() { echo "$*"; }
 fail() { echo "FAILED: $*" >&2; in_machine lb journalctl --no-pager -u weir -n 30 >&2 || true; exit 1; }
 client() { ip netns exec "$PREFIX-client" curl --silent --fail --max-time "${TIME:-3}" "$@"; }
 serves() { client http://192.0.2.80/ && client 'http://[2001:db8::80]/'; }
+runs_from() { [[ $(lb sh -c 'readlink "/proc/$(systemctl show weir --value -p MainPID)/exe"') == "$1"/* ]]; }
 lb() { in_machine lb "$@"; }
 
 # How long the last start took until it was ready, and the memory that it takes.
@@ -33,6 +35,7 @@ clean_up
 debian_root "$SUITE" "$ROOT_OF_MACHINES"
 cp "$PACKAGE" "$SHARED/weir.deb"
 later_package "$PACKAGE" "$SHARED/later.deb"
+later_package "$SHARED/later.deb" "$SHARED/faulty.deb" '[ "$1" != run ] || [ -e /etc/weir/mended ] || exit 1'
 network
 ip netns add "$PREFIX-client"
 plug client eth0 clients 192.0.2.9/24 2001:db8::9/64
@@ -73,8 +76,9 @@ lb sh -c 'echo "{:proxies [{}]}" >/etc/weir/weir.edn'
 serves >/dev/null || fail "a bad file ended the service"
 say "a bad file changes nothing: $(lb journalctl -u weir -p err -o cat --no-pager -n 1)"
 
-lb apt-get install -y -q /shared/later.deb >"$SHARED/log" 2>&1 || fail "upgrade with a bad file: $(tail -n 5 "$SHARED/log")"
-grep "goes on running" "$SHARED/log" || fail "an upgrade with a bad file says nothing"
+! lb apt-get install -y -q /shared/later.deb >"$SHARED/log" 2>&1 || fail "an upgrade with a bad file succeeds"
+grep "stays in use" "$SHARED/log" || fail "an upgrade with a bad file says nothing"
+lb systemctl --quiet is-active weir || fail "an upgrade with a bad file ended the process"
 serves >/dev/null || fail "an upgrade with a bad file ended the service"
 lb cp /shared/good.edn /etc/weir/weir.edn
 
@@ -95,6 +99,21 @@ kill_machine lb
 start lb
 await "it serves after a reboot" serves
 say "after a power cut it serves again"
+
+download
+! lb apt-get install -y -q /shared/faulty.deb >"$SHARED/log" 2>&1 || fail "an upgrade to a version that does not start succeeds"
+grep "runs again" "$SHARED/log" || fail "a failed upgrade: $(tail -n 5 "$SHARED/log")"
+runs_from /usr/lib/weir-previous || fail "the version before does not run after a failed upgrade"
+lb systemctl reload weir || fail "the version before does not reload"
+downloaded "an upgrade failed"
+kill_machine lb
+start lb
+await "the version before serves after a reboot" serves
+lb touch /etc/weir/mended
+lb dpkg --configure weir >"$SHARED/log" 2>&1 || fail "the second try: $(tail -n 5 "$SHARED/log")"
+runs_from /usr/lib/weir || fail "the new version does not run after the second try"
+lb test ! -e /usr/lib/weir-previous || fail "the version before is left after the second try"
+say "the version before also came back after a power cut; the second try succeeded"
 
 lb apt-get remove -y -q weir >"$SHARED/log" 2>&1 || fail "remove: $(tail -n 5 "$SHARED/log")"
 ! serves >/dev/null || fail "the data path is there after the package is gone"
