@@ -42,7 +42,7 @@ final class FlowTable {
     }
 
     /** A table that reads neither totals nor SNI routes. */
-    static FlowTable withoutTotals(Function<String, BpfMap> maps, Jiffies jiffies) {
+    static FlowTable ofRecordsAlone(Function<String, BpfMap> maps, Jiffies jiffies) {
         return new FlowTable(maps, jiffies, false, Optional.empty());
     }
 

@@ -57,7 +57,7 @@ public final class OwnFlowTable implements OwnFlows {
 
     @Override
     public Optional<FlowRecord> find(FlowRecord flow) {
-        return KernelErrors.translate(() -> FlowTable.withoutTotals(maps, jiffies)
+        return KernelErrors.translate(() -> FlowTable.ofRecordsAlone(maps, jiffies)
                 .find(flow.client(), flow.vip(), flow.protocol())
                 .filter(OwnFlowTable::isToldOf)
                 .map(this::record));
@@ -117,7 +117,7 @@ public final class OwnFlowTable implements OwnFlows {
                     return false;
                 }
                 try (FlowTable.Reader reader =
-                        FlowTable.withoutTotals(maps, jiffies).reader()) {
+                        FlowTable.ofRecordsAlone(maps, jiffies).reader()) {
                     slices.next((key, bucket) -> stored.each(key.get(ValueLayout.JAVA_INT, 0), bucket, found -> {
                         reader.read(found)
                                 .filter(OwnFlowTable::isToldOf)

@@ -81,7 +81,7 @@ final class RecordedFlows implements EarlierFlows {
     @Override
     public boolean has(Flow.Peer client, Flow.Peer vip, int protocol) {
         try (SettingsTable settings = new SettingsTable(map(MapShape.SETTINGS))) {
-            return FlowTable.withoutTotals(this::map, settings.jiffies())
+            return FlowTable.ofRecordsAlone(this::map, settings.jiffies())
                     .find(client, vip, Protocol.ofNumber(protocol))
                     .isPresent();
         }

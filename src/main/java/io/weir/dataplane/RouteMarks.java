@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
-/** Reads which SNI route each flow took, see {@code bpf/route_mark.h}. For one thread. */
+/** The marks that tell which SNI route each flow took, see {@code bpf/route_mark.h}. For one thread. */
 final class RouteMarks {
 
     private final BpfMap marks;
@@ -50,26 +50,29 @@ final class RouteMarks {
         try (Arena arena = Arena.ofConfined()) {
             FlowLookup table = new FlowLookup(objects::map, arena);
             MemorySegment place = arena.allocate(JAVA_INT);
+            MemorySegment newPlace = arena.allocate(JAVA_INT);
             MemorySegment mark = arena.allocate(JAVA_LONG);
             FlowTable.walkRecords(Objects.requireNonNull(earlier.get(MapShape.FLOWS)), flow -> {
                 place.set(JAVA_INT, 0, flow.place());
                 if (flow.splice().isPresent() && from.lookup(place, mark) && mark.get(JAVA_LONG, 0) != 0) {
-                    table.find(
-                                    flow.client(),
-                                    flow.vip(),
-                                    Protocol.TCP,
-                                    copy -> copy.splice().equals(flow.splice()))
-                            .ifPresent(copy -> {
-                                place.set(JAVA_INT, 0, copy.place());
-                                to.update(place, mark);
-                            });
+                    copyOf(flow, table).ifPresent(copy -> {
+                        newPlace.set(JAVA_INT, 0, copy.place());
+                        to.update(newPlace, mark);
+                    });
                 }
                 return true;
             });
         }
     }
 
-    private static long hash(MemorySegment key) {
+    /** With another splice, the same ports have a later connection. */
+    private static Optional<StoredFlow> copyOf(StoredFlow flow, FlowLookup table) {
+        return table.find(
+                flow.client(), flow.vip(), Protocol.TCP, copy -> copy.splice().equals(flow.splice()));
+    }
+
+    /** @param key of the map of SNI routes */
+    static long hash(MemorySegment key) {
         Field name = ServiceAbi.SniKey.NAME;
         long hash = 0;
         for (long at = 0; at < name.count(); at += Long.BYTES) {
