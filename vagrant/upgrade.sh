@@ -5,4 +5,9 @@
 #   upgrade.sh PACKAGE          the absolute path of the new package
 set -e
 DEBIAN_FRONTEND=noninteractive apt-get install -y -q -o Dpkg::Options::=--force-confold "$1"
-timeout 60 sh -c 'until weir-ready >/dev/null 2>&1; do sleep 0.2; done' || weir-ready
+
+# A node that was ready stays so over a restart, also before it has heard from its peer again.
+if ! timeout 60 sh -c 'until weir cluster nodes | grep -q " yes$" && weir cluster sync; do sleep 1; done'; then
+    echo "not in sync with the other load balancer after 60 s: do not upgrade that one yet; 'weir cluster' says why" >&2
+    exit 1
+fi
