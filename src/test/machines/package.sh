@@ -109,6 +109,9 @@ downloaded "an upgrade failed"
 kill_machine lb
 start lb
 await "the version before serves after a reboot" serves
+lb systemctl stop weir
+! lb dpkg --configure weir >"$SHARED/log" 2>&1 || fail "a stopped service accepts the new version untried"
+lb systemctl start weir || fail "the version before is gone after a try with a stopped service"
 lb touch /etc/weir/mended
 lb dpkg --configure weir >"$SHARED/log" 2>&1 || fail "the second try: $(tail -n 5 "$SHARED/log")"
 runs_from /usr/lib/weir || fail "the new version does not run after the second try"
