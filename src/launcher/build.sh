@@ -61,6 +61,7 @@ build_program_now() {
     touch "$TARGET/.building" # a source saved while the build runs must count as newer than it
     compile_bpf
     say "building the node"
+    forget_resources
     maven compile
     copy_libraries
     make_jar
@@ -70,6 +71,9 @@ build_program_now() {
     mv "$TARGET/.building" "$TARGET/.built"
     wait "$beside"
 }
+
+# Maven copies resources anew, but leaves those that the sources no longer have. They would get into the jar and the package.
+forget_resources() { [[ ! -d $TARGET/classes ]] || find "$TARGET/classes" -type f ! -name '*.class' -delete; }
 
 build_everything() {
     build_program build_tests_now

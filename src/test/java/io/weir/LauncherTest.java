@@ -97,6 +97,21 @@ class LauncherTest {
     }
 
     @Test
+    void maven_finds_its_classes_of_the_last_build_but_no_resource(@TempDir Path tree) throws Exception {
+        String script = """
+                ROOT=$1 TARGET=$1/target
+                . src/launcher/build.sh
+                mkdir -p $TARGET/classes/io
+                touch $TARGET/classes/{gone.xml,io/gone.js,io/Main.class}
+                for step in say compile_bpf copy_libraries make_jar train; do eval "$step() { :; }"; done
+                maven() { find $TARGET/classes -type f -printf '%P\\n'; }
+                build_program_now true
+                """;
+        assertThat(run(List.of("bash", "-c", script, "bash", tree.toString())))
+                .isEqualTo(new Ended(0, "io/Main.class\n"));
+    }
+
+    @Test
     void the_java_of_JAVA_HOME_is_taken_when_it_is_new_enough(@TempDir Path homes) throws Exception {
         String script = """
                 TARGET=$1
