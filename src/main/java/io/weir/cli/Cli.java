@@ -35,9 +35,8 @@ public final class Cli {
     public int run(String... arguments) {
         boolean verbose = Arrays.asList(arguments).contains("-v")
                 || Arrays.asList(arguments).contains("--verbose");
-        if (verbose) { // before the first logger is created; see logback.xml
-            System.setProperty("weir.log.level", "DEBUG");
-            System.setProperty("weir.log.exceptions", "%ex");
+        if (verbose) {
+            LogSetup.beVerbose();
         }
         Map<String, Supplier<Object>> commands = commands();
         String[] arranged =
@@ -150,7 +149,7 @@ public final class Cli {
     }
 
     private void printProblem(String problem) {
-        err.println(LineStart.ofProblem("weir: " + ControlCharacters.replaceInLines(problem)));
+        err.println(LogLines.ofProblem("weir: " + ControlCharacters.replaceInLines(problem)));
         err.flush();
     }
 

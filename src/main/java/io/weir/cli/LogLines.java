@@ -2,7 +2,8 @@ package io.weir.cli;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.pattern.CompositeConverter;
+import ch.qos.logback.classic.spi.ThrowableProxyUtil;
+import ch.qos.logback.core.LayoutBase;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,17 +12,25 @@ import java.time.format.DateTimeFormatter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The beginning of what is logged: time and level. For systemd's journal, which knows the time, it is the level's number in angle
- * brackets (sd-daemon(3)), at each line of what stands in its parentheses: a line without one would be of another level.
+ * An event as text, behind its time and level. For systemd's journal, which knows the time, the level's number in angle brackets
+ * (sd-daemon(3)) stands before each line: one without it would be of another level.
  */
-public final class LineStart extends CompositeConverter<ILoggingEvent> {
+final class LogLines extends LayoutBase<ILoggingEvent> {
 
     private static final boolean JOURNAL = isJournal(System.getenv("JOURNAL_STREAM"), Path.of("/proc/self/fd/2"));
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("HH:mm:ss.SSS").withZone(ZoneId.systemDefault());
 
+    private final boolean withExceptions;
+
+    LogLines(boolean withExceptions) {
+        this.withExceptions = withExceptions;
+    }
+
     @Override
-    protected String transform(ILoggingEvent event, String text) {
+    public String doLayout(ILoggingEvent event) {
+        String text = event.getFormattedMessage() + "\n"
+                + (withExceptions ? ThrowableProxyUtil.asString(event.getThrowableProxy()) : "");
         return JOURNAL
                 ? withPriority(event.getLevel(), text)
                 : String.format("%s %-5s ", TIME.format(event.getInstant()), event.getLevel()) + text;

@@ -1,0 +1,70 @@
+package io.weir.cli;
+
+import ch.qos.logback.classic.ClassicConstants;
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.Configurator;
+import ch.qos.logback.classic.spi.ConfiguratorRank;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.ConsoleAppender;
+import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
+import ch.qos.logback.core.spi.ContextAwareBase;
+import ch.qos.logback.core.util.Loader;
+import java.util.stream.Stream;
+
+/**
+ * Sends the log to stderr, where a service's journal wants it. It is code because reading the same from a logback.xml takes a tenth of
+ * a node's start. A program that uses Weir and configures Logback itself keeps its own.
+ */
+@ConfiguratorRank(ConfiguratorRank.CUSTOM_LOW_PRIORITY)
+public final class LogSetup extends ContextAwareBase implements Configurator {
+
+    private static final String LEVEL = "weir.log.level";
+    private static final String EXCEPTIONS = "weir.log.exceptions";
+
+    /** Asks for all of Weir's events, with stack traces. It must come before the first logger is made. */
+    static void beVerbose() {
+        System.setProperty(LEVEL, "DEBUG");
+        System.setProperty(EXCEPTIONS, "true");
+    }
+
+    @Override
+    public ExecutionStatus configure(LoggerContext context) {
+        if (hasFile()) {
+            return ExecutionStatus.INVOKE_NEXT_IF_ANY;
+        }
+        Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
+        root.setLevel(Level.WARN);
+        root.addAppender(stderr(context));
+        context.getLogger("io.weir").setLevel(Level.toLevel(System.getProperty(LEVEL), Level.INFO));
+        // What it says when it cannot start is said by us, in one line.
+        context.getLogger("io.javalin.Javalin").setLevel(Level.OFF);
+        // Each request that is no good HTTP would be a line.
+        context.getLogger("org.eclipse.jetty").setLevel(Level.ERROR);
+        // What befalls nodes is said by us, once; this would be several lines a second for each that is dead.
+        context.getLogger("io.scalecube").setLevel(Level.OFF);
+        return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
+    }
+
+    /** Looks where Logback would. */
+    private boolean hasFile() {
+        return System.getProperty(ClassicConstants.CONFIG_FILE_PROPERTY) != null
+                || Stream.of(ClassicConstants.TEST_AUTOCONFIG_FILE, ClassicConstants.AUTOCONFIG_FILE)
+                        .anyMatch(name -> Loader.getClassLoaderOfObject(this).getResource(name) != null);
+    }
+
+    private static ConsoleAppender<ILoggingEvent> stderr(LoggerContext context) {
+        LayoutWrappingEncoder<ILoggingEvent> encoder = new LayoutWrappingEncoder<>();
+        encoder.setContext(context);
+        encoder.setLayout(new LogLines(System.getProperty(EXCEPTIONS) != null));
+        encoder.start();
+        ConsoleAppender<ILoggingEvent> stderr = new ConsoleAppender<>();
+        stderr.setContext(context);
+        stderr.setName("stderr");
+        stderr.setTarget("System.err");
+        stderr.setEncoder(encoder);
+        stderr.start();
+        return stderr;
+    }
+}

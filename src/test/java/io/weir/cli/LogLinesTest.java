@@ -1,0 +1,55 @@
+package io.weir.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.LoggingEvent;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class LogLinesTest {
+
+    @Test
+    void only_the_stream_that_systemd_names_is_the_journal(@TempDir Path directory) throws Exception {
+        Path stream = Files.createFile(directory.resolve("stream"));
+        Path other = Files.createFile(directory.resolve("other"));
+        String name = Files.getAttribute(stream, "unix:dev") + ":" + Files.getAttribute(stream, "unix:ino");
+        assertThat(LogLines.isJournal(name, stream)).isTrue();
+        assertThat(LogLines.isJournal(name, other)).isFalse();
+        assertThat(LogLines.isJournal(null, stream)).isFalse();
+    }
+
+    @Test
+    void levels_have_the_numbers_of_syslog() {
+        assertThat(LogLines.priority(Level.ERROR)).isEqualTo("<3>");
+        assertThat(LogLines.priority(Level.WARN)).isEqualTo("<4>");
+        assertThat(LogLines.priority(Level.INFO)).isEqualTo("<6>");
+        assertThat(LogLines.priority(Level.DEBUG)).isEqualTo("<7>");
+    }
+
+    /** systemd takes each line for a message of its own. */
+    @Test
+    void each_line_for_the_journal_has_the_level_of_its_event() {
+        assertThat(LogLines.withPriority(Level.WARN, "refused: EACCES\n  R1 is no pointer\n\n  processed 3\n"))
+                .isEqualTo("<4>refused: EACCES\n<4>  R1 is no pointer\n\n<4>  processed 3\n");
+    }
+
+    @Test
+    void an_event_stands_behind_time_and_level_and_has_its_stack_trace_only_if_that_is_asked_for() {
+        LoggingEvent event = new LoggingEvent(
+                "",
+                new LoggerContext().getLogger("any"),
+                Level.WARN,
+                "one\ntwo",
+                new IllegalStateException("why"),
+                null);
+        assertThat(new LogLines(false).doLayout(event)).matches("[0-9:.]{12} WARN  one\ntwo\n");
+        assertThat(new LogLines(true).doLayout(event))
+                .contains(" WARN  one\ntwo\njava.lang.IllegalStateException: why\n\tat "
+                        + getClass().getName())
+                .endsWith("\n");
+    }
+}

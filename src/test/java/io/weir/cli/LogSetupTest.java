@@ -1,0 +1,75 @@
+package io.weir.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.testing.Run;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
+
+/** Logback is configured once in a process, so each case has its own. */
+class LogSetupTest {
+
+    private static final String OWN = """
+            <configuration>
+              <appender name="out" class="ch.qos.logback.core.ConsoleAppender">
+                <encoder><pattern>own %msg%n%nopex</pattern></encoder>
+              </appender>
+              <root level="ERROR"><appender-ref ref="out"/></root>
+            </configuration>
+            """;
+
+    @TempDir
+    private Path directory;
+
+    @Test
+    void weir_says_what_happens_and_libraries_only_what_goes_wrong() {
+        assertThat(logged().stream().map(line -> line.replaceFirst("^[0-9:.]{12} ", "")))
+                .containsExactly("INFO  attached", "WARN  another library");
+    }
+
+    @Test
+    void verbose_adds_details_with_stack_traces() {
+        assertThat(logged("-Dverbose=true"))
+                .anyMatch(line -> line.endsWith(" DEBUG a detail"))
+                .contains("java.lang.IllegalStateException: its cause");
+    }
+
+    @Test
+    void a_program_keeps_the_file_on_its_class_path() throws Exception {
+        Files.writeString(directory.resolve("logback.xml"), OWN);
+        assertThat(logged()).containsExactly("own a dead peer");
+    }
+
+    @Test
+    void a_program_keeps_the_file_that_it_names() throws Exception {
+        Path named = Files.writeString(directory.resolve("named.xml"), OWN);
+        assertThat(logged("-Dlogback.configurationFile=" + named)).containsExactly("own a dead peer");
+    }
+
+    private List<String> logged(String... options) {
+        List<String> words = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
+        words.addAll(List.of(options));
+        words.addAll(List.of("-cp", directory + ":" + System.getProperty("java.class.path"), Events.class.getName()));
+        return Run.command(words.toArray(String[]::new)).lines().toList();
+    }
+
+    static final class Events {
+
+        public static void main(String[] arguments) {
+            if (Boolean.getBoolean("verbose")) {
+                LogSetup.beVerbose();
+            }
+            LoggerFactory.getLogger("io.weir.Any").debug("a detail", new IllegalStateException("its cause"));
+            LoggerFactory.getLogger("io.weir.Any").info("attached", new IllegalStateException("hidden"));
+            LoggerFactory.getLogger("io.scalecube.Any").error("a dead peer");
+            LoggerFactory.getLogger("org.eclipse.jetty.Any").warn("no HTTP");
+            LoggerFactory.getLogger("org.example.Any").info("all is well");
+            LoggerFactory.getLogger("org.example.Any").warn("another library");
+        }
+    }
+}
