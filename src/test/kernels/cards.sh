@@ -39,8 +39,8 @@ source "$HERE/cards/table.sh"
 run_lab() {
     # shellcheck disable=SC2016 # for the inner shell
     exec setpriv --pdeathsig KILL unshare --net --mount --pid --fork --mount-proc --kill-child \
-        bash -c 'mkdir -p /run/netns && mount -t tmpfs netns /run/netns && mount -t tmpfs lab /mnt && exec "$@"' \
-        - "$HERE/cards/lab.sh" /mnt "$@"
+        bash -c 'mkdir -p /run/netns && mount -t tmpfs netns /run/netns && mount -t tmpfs lab "$2" && exec "$@"' \
+        - "$HERE/cards/lab.sh" "$TARGET/cards/lab" "$@"
 }
 
 list_arrangements() { # FORMAT
@@ -81,7 +81,7 @@ need_packages "${RUNTIME_PACKAGES[@]}" "${KERNEL_PACKAGES[@]}" qemu-system-x86_6
     ethtool=ethtool tc=iproute2 curl=curl nft=nftables
 find_java
 build_program
-mkdir -p "$TARGET/cards"
+mkdir -p "$TARGET/cards/lab"
 if ((rates)); then
     run_lab "$(kernel_directory "${kernels[0]}")" 0 rates virtio
 fi

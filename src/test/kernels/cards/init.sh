@@ -10,7 +10,6 @@ mount -t sysfs sys /sys
 . /enter-host.sh
 load_modules
 enter_host
-mount -t tmpfs tmp /root/tmp
 cp /weir-lab /root/run/
 mkdir -p /root/lib/modules
 ln -s "$(cat /modules/directory)" "/root/lib/modules/$(uname -r)"
