@@ -125,13 +125,13 @@ clean_up() {
     rm -rf "$MACHINES"
 }
 
-# Writes a package with the same files and a later version. With a third argument, its command weir runs that line before Java.
+# Writes a package with the same files and a later version. Two more arguments change one: a script for sed, and the file.
 later_package() {
-    local from=$1 to=$2 fault=${3:-} files
+    local from=$1 to=$2 script=${3:-} file=${4:-} files
     files=$(mktemp -d)
     dpkg-deb --raw-extract "$from" "$files"
     sed -i 's/^Version: .*/&+later/' "$files/DEBIAN/control"
-    [[ -z $fault ]] || sed -i "/^exec /i $fault" "$files/usr/bin/weir"
+    [[ -z $script ]] || sed -i "$script" "$files/$file"
     dpkg-deb --root-owner-group -Znone --build "$files" "$to" >/dev/null
     rm -r "$files"
 }

@@ -35,7 +35,8 @@ clean_up
 debian_root "$SUITE" "$ROOT_OF_MACHINES"
 cp "$PACKAGE" "$SHARED/weir.deb"
 later_package "$PACKAGE" "$SHARED/later.deb"
-later_package "$SHARED/later.deb" "$SHARED/faulty.deb" '[ "$1" != run ] || [ -e /etc/weir/mended ] || exit 1'
+later_package "$SHARED/later.deb" "$SHARED/faulty.deb" '/^exec /i [ "$1" != run ] || [ -e /etc/weir/mended ] || exit 1' usr/bin/weir
+later_package "$SHARED/faulty.deb" "$SHARED/reworded.deb" '$a ;; another key' etc/weir/weir.edn
 network
 ip netns add "$PREFIX-client"
 plug client eth0 clients 192.0.2.9/24 2001:db8::9/64
@@ -117,6 +118,14 @@ lb dpkg --configure weir >"$SHARED/log" 2>&1 || fail "the second try: $(tail -n 
 runs_from /usr/lib/weir || fail "the new version does not run after the second try"
 lb test ! -e /usr/lib/weir-previous || fail "the version before is left after the second try"
 say "the version before also came back after a power cut; the second try succeeded"
+
+! lb apt-get install -y -q -o Dpkg::Options::=--force-confnew /shared/reworded.deb >"$SHARED/log" 2>&1 ||
+    fail "an upgrade succeeds with the package's weir.edn in place of the operator's"
+grep "serves nothing" "$SHARED/log" || fail "an upgrade that replaces weir.edn: $(tail -n 5 "$SHARED/log")"
+serves >/dev/null || fail "an upgrade that replaces weir.edn ended the service"
+lb mv /etc/weir/weir.edn.dpkg-old /etc/weir/weir.edn
+lb dpkg --configure weir >"$SHARED/log" 2>&1 || fail "with weir.edn put back: $(tail -n 5 "$SHARED/log")"
+serves >/dev/null || fail "it does not serve with weir.edn put back"
 
 lb apt-get remove -y -q weir >"$SHARED/log" 2>&1 || fail "remove: $(tail -n 5 "$SHARED/log")"
 ! serves >/dev/null || fail "the data path is there after the package is gone"
