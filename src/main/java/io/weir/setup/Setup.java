@@ -63,8 +63,10 @@ public final class Setup {
         });
     }
 
+    /** As a word of a shell, which takes brackets for a pattern. */
     private static String text(Endpoint target) {
-        return target.hasPort() ? target.toString() : target.scopedAddress();
+        String text = target.hasPort() ? target.toString() : target.scopedAddress();
+        return text.startsWith("[") ? "'" + text + "'" : text;
     }
 
     /** The peer's own address, as commands take it. */

@@ -17,7 +17,6 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -116,7 +115,8 @@ class SetupTest {
                 .isEqualTo(example.settings().control().cluster().seeds());
         assertThat(setup.optionsOfPeer())
                 .contains("--vip 192.0.2.10 --vip 2001:db8::10 --port 443 "
-                        + TARGETS.stream().map(target -> "--target " + target).collect(Collectors.joining(" "))
+                        + "--target 10.0.0.1:8443 --target 10.0.0.2:8443"
+                        + " --target '[2001:db8:1::1]:8443' --target '[2001:db8:1::2]:8443'"
                         + " --gateway 10.0.0.254 --gateway 2001:db8:1::fe --name web --peer 10.0.0.251");
     }
 
