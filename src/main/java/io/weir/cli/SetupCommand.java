@@ -137,7 +137,7 @@ final class SetupCommand implements Callable<Integer> {
     private String name() {
         if (!name.matches("[A-Za-z0-9._-]{1,60}")) {
             throw new CommandFailure(
-                    ExitCode.USAGE, "--name: '" + name + "' has other characters than A-Z a-z 0-9 . _ -");
+                    ExitCode.USAGE, "--name: '" + name + "' is no name; write 1 to 60 of A-Z a-z 0-9 . _ -");
         }
         return name;
     }

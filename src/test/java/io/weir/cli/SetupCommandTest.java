@@ -173,6 +173,13 @@ class SetupCommandTest {
     }
 
     @Test
+    void a_name_that_is_too_long_is_refused_with_the_longest_that_is_taken() {
+        assertThat(setup("--dry-run", "--name", "n".repeat(60))).isZero();
+        assertThat(setup("--dry-run", "--name", "n".repeat(61))).isEqualTo(ExitCode.USAGE);
+        assertThat(err.toString()).contains("--name", "1 to 60");
+    }
+
+    @Test
     void what_cannot_be_read_is_refused_by_its_option() {
         assertThat(run("setup", "--vip", "192.0.2.300", "--target", "10.0.0.1:80"))
                 .isEqualTo(ExitCode.USAGE);
