@@ -44,7 +44,7 @@ alone() {
 
 # Whether anything that goes into a build is newer than the stamp. Directories count: a removed file changes its own.
 is_stale() {
-    local stamp=$TARGET/$1 sources=("$ROOT/pom.xml" "$ROOT/bpf" "$ROOT/src/launcher" "$ROOT/.mvn" "${@:2}")
+    local stamp=$TARGET/$1 sources=("$ROOT/pom.xml" "$ROOT/bpf" "$ROOT/src/launcher" "$ROOT/.mvn" "$ROOT/cluster-config" "${@:2}")
     [[ ! -e $stamp || -n $(find "${sources[@]}" -newer "$stamp" -print -quit 2>/dev/null) ]]
 }
 
