@@ -25,6 +25,9 @@ final class PinDirectory {
 
     private static final String LINKS = "links";
 
+    /** Named like a link, of a hook that no version knows. */
+    private static final String FILTERS = "tc-filters@clsact";
+
     private final Path root;
 
     PinDirectory(Path root) {
@@ -107,6 +110,23 @@ final class PinDirectory {
         return root.resolve(LINKS).resolve(name.fileName());
     }
 
+    /**
+     * Filters cannot be pinned. While there are some, an empty directory stands among the links, so that scripts such as
+     * {@code weir-ready} see an attached data path on every kernel.
+     */
+    void markFilters(boolean areAttached) {
+        Path mark = root.resolve(LINKS).resolve(FILTERS);
+        if (!areAttached) {
+            remove(mark);
+            return;
+        }
+        try {
+            OwnFiles.directory(mark, "rwx------");
+        } catch (IOException failed) {
+            throw new DataplaneException("cannot make " + mark + ": " + failed.getMessage(), 0, failed);
+        }
+    }
+
     /** All pinned links by name. Ignores pins with unknown names. */
     Map<LinkName, Path> links() {
         Map<LinkName, Path> links = new LinkedHashMap<>();
@@ -142,7 +162,7 @@ final class PinDirectory {
     }
 
     private static boolean isLink(Path pin) {
-        return LinkName.parse(name(pin)).isPresent();
+        return LinkName.parse(name(pin)).isPresent() || name(pin).equals(FILTERS);
     }
 
     /** Any file is a map: other ABIs may have other names, and there are no directories. */

@@ -89,22 +89,29 @@ final class TcHook {
         Path pin = pin(name, direction);
         if (isAttached(name, index, direction)) {
             replace(pin, index, direction, program);
-            return;
-        }
-        PinDirectory.takeOff(pin);
-        if (kind == Kind.FILTER) {
+        } else if (kind == Kind.FILTER) {
+            PinDirectory.takeOff(pin);
             attachFilter(name, index, direction, program);
-            return;
+        } else {
+            PinDirectory.takeOff(pin);
+            try (BpfLink link = BpfLink.tcx(program, index, direction)) {
+                link.pin(pin);
+            }
         }
-        try (BpfLink link = BpfLink.tcx(program, index, direction)) {
-            link.pin(pin);
+        if (kind == Kind.FILTER) {
+            pins.markFilters(true); // also after a replacement: earlier versions made no mark
         }
     }
 
     void detach(String name, int index, TcDirection direction) {
         PinDirectory.takeOff(pin(name, direction));
-        if (index > 0 && kind == Kind.FILTER) {
-            filter(index, direction).detach();
+        if (kind == Kind.FILTER) {
+            if (index > 0) {
+                filter(index, direction).detach();
+            }
+            pins.markFilters(held.present().values().stream()
+                    .anyMatch(
+                            other -> filter(other, TcDirection.INGRESS).query().isPresent()));
         }
     }
 

@@ -24,6 +24,7 @@ import io.weir.model.Settings.XdpMode;
 import io.weir.stats.DataPathCounts;
 import io.weir.testing.LabTest;
 import io.weir.testing.Namespaces;
+import io.weir.testing.Run;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -34,6 +35,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -610,6 +612,34 @@ class KernelDataplaneTest {
                     .contains("weir_ingress", "weir_egress");
             assertThat(Detach.everythingUnder(pins, TcHook.Kind.FILTER)).contains("removed clsact from front");
             assertThat(namespaces.in("lb", "tc qdisc show dev front")).doesNotContain("clsact");
+            return null;
+        });
+    }
+
+    @Test
+    void weir_ready_sees_filters_as_long_as_an_interface_has_them() throws Exception {
+        namespaces.connect("lb", "back", "peer", "eth1");
+        Supplier<Boolean> isSeen = () ->
+                !Run.shell("cluster-config/weir-ready " + pins + " || true").contains("no data path is attached");
+        inside(() -> {
+            try (KernelDataplane dataplane = KernelDataplane.open(settings, FILTERS)) {
+                assertThat(isSeen.get()).isFalse();
+                for (String name : List.of("front", "back")) {
+                    dataplane.apply(new Write.Attach(
+                            name, new Image.Hook(Interfaces.index(name).orElseThrow(), XdpMode.TC)));
+                }
+                dataplane.apply(new Write.Detach("back"));
+                assertThat(isSeen.get()).isTrue();
+                dataplane.apply(new Write.Detach("front"));
+                assertThat(isSeen.get()).isFalse();
+                dataplane.apply(new Write.Attach(
+                        "front", new Image.Hook(Interfaces.index("front").orElseThrow(), XdpMode.TC)));
+            }
+            new PinDirectory(pins).markFilters(false); // as an earlier version leaves it
+            KernelDataplane.open(settings, FILTERS).close();
+            assertThat(isSeen.get()).isTrue();
+            Detach.everythingUnder(pins, TcHook.Kind.FILTER);
+            assertThat(pins).doesNotExist();
             return null;
         });
     }
