@@ -1,0 +1,62 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# The package on a Debian that runs its own kernel, in qemu. The other machines here have this host's, and so miss what differs: TC
+# without links before 6.6, modules that are loaded by need, Debian's settings. own-kernel-guest.sh is what is tried there.
+#
+#   own-kernel.sh PACKAGE [KERNEL [SUITE]]     KERNEL as for src/test/kernels/load-on.sh; 6.1 and bookworm
+set -euo pipefail
+PACKAGE=$(readlink -f "$1") KERNEL=${2:-6.1} SUITE=${3:-bookworm}
+cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
+TARGET=$PWD/target ARCHITECTURE=amd64
+ROOT_OF_MACHINES=${ROOT_OF_MACHINES:-$TARGET/machines/$SUITE}
+say() { echo "own-kernel: $*" >&2; }
+die() { say "$*"; exit 2; }
+# shellcheck source=src/launcher/host.sh
+. src/launcher/host.sh
+# shellcheck source=src/test/kernels/kernel.sh
+. src/test/kernels/kernel.sh
+need_packages "${KERNEL_PACKAGES[@]}" qemu-system-x86_64=qemu-system-x86 busybox-static mke2fs=e2fsprogs
+kernel=$(kernel_directory "$KERNEL")
+# shellcheck source=src/test/machines/machines.sh
+. src/test/machines/machines.sh
+WORK=$(mktemp -d)
+trap 'rm -rf "$WORK"' EXIT
+
+make_disk() {
+    local root=$WORK/root release
+    release=$(basename "$kernel"/lib/modules/*)
+    cp -a "$ROOT_OF_MACHINES/" "$root"
+    mkdir -p "$root/lib/modules" "$root/trial"
+    cp -a "$kernel/lib/modules/$release" "$root/lib/modules/"
+    # An installed system has kmod, by which the kernel loads its modules.
+    chroot "$root" apt-get install -y -q --no-install-recommends kmod >/dev/null 2>&1 || die "apt could not install kmod in $SUITE"
+    cp "$PACKAGE" "$root/trial/weir.deb"
+    later_package "$PACKAGE" "$root/trial/later.deb"
+    install src/test/machines/own-kernel-guest.sh "$root/trial/run"
+    echo lb-1 >"$root/etc/hostname"
+    echo "127.0.1.1 lb-1" >>"$root/etc/hosts"
+    printf '%s\n' '[Unit]' 'After=multi-user.target' 'Requires=multi-user.target' 'SuccessAction=poweroff-immediate' \
+        'FailureAction=poweroff-immediate' '[Service]' 'Type=oneshot' 'ExecStart=/bin/sh -c "/trial/run >/dev/ttyS1 2>&1"' \
+        >"$root/etc/systemd/system/trial.service"
+    mke2fs -q -t ext4 -d "$root" "$WORK/disk" 3G >/dev/null
+}
+
+make_initramfs() {
+    local root=$WORK/first
+    install -D "$(command -v busybox)" "$root/bin/busybox"
+    install_modules "$kernel" "$root" virtio_pci virtio_blk crc32c_generic ext4
+    install src/test/kernels/enter-host.sh "$root/"
+    printf '%s\n' '#!/bin/busybox sh' '/bin/busybox --install -s /bin' '. /enter-host.sh' load_modules 'mkdir /disk' \
+        'mount -t devtmpfs dev /dev' 'mount /dev/vda /disk -t ext4' 'exec switch_root /disk /sbin/init' >"$root/init"
+    chmod +x "$root/init"
+    pack_initramfs "$root" >"$WORK/initramfs"
+}
+
+debian_root "$SUITE" "$ROOT_OF_MACHINES"
+make_disk
+make_initramfs
+timeout 1200 qemu-system-x86_64 -accel tcg,thread=multi -smp 2 -cpu max -m 2048 -display none -monitor none -no-reboot -nic none \
+    -serial "file:$WORK/console" -serial stdio -drive "file=$WORK/disk,format=raw,if=virtio,cache=unsafe" \
+    -kernel "$kernel"/boot/vmlinuz-* -initrd "$WORK/initramfs" \
+    -append 'console=ttyS0 quiet panic=-1 mitigations=off systemd.unit=trial.service' </dev/null | tr -d '\r' | tee "$WORK/said"
+[[ $(tail -n 1 "$WORK/said") == passed ]] || { tail -n 20 "$WORK/console" >&2; exit 1; }
