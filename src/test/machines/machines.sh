@@ -73,11 +73,11 @@ boot() {
     start "$name"
 }
 
-# Each machine has a BPF file system of its own, which a reboot empties.
+# Each machine has a BPF file system of its own, which a reboot empties. It is root's alone, as systemd mounts it.
 start() {
     local name=$1 home=$MACHINES/$1
     mkdir -p "$home/bpf"
-    mount -t bpf bpf "$home/bpf"
+    mount -t bpf -o mode=700 bpf "$home/bpf"
     SYSTEMD_NSPAWN_API_VFS_WRITABLE=network setsid systemd-nspawn --quiet --boot --register=no --keep-unit \
         --directory="$home/root" --machine="$name" --network-namespace-path="/run/netns/$PREFIX-$name" --capability=all \
         --bind="$home/bpf:/sys/fs/bpf" --bind="$SHARED:/shared" --system-call-filter='bpf perf_event_open' --console=pipe \
@@ -109,6 +109,8 @@ kill_machine() {
     leader=$(leader "$1") || true
     [[ -z $leader ]] || kill -KILL "$leader"
     await "$1 has ended" sh -c "! kill -0 $(<"$MACHINES/$1/pid") 2>/dev/null"
+    # A mount namespace that was made meanwhile would keep the file system, and the data path would forward on.
+    rm -rf "${MACHINES:?}/$1"/bpf/*/
     umount "$MACHINES/$1/bpf"
 }
 
