@@ -101,6 +101,12 @@ start lb
 await "it serves after a reboot" serves
 say "after a power cut it serves again"
 
+# From here on with another pin path, which the package must make at each boot and find by itself.
+lb sh -ec 'systemctl stop weir; weir detach' >/dev/null
+lb sed -i 's,:health-check-enabled,:pin-path "/sys/fs/bpf/weir-other" &,' /etc/weir/weir.edn
+lb systemctl start weir || fail "it does not start with another pin path"
+await "it serves with another pin path" serves
+
 download
 ! lb apt-get install -y -q /shared/faulty.deb >"$SHARED/log" 2>&1 || fail "an upgrade to a version that does not start succeeds"
 grep "runs again" "$SHARED/log" || fail "a failed upgrade: $(tail -n 5 "$SHARED/log")"
@@ -114,6 +120,10 @@ lb systemctl stop weir
 ! lb dpkg --configure weir >"$SHARED/log" 2>&1 || fail "a stopped service accepts the new version untried"
 lb systemctl start weir || fail "the version before is gone after a try with a stopped service"
 lb touch /etc/weir/mended
+lb systemctl --quiet mask weir
+! lb dpkg --configure weir >"$SHARED/log" 2>&1 || fail "a masked service accepts the new version untried"
+grep "unmask" "$SHARED/log" || fail "an upgrade of a masked service: $(tail -n 5 "$SHARED/log")"
+lb systemctl --quiet unmask weir
 lb dpkg --configure weir >"$SHARED/log" 2>&1 || fail "the second try: $(tail -n 5 "$SHARED/log")"
 runs_from /usr/lib/weir || fail "the new version does not run after the second try"
 lb test ! -e /usr/lib/weir-previous || fail "the version before is left after the second try"
@@ -127,11 +137,12 @@ lb mv /etc/weir/weir.edn.dpkg-old /etc/weir/weir.edn
 lb dpkg --configure weir >"$SHARED/log" 2>&1 || fail "with weir.edn put back: $(tail -n 5 "$SHARED/log")"
 serves >/dev/null || fail "it does not serve with weir.edn put back"
 
+lb sh -c 'echo "{" >>/etc/weir/weir.edn' # 'weir detach' cannot learn the pin path from it
 lb apt-get remove -y -q weir >"$SHARED/log" 2>&1 || fail "remove: $(tail -n 5 "$SHARED/log")"
 ! serves >/dev/null || fail "the data path is there after the package is gone"
 lb apt-get purge -y -q weir >"$SHARED/log" 2>&1 || fail "purge: $(tail -n 5 "$SHARED/log")"
 left=$(lb find / -xdev \( -path /proc -o -path /sys -o -path /shared \) -prune -o -name '*weir*' -print
-    lb sh -c 'ls -d /run/weir /sys/fs/bpf/weir' 2>/dev/null || true
+    lb sh -c 'ls -d /run/weir /sys/fs/bpf/weir*' 2>/dev/null || true
     lb getent passwd weir || true
     lb ip -o link | grep weir- || true)
 [[ -z $left ]] || fail "left after the purge: $left"
