@@ -11,6 +11,7 @@ import io.weir.doctor.BackendChecks;
 import io.weir.doctor.DataPathChecks;
 import io.weir.doctor.KernelChecks;
 import io.weir.doctor.PeerChecks;
+import io.weir.doctor.ServiceChecks;
 import io.weir.doctor.VipChecks;
 import io.weir.doctor.Vrrp;
 import io.weir.host.PinLock;
@@ -50,7 +51,7 @@ final class Doctor {
     }
 
     /** @param load reads the configuration file, and throws what is wrong with it */
-    List<Finding> examine(Supplier<Configuration> load) {
+    List<Finding> examine(Path file, Supplier<Configuration> load) {
         check("the kernel", kernel::features);
         if (!seesAll) {
             findings.add(warning(
@@ -59,7 +60,7 @@ final class Doctor {
         }
         look(
                 "the configuration",
-                () -> configuration(load).map(Configuration::desired).ifPresent(this::examine));
+                () -> configuration(load).map(Configuration::desired).ifPresent(desired -> examine(file, desired)));
         return findings.stream().distinct().toList();
     }
 
@@ -101,7 +102,7 @@ final class Doctor {
         }
     }
 
-    private void examine(Desired desired) {
+    private void examine(Path file, Desired desired) {
         if (desired.proxies().isEmpty()) {
             findings.add(problem("nothing is served: the configuration has no proxy; 'weir setup' writes one"));
             return;
@@ -113,6 +114,9 @@ final class Doctor {
             check(
                     "the data path",
                     () -> DataPathChecks.examine(desired, attached -> HostObstacles.of(desired, attached)));
+            check(
+                    "the service",
+                    () -> new ServiceChecks().examine(file, desired.settings().control()));
             check("keepalived", () -> vips.keepalived(Vrrp.of(desired)));
         }
         check("addresses", () -> vips.addresses(seesAll));

@@ -246,7 +246,7 @@ final class Wiring implements CommandServices {
 
     @Override
     public List<Finding> examine(Path config) {
-        return new Doctor(network()).examine(() -> loadForDoctor(config));
+        return new Doctor(network()).examine(config, () -> loadForDoctor(config));
     }
 
     private static <T> T read(Path pinPath, Function<PinnedDataplane, T> view) {

@@ -25,8 +25,10 @@ class DoctorTest {
     private List<Finding> examine(String proxy) throws IOException {
         Path file = Files.writeString(directory.resolve("weir.edn"), "{:proxies [" + proxy + "]}");
         return new Doctor(new SetupHost(), false)
-                .examine(() ->
-                        new Configuration(ConfigFile.read(file).desired(), List.of(), List.of(), List.of(), List::of));
+                .examine(
+                        file,
+                        () -> new Configuration(
+                                ConfigFile.read(file).desired(), List.of(), List.of(), List.of(), List::of));
     }
 
     @Test
@@ -55,7 +57,7 @@ class DoctorTest {
 
     @Test
     void what_cannot_be_looked_at_ends_nothing() {
-        assertThat(new Doctor(new SetupHost(), true).examine(() -> {
+        assertThat(new Doctor(new SetupHost(), true).examine(directory, () -> {
                     throw new IllegalStateException("no rights");
                 }))
                 .contains(Finding.warning("cannot look at the configuration: no rights"));

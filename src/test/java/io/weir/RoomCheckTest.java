@@ -100,7 +100,7 @@ class RoomCheckTest {
                 {:proxies [{:name "web" :listen {:interfaces [%s] :ports [%s]} :default-target {:host "a.invalid" :port 1}}]}
                 """.formatted(numbered(600, "\"elsewhere#\" "), numbered(60, "#0 ")));
 
-        assertThat(new Doctor(new SetupHost(), false).examine(() -> program.loadForDoctor(file)))
+        assertThat(new Doctor(new SetupHost(), false).examine(file, () -> program.loadForDoctor(file)))
                 .contains(Finding.problem("72000 listeners are too many: the data path holds 65536"))
                 .anyMatch(finding -> finding.text().contains("elsewhere600"));
     }

@@ -30,7 +30,8 @@ final class DoctorCommand extends PrintingCommand {
     @Option(
             names = {"-c", "--config"},
             paramLabel = "FILE",
-            description = "The configuration file (or WEIR_CONFIG; default: config.edn)")
+            description =
+                    "The configuration file (or WEIR_CONFIG, which the package sets to /etc/weir/weir.edn; default: config.edn)")
     private @Nullable Path config;
 
     @Mixin
