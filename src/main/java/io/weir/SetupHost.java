@@ -109,7 +109,10 @@ final class SetupHost implements Network {
                     ExitCode.FAILED,
                     "cannot write " + file + ": "
                             + Optional.ofNullable(e.getMessage()).orElse(e.toString())
-                            + "; run it as root, or choose another place with --etc",
+                            + (String.valueOf(e.getMessage()).contains("No space left")
+                                    ? "; make room"
+                                    : "; run it as root")
+                            + ", or choose another place with --etc",
                     e);
         }
     }

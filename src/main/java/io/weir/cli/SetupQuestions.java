@@ -44,7 +44,7 @@ final class SetupQuestions {
                             "Address that clients use (VIP; several with blanks between)",
                             List.of(),
                             true,
-                            IpAddress::parse);
+                            SetupQuestions::address);
                 case PORTS ->
                     new Question(
                             "--port",
@@ -74,7 +74,7 @@ final class SetupQuestions {
                             "Default gateway of the backends, which will move with the VIP",
                             List.of(),
                             true,
-                            IpAddress::parse);
+                            SetupQuestions::address);
                 case INTERFACE ->
                     new Question("--interface", "Interface where clients come in", List.of(), false, _ -> {});
             };
@@ -234,8 +234,17 @@ final class SetupQuestions {
 
     private static Optional<IpAddress> peer(String word) {
         return Optional.of(word.strip())
-                .filter(text -> !text.isEmpty() && !text.equals(NONE))
-                .map(IpAddress::parse);
+                .filter(text -> !text.matches("(?i)|none|no|n"))
+                .map(SetupQuestions::address);
+    }
+
+    /** People copy addresses from what {@code ip address} prints. */
+    private static IpAddress address(String word) {
+        if (word.matches(".+/[0-9]+")) {
+            throw new IllegalArgumentException("'" + word + "' has a prefix length: write the address alone, "
+                    + IpAddress.parse(word.substring(0, word.lastIndexOf('/'))));
+        }
+        return IpAddress.parse(word);
     }
 
     private static Protocol protocol(String word) {

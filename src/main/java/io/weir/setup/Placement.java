@@ -6,6 +6,7 @@ import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.setup.Network.Held;
 import io.weir.setup.Wish.Part;
+import java.nio.ByteBuffer;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -23,14 +24,29 @@ import java.util.stream.Stream;
 record Placement(Map<IpAddress, String> clients, Optional<IpAddress> own, Map<IpAddress, Held> gateways) {
 
     private static final int LINK_LOCAL_PREFIX = 64;
+    private static final int POINT_TO_POINT_PREFIX = 31;
 
     /** @throws SetupException if the host does not tell enough */
     static Placement of(Wish wish, Network network) {
         Contradictions.refuse(wish);
+        wish.vips().forEach(vip -> requireHostAddress(vip, network, Part.VIPS));
+        wish.gateways().forEach(gateway -> requireHostAddress(gateway, network, Part.GATEWAYS));
+        wish.targets().forEach(target -> requireHostAddress(target.address(), network, Part.TARGETS));
+        wish.peer().ifPresent(peer -> requireHostAddress(peer, network, Part.PEER));
         Map<IpAddress, String> clients = new LinkedHashMap<>();
         wish.vips().forEach(vip -> clients.put(vip, wish.clients().orElseGet(() -> clients(vip, network))));
         clients.values().forEach(name -> requireAddress(name, network));
-        wish.targets().forEach(target -> requireRoute(target, network));
+        wish.targets().forEach(target -> {
+            if (!isHere(target, network)) {
+                requireRoute(target, network);
+            } else if (wish.peer().isPresent()) {
+                throw new SetupException(
+                        "the backend " + target.address()
+                                + " is this host, and would die with it: name those of a pair on other hosts",
+                        Part.TARGETS,
+                        Part.PEER);
+            }
+        });
         Optional<IpAddress> own = wish.peer().map(peer -> own(peer, wish, network));
         Map<IpAddress, Held> gateways = new LinkedHashMap<>();
         if (wish.peer().isPresent()) {
@@ -41,6 +57,22 @@ record Placement(Map<IpAddress, String> clients, Optional<IpAddress> own, Map<Ip
         return new Placement(clients, own, gateways);
     }
 
+    /** The first and the last address of an IPv4 network are no host's, unless it has no others (RFC 3021). */
+    private static void requireHostAddress(IpAddress address, Network network, Part part) {
+        inNetworkOf(address, network)
+                .filter(held -> address.family() == Family.V4 && held.network().prefixLength() < POINT_TO_POINT_PREFIX)
+                .ifPresent(held -> {
+                    int hosts = -1 >>> held.network().prefixLength();
+                    int host = ByteBuffer.wrap(address.bytes()).getInt() & hosts;
+                    if (host == 0 || host == hosts) {
+                        throw new SetupException(
+                                address + " is the " + (host == 0 ? "network" : "broadcast") + " address on "
+                                        + held.interfaceName() + ", which no host can have: name another one",
+                                part);
+                    }
+                });
+    }
+
     private static void requireAddress(String interfaceName, Network network) {
         if (network.addresses().stream().noneMatch(held -> held.interfaceName().equals(interfaceName))) {
             throw new SetupException(
@@ -48,6 +80,11 @@ record Placement(Map<IpAddress, String> clients, Optional<IpAddress> own, Map<Ip
                             + " another one with --interface",
                     Part.INTERFACE);
         }
+    }
+
+    private static boolean isHere(Endpoint target, Network network) {
+        return target.address().isLoopback()
+                || network.addresses().stream().anyMatch(held -> held.address().equals(target.address()));
     }
 
     private static void requireRoute(Endpoint target, Network network) {

@@ -59,6 +59,9 @@ class SetupCommandTest {
             192.0.2.80;53;udp;192.0.2.80;;10.0.0.1;y               | is a VIP and a backend
             2001:db8::80;53;udp;10.0.0.1;;;192.0.2.80;y            | need a backend with an IPv6 address
             192.0.2.80;53;udp;10.0.0.1;10.0.0.251;10.0.0.254;none;y | is an address of this host
+            192.0.2.80/24;192.0.2.80;53;udp;10.0.0.1;no;y          | write the address alone, 192.0.2.80
+            192.0.2.255;53;udp;10.0.0.1;N;192.0.2.80;y             | is the broadcast address on eth0
+            192.0.2.80;53;udp;10.0.0.0;;10.0.0.1;y                 | is the network address on eth1
             192.0.2.80;53;udp;10.0.0.1;;sure;y                     | answer y or n
             """)
     void a_wrong_answer_is_explained_and_asked_for_again(String lines, String why) {
@@ -78,6 +81,18 @@ class SetupCommandTest {
         assertThat(services.prompts).hasSize(4).last().asString().endsWith("[10.9.9.9]: ");
         assertThat(out.toString())
                 .contains("is in no network of this host", "--port 80 --udp --target 10.0.0.1 --gateway 10.0.0.254");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10.0.0.251", "127.0.0.1"})
+    void this_host_can_be_a_backend_unless_it_is_one_of_a_pair(String own) {
+        assertThat(answer("y", "--vip", "192.0.2.80", "--target", own + ":8080"))
+                .isZero();
+        assertThat(services.written.values()).anyMatch(text -> text.contains("{:ip \"" + own + "\" :port 8080}"));
+        assertThat(answer(
+                        "y", "--vip", "192.0.2.80", "--target", own, "--peer", "10.0.0.252", "--gateway", "10.0.0.254"))
+                .isEqualTo(ExitCode.USAGE);
+        assertThat(err.toString()).contains("would die with it");
     }
 
     @Test
