@@ -38,8 +38,8 @@ package_now() {
     rm -rf "$root" "$TARGET"/weir_*.deb
     mkdir -p "$root/$HOME_OF_PACKAGE"
     link_runtime "$root/$HOME_OF_PACKAGE/runtime"
-    copy_program "$root"
-    copy_surroundings "$root"
+    copy_program "$root" "$version"
+    copy_surroundings "$root" "$version"
     set_times "$root"
     train_package "$root"
     [[ ${1:-} != --train ]] || renew_archived_classes
@@ -93,15 +93,15 @@ copy_program() {
     cp "${jars[@]/#*\//$TARGET/lib/}" "$lib/"
     (IFS=:; jars=("${jars[@]/#*\///$JARS_OF_PACKAGE/}")
      printf '%s\n' "${JVM_OPTIONS[@]}" "-XX:SharedArchiveFile=/$HOME_OF_PACKAGE/weir.jsa" -Xlog:cds=off -Xlog:aot=off \
-         -cp "/$JARS_OF_PACKAGE/weir.jar:${jars[*]}") >"$home/java.options"
+         "-Dweir.package.version=$2" -cp "/$JARS_OF_PACKAGE/weir.jar:${jars[*]}") >"$home/java.options"
     install -m 755 "$ROOT/packaging/own-pins" "$home/"
 }
 
 copy_surroundings() {
     local root=$1 made=$TARGET/package-files page
     rm -rf "$made"
-    "$JAVA_HOME/bin/java" --enable-native-access=ALL-UNNAMED -cp "$(runtime_class_path)" io.weir.PackageFiles "$made" \
-        "$ROOT/packaging/weir.edn"
+    "$JAVA_HOME/bin/java" --enable-native-access=ALL-UNNAMED "-Dweir.package.version=$2" -cp "$(runtime_class_path)" \
+        io.weir.PackageFiles "$made" "$ROOT/packaging/weir.edn"
     install -D -m 755 "$ROOT/packaging/weir" "$root/usr/bin/weir"
     install -D -m 755 "$ROOT/cluster-config/weir-ready" "$root/usr/bin/weir-ready"
     install -D -m 644 "$ROOT/packaging/systemd/weir.service" "$root/usr/lib/systemd/system/weir.service"
