@@ -121,6 +121,27 @@ class MaintainerScriptsTest {
                 .isNotEqualTo(starts);
     }
 
+    @Test
+    void nor_what_it_forwards_by_filters_that_have_no_pins() throws Exception {
+        Path records = Files.createDirectories(host.resolve("run/weir/data-paths"));
+        String name = host.resolve("sys/fs/bpf/weir").toString().substring(1).replace("/", "%2f");
+        Files.writeString(records.resolve(name), "namespace\t1\t\ninterface\teth0\t2\n");
+        command("weir", "echo 'weir.edn is valid: no proxy, so nothing is forwarded'\n");
+        assertThat(run("postinst", Map.of("STATE", "inactive"), "configure")).isZero();
+        assertThat(changes()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"/opt/weir/weir, false", "/usr/bin/weir, true"})
+    void a_unit_that_runs_another_weir_is_named_and_left_alone(String program, boolean starts) throws Exception {
+        Path unit = Files.createDirectories(host.resolve("etc/systemd/system")).resolve("weir.service");
+        Files.writeString(unit, "[Service]\nExecStart=" + host + program + " run\n");
+        assertThat(run("postinst", Map.of("STATE", "active"), "configure")).isZero();
+        assertThat(changes()).hasSize(starts ? 1 : 0);
+        assertThat(Files.readString(host.resolve("output")).contains(unit + " hides it"))
+                .isNotEqualTo(starts);
+    }
+
     @ParameterizedTest
     @CsvSource({"active, true", "inactive, false"})
     void a_refused_removal_leaves_the_service_as_it_was(String state, boolean starts) throws Exception {
