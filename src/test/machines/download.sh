@@ -1,12 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# A download from the machine web through the VIP that lasts over what is done meanwhile. Sourced after machines.sh, by a script that
+# A download from a backend through the VIP that lasts over what is done meanwhile. Sourced after machines.sh, by a script that
 # has client, fail and SHARED.
 
 LARGE=128 # MB: far more than the sockets' buffers hold
 
+# Takes the machines that are backends; web without any.
+# shellcheck disable=SC2120 # most callers name none
 download() {
-    in_machine web sh -c "head -c ${LARGE}M /dev/urandom >/var/www/html/large"
+    local backend
+    BACKENDS=("${@:-web}")
+    head -c "${LARGE}M" /dev/urandom >"$SHARED/large"
+    for backend in "${BACKENDS[@]}"; do
+        in_machine "$backend" install -m 644 /shared/large /var/www/html/
+    done
     touch "$SHARED/slow"
     TIME=180 client http://192.0.2.80/large | trickle | sha256sum >"$SHARED/sum" &
     DOWNLOAD=$!
@@ -22,13 +29,18 @@ trickle() {
     cat
 }
 
-is_sending() { ip netns exec "$PREFIX-web" ss -Htn state established sport = :80 | awk '$2 > 0 { found = 1 } END { exit !found }'; }
+is_sending() {
+    local backend
+    for backend in "${BACKENDS[@]}"; do
+        ip netns exec "$PREFIX-$backend" ss -Htn state established sport = :80
+    done | awk '$2 > 0 { found = 1 } END { exit !found }'
+}
 
 # Takes what was done meanwhile, in words.
 downloaded() {
     is_sending || fail "a download ended too early: $1"
     rm "$SHARED/slow"
-    if ! wait "$DOWNLOAD" || [[ $(<"$SHARED/sum") != "$(in_machine web cat /var/www/html/large | sha256sum)" ]]; then
+    if ! wait "$DOWNLOAD" || [[ $(<"$SHARED/sum") != "$(sha256sum <"$SHARED/large")" ]]; then
         fail "a download broke: $1"
     fi
     echo "a download of $LARGE MB went on: $1"

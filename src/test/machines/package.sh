@@ -19,6 +19,7 @@ say() { echo "$*"; }
 fail() { echo "FAILED: $*" >&2; in_machine lb journalctl --no-pager -u weir -n 30 >&2 || true; exit 1; }
 client() { ip netns exec "$PREFIX-client" curl --silent --fail --max-time "${TIME:-3}" "$@"; }
 serves() { client http://192.0.2.80/ && client 'http://[2001:db8::80]/'; }
+serves_any() { client http://192.0.2.80/ || client 'http://[2001:db8::80]/'; }
 runs_from() { [[ $(lb sh -c 'readlink "/proc/$(systemctl show weir --value -p MainPID)/exe"') == "$1"/* ]]; }
 lb() { in_machine lb "$@"; }
 
@@ -61,7 +62,7 @@ UNIT
 
 lb apt-get install -y -q --no-install-recommends /shared/weir.deb >"$SHARED/log" 2>&1 || fail "install: $(tail -n 5 "$SHARED/log")"
 lb systemctl --quiet is-active weir || fail "it does not run after the installation"
-! serves >/dev/null || fail "somebody answers before anything is configured"
+! serves_any >/dev/null || fail "somebody answers before anything is configured"
 say "installed: it runs as $(lb ps -o user= -p "$(lb systemctl show weir --value -p MainPID)" 2>/dev/null || lb stat -c %U "/proc/$(lb systemctl show weir --value -p MainPID)"), and serves nothing"
 
 lb weir setup --yes --vip 192.0.2.80 --vip 2001:db8::80 --target 10.0.0.1:80 --target '[2001:db8:1::1]:80' >/dev/null
@@ -70,6 +71,14 @@ serves >/dev/null || fail "it does not serve after a reload"
 status=$(lb systemctl show weir --value -p StatusText)
 [[ $status == "2 proxies, 2 targets" ]] || fail "after the reload, systemd has the status '$status'"
 say "set up: it serves IPv4 and IPv6; $status"
+
+[[ $(lb weir --version) == "weir $(lb dpkg-query -W -f '${Version}' weir)" ]] || fail "it calls itself $(lb weir --version)"
+lb chgrp root /etc/weir/api-key
+! lb weir doctor >"$SHARED/log" || fail "weir doctor misses a key that the service may not read"
+grep -q "may not read /etc/weir/api-key" "$SHARED/log" || fail "weir doctor: $(<"$SHARED/log")"
+lb chgrp weir /etc/weir/api-key
+lb weir doctor >"$SHARED/log" || fail "weir doctor: $(<"$SHARED/log")"
+say "its $(lb systemd-analyze security weir | grep -o 'exposure level.*[0-9]\.[0-9]')"
 
 lb cp /etc/weir/weir.edn /shared/good.edn
 lb sh -c 'echo "{:proxies [{}]}" >/etc/weir/weir.edn'
@@ -96,10 +105,14 @@ serves >/dev/null || fail "nobody answers while the process is dead"
 await "it runs again" lb systemctl --quiet is-active weir
 downloaded "the process was killed"
 
+lb sh -ec 'echo "10.0.0.1 web.test" >>/etc/hosts; sed -i "s/:ip \"10.0.0.1\"/:host \"web.test\"/" /etc/weir/weir.edn; systemctl reload weir'
+await "the name's address is kept" lb grep -q 10.0.0.1 /var/lib/weir/dns
+lb sh -c 'sed -i /web.test/d /etc/hosts'
 kill_machine lb
 start lb
 await "it serves after a reboot" serves
-say "after a power cut it serves again"
+say "after a power cut it serves again, also a target whose name has no address now"
+lb sh -ec 'cp /shared/good.edn /etc/weir/weir.edn; systemctl reload weir'
 
 # From here on with another pin path, which the package must make at each boot and find by itself.
 lb sh -ec 'systemctl stop weir; weir detach' >/dev/null
@@ -139,7 +152,7 @@ serves >/dev/null || fail "it does not serve with weir.edn put back"
 
 lb sh -c 'echo "{" >>/etc/weir/weir.edn' # 'weir detach' cannot learn the pin path from it
 lb apt-get remove -y -q weir >"$SHARED/log" 2>&1 || fail "remove: $(tail -n 5 "$SHARED/log")"
-! serves >/dev/null || fail "the data path is there after the package is gone"
+! serves_any >/dev/null || fail "the data path is there after the package is gone"
 lb apt-get purge -y -q weir >"$SHARED/log" 2>&1 || fail "purge: $(tail -n 5 "$SHARED/log")"
 left=$(lb find / -xdev \( -path /proc -o -path /sys -o -path /shared \) -prune -o -name '*weir*' -print
     lb sh -c 'ls -d /run/weir /sys/fs/bpf/weir*' 2>/dev/null || true

@@ -9,10 +9,15 @@ PACKAGE=$(readlink -f "$1") SUITE=${2:-bookworm}
 ROOT_OF_MACHINES=${ROOT_OF_MACHINES:-$PWD/target/machines/$SUITE} SHARED=$(mktemp -d)
 # shellcheck source=src/test/machines/machines.sh
 . src/test/machines/machines.sh
+# shellcheck source=src/test/machines/download.sh
+. src/test/machines/download.sh
 trap 'clean_up; rm -rf "$SHARED"' EXIT
 
 say() { printf '%4d s  %s\n' $((SECONDS - began)) "$*"; }
-client() { ip netns exec "$PREFIX-client" curl --silent --max-time 3 "$@"; }
+fail() { echo "FAILED: $*" >&2; exit 1; }
+client() { ip netns exec "$PREFIX-client" curl --silent --fail --max-time "${TIME:-3}" "$@"; }
+serves() { echo "$(client http://192.0.2.80/) $(client 'http://[2001:db8::80]/')" | grep -x 'web-. web-.'; }
+has_vip() { in_machine "$1" ip -brief address show dev eth0 | grep -q 192.0.2.80; }
 
 clean_up
 debian_root "$SUITE" "$ROOT_OF_MACHINES"
@@ -32,22 +37,33 @@ began=$SECONDS
 say "two bare hosts"
 in_machine lb-1 /shared/balancer.sh 10.0.0.252 /shared >"$SHARED/lb-1.log" 2>&1 || { tail -n 20 "$SHARED/lb-1.log"; exit 1; }
 in_machine lb-2 /shared/balancer.sh 10.0.0.251 /shared >"$SHARED/lb-2.log" 2>&1 || { tail -n 20 "$SHARED/lb-2.log"; exit 1; }
-await "the VIP answers" client http://192.0.2.80/
-say "served by $(client http://192.0.2.80/), and over IPv6 by $(client 'http://[2001:db8::80]/')"
-both_ready() { in_machine lb-1 weir-ready && in_machine lb-2 weir-ready; }
+await "the VIPs answer" serves
+say "served over IPv4 and IPv6: $(serves)"
+both_ready() { in_machine lb-1 weir-ready && in_machine lb-2 weir-ready && in_machine lb-2 weir cluster sync; }
 await "each holds the other's connections ready" both_ready
+say "each holds the other's connections ready"
+active=lb-1 backup=lb-2
+has_vip lb-1 || active=lb-2 backup=lb-1
 for lb in lb-1 lb-2; do
-    in_machine "$lb" weir doctor || true
-done
-for lb in lb-1 lb-2; do
-    in_machine "$lb" ip -brief address show dev eth0 | grep -q 192.0.2.80 && active=$lb
+    in_machine "$lb" weir doctor || fail "weir doctor finds a problem on $lb"
 done
 if in_machine "$active" dpkg --remove weir >"$SHARED/remove.log" 2>&1 || ! grep VIP "$SHARED/remove.log" ||
     ! in_machine "$active" systemctl --quiet is-active weir || ! in_machine "$active" weir-ready; then
-    echo "FAILED: the host with the VIP must refuse to remove the package, and go on: $(<"$SHARED/remove.log")" >&2
-    exit 1
+    fail "the host with the VIP must refuse to remove the package, and go on: $(<"$SHARED/remove.log")"
 fi
+
+download web-1 web-2
+await "the backup holds the download" in_machine "$active" weir cluster sync
+has_vip "$active" || fail "the VIP has moved without a reason"
 say "$active has the VIP, and dies"
 cut "$active"
-await "the VIP answers again" client http://192.0.2.80/
-say "served by $(client http://192.0.2.80/) after the death"
+await "the VIPs answer again" serves
+say "served after the death: $(serves)"
+downloaded "$active died"
+
+# The dead host is cut off, so its keepalived has no VIP, as that of a backup.
+removed=$EPOCHSECONDS
+in_machine "$active" dpkg --remove weir >"$SHARED/remove.log" 2>&1 || fail "a host without VIPs keeps the package: $(<"$SHARED/remove.log")"
+is_barred() { in_machine "$active" journalctl -q -u keepalived --grep 'weir_ready. failed' --since "@$removed" | grep -q .; }
+await "keepalived finds that the host without Weir is not ready" is_barred
+say "without the package, $active takes no VIP; $backup has it"

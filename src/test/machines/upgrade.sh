@@ -3,7 +3,8 @@
 # Upgrades both load balancers of a pair, the active one last, under many connections of which every byte is checked, and new ones.
 # Fails if one is lost. It needs the compiled benchmarks: ./weir bench --help builds them.
 #
-#   upgrade.sh PACKAGE [SUITE]     CONNECTIONS=10000 and RATE=1000 (new ones a second) can be set
+#   upgrade.sh PACKAGE [SUITE]     CONNECTIONS=10000 and RATE=1000 (new ones a second) can be set. The pair begins with the package
+#                                  EARLIER, as one with other tables; without it, with the same files under a lower version
 # shellcheck disable=SC2016 # the machine's shell expands them
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
@@ -29,9 +30,15 @@ quietly_in() {
         { tail -n 20 "$SHARED/$1.log" >&2; exit 1; }
 }
 
+# Whether the service runs from the package's own files, in another process than this one.
+runs_anew() {
+    in_machine "$1" sh -ec 'now=$(systemctl show weir --value -p MainPID); [ "$now" != "$1" ]
+        readlink "/proc/$now/exe" | grep -q ^/usr/lib/weir/; systemctl --quiet is-active weir' - "$2"
+}
+
 clean_up
 debian_root "$SUITE" "$ROOT_OF_MACHINES"
-cp "$PACKAGE" "$SHARED/weir.deb"
+cp "${EARLIER:-$PACKAGE}" "$SHARED/weir.deb"
 cp vagrant/upgrade.sh "$SHARED/"
 later_package "$PACKAGE" "$SHARED/later.deb"
 network
@@ -77,8 +84,9 @@ sleep 3 # of new connections before the upgrade
 ask mark >/dev/null
 ask struck "$(date -u +%Y-%m-%dT%H:%M:%S.%NZ)" >/dev/null
 for lb in "${order[@]}"; do
+    before=$(in_machine "$lb" systemctl show weir --value -p MainPID)
     quietly_in "$lb" /shared/upgrade.sh /shared/later.deb
-    await "$lb runs the later version" in_machine "$lb" systemctl --quiet is-active weir
+    await "$lb runs the later version" runs_anew "$lb" "$before"
     echo "$lb is upgraded to $(in_machine "$lb" dpkg-query -W -f '${Version}' weir)"
 done
 ask survey PT5S PT10S >"$SHARED/outcome"
