@@ -61,9 +61,12 @@ await "the VIPs answer again" serves
 say "served after the death: $(serves)"
 downloaded "$active died"
 
-# The dead host is cut off, so its keepalived has no VIP, as that of a backup.
-removed=$EPOCHSECONDS
-in_machine "$active" dpkg --remove weir >"$SHARED/remove.log" 2>&1 || fail "a host without VIPs keeps the package: $(<"$SHARED/remove.log")"
-is_barred() { in_machine "$active" journalctl -q -u keepalived --grep 'weir_ready. failed' --since "@$removed" | grep -q .; }
-await "keepalived finds that the host without Weir is not ready" is_barred
-say "without the package, $active takes no VIP; $backup has it"
+# The dead host comes back as the backup, which has no VIP and so may remove the package.
+role_is() { in_machine "$active" journalctl -q -u keepalived -o cat | grep '(clients) Entering' | tail -n 1 | grep -q "$1"; }
+for port in clients backends; do
+    ip -n "$SWITCH" link set "$active-$port" up
+done
+await "$active is the backup" role_is BACKUP
+in_machine "$active" dpkg --remove weir >"$SHARED/remove.log" 2>&1 || fail "the backup keeps the package: $(<"$SHARED/remove.log")"
+await "keepalived finds that the host without Weir is not ready" role_is FAULT
+say "without the package, $active is no backup for $backup any more"
