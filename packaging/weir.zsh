@@ -1,5 +1,14 @@
 #compdef weir
 # SPDX-License-Identifier: Apache-2.0
-# zsh takes the completion for bash.
-autoload -U +X bashcompinit && bashcompinit
-. /usr/share/bash-completion/completions/weir
+# Asks bash, whose completion is made from the program's options. zsh's own emulation of that lacks compopt.
+local ask='. /usr/share/bash-completion/completions/weir
+    COMP_WORDS=("$@") COMP_CWORD=$(($# - 1)) COMP_LINE="$*"
+    _complete_weir
+    printf "%s\n" "${COMPREPLY[@]}"'
+local -a found=(${(f)"$(bash -c $ask bash "${(@)words[1,CURRENT]}" 2>/dev/null)"})
+# zsh knows better how to go on with a file's name.
+if (( $#found )) && [[ $CURRENT == 2 || ! -e $found[1] ]]; then
+    compadd -a found
+else
+    _files
+fi

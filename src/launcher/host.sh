@@ -11,7 +11,7 @@ TEST_PACKAGES=(
     nginx=nginx-light haproxy=haproxy wrk=wrk iperf3=iperf3 socat=socat nc=netcat-openbsd tcpdump=tcpdump
     ethtool=ethtool nft=nftables curl=curl bpftool=bpftool pgrep=procps ping=iputils-ping tc=iproute2 dnsmasq=dnsmasq-base promtool=prometheus
     openssl=openssl keepalived=keepalived conntrackd=conntrackd conntrack=conntrack
-    chromium=chromium chromedriver=chromium-driver debootstrap=debootstrap systemd-nspawn=systemd-container
+    chromium=chromium chromedriver=chromium-driver debootstrap=debootstrap systemd-nspawn=systemd-container zsh=zsh
     qemu-system-x86_64=qemu-system-x86 busybox-static cpio=cpio depmod=kmod xz=xz-utils)
 BENCH_PACKAGES=(libssl-dev libnginx-mod-stream)
 FORMAT_PACKAGES=(clang-format)
