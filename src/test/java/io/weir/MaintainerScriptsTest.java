@@ -142,6 +142,30 @@ class MaintainerScriptsTest {
                 .isNotEqualTo(starts);
     }
 
+    @Test
+    void a_purge_leaves_the_weir_of_such_a_unit_alone() throws Exception {
+        Path unit = Files.createDirectories(host.resolve("etc/systemd/system")).resolve("weir.service");
+        Files.writeString(unit, "[Service]\nExecStart=/opt/weir/weir run\n");
+        Path keyring = Files.createFile(host.resolve("etc/weir/keyring"));
+        command("userdel", NOTE);
+        assertThat(run("prerm", Map.of("STATE", "active"), "remove")).isZero();
+        assertThat(run("postrm", Map.of(), "purge")).isZero();
+        assertThat(calls).content().doesNotContain("stop", "detach", "userdel");
+        assertThat(keyring).exists();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'', true", "';; ', false"})
+    void a_removal_takes_off_the_pin_path_that_the_file_names_but_not_in_a_comment(String before, boolean isTaken)
+            throws Exception {
+        Path pins =
+                Files.createDirectories(host.resolve("sys/fs/bpf/other/links")).getParent();
+        Files.writeString(host.resolve("etc/weir/weir.edn"), before + ":pin-path \"" + pins + "\"\n");
+        assertThat(run("prerm", Map.of("STATE", "inactive"), "remove")).isZero();
+        assertThat(Files.readAllLines(calls).contains("weir detach --pin-path " + pins))
+                .isEqualTo(isTaken);
+    }
+
     @ParameterizedTest
     @CsvSource({"active, true", "inactive, false"})
     void a_refused_removal_leaves_the_service_as_it_was(String state, boolean starts) throws Exception {
