@@ -63,7 +63,9 @@ UNIT
 lb apt-get install -y -q --no-install-recommends /shared/weir.deb >"$SHARED/log" 2>&1 || fail "install: $(tail -n 5 "$SHARED/log")"
 lb systemctl --quiet is-active weir || fail "it does not run after the installation"
 ! serves_any >/dev/null || fail "somebody answers before anything is configured"
-say "installed: it runs as $(lb ps -o user= -p "$(lb systemctl show weir --value -p MainPID)" 2>/dev/null || lb stat -c %U "/proc/$(lb systemctl show weir --value -p MainPID)"), and serves nothing"
+user=$(lb sh -c 'stat -c %U "/proc/$(systemctl show weir --value -p MainPID)"')
+[[ $user == weir ]] || fail "it runs as $user"
+say "installed: it runs as $user, and serves nothing"
 
 lb weir setup --yes --vip 192.0.2.80 --vip 2001:db8::80 --target 10.0.0.1:80 --target '[2001:db8:1::1]:80' >/dev/null
 lb systemctl reload weir
@@ -78,7 +80,8 @@ lb chgrp root /etc/weir/api-key
 grep -q "may not read /etc/weir/api-key" "$SHARED/log" || fail "weir doctor: $(<"$SHARED/log")"
 lb chgrp weir /etc/weir/api-key
 lb weir doctor >"$SHARED/log" || fail "weir doctor: $(<"$SHARED/log")"
-say "its $(lb systemd-analyze security weir | grep -o 'exposure level.*[0-9]\.[0-9]')"
+lb systemd-analyze security --threshold=25 weir >"$SHARED/log" || fail "the unit is less hardened: $(tail -n 1 "$SHARED/log")"
+say "its $(grep -o 'exposure level.*[0-9]\.[0-9]' "$SHARED/log")"
 
 lb cp /etc/weir/weir.edn /shared/good.edn
 lb sh -c 'echo "{:proxies [{}]}" >/etc/weir/weir.edn'
@@ -102,7 +105,7 @@ measure
 download
 lb sh -c 'kill -KILL "$(systemctl show weir --value -p MainPID)"'
 serves >/dev/null || fail "nobody answers while the process is dead"
-await "it runs again" lb systemctl --quiet is-active weir
+await "it runs again" lb sh -c '[ "$(systemctl show weir --value -p NRestarts)" = 1 ] && systemctl --quiet is-active weir'
 downloaded "the process was killed"
 
 lb sh -ec 'echo "10.0.0.1 web.test" >>/etc/hosts; sed -i "s/:ip \"10.0.0.1\"/:host \"web.test\"/" /etc/weir/weir.edn; systemctl reload weir'

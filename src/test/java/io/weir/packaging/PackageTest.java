@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The Debian package, on a system of its own that boots with systemd. It takes three minutes of both processors of a small machine. */
+/** The Debian package, on a system of its own that boots with systemd. It takes some minutes. */
 @Tag("lab")
 class PackageTest {
 
