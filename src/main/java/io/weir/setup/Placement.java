@@ -36,17 +36,7 @@ record Placement(Map<IpAddress, String> clients, Optional<IpAddress> own, Map<Ip
         Map<IpAddress, String> clients = new LinkedHashMap<>();
         wish.vips().forEach(vip -> clients.put(vip, wish.clients().orElseGet(() -> clients(vip, network))));
         clients.values().forEach(name -> requireAddress(name, network));
-        wish.targets().forEach(target -> {
-            if (!isHere(target, network)) {
-                requireRoute(target, network);
-            } else if (wish.peer().isPresent()) {
-                throw new SetupException(
-                        "the backend " + target.address()
-                                + " is this host, and would die with it: name those of a pair on other hosts",
-                        Part.TARGETS,
-                        Part.PEER);
-            }
-        });
+        wish.targets().forEach(target -> requireBackend(target, wish, network));
         Optional<IpAddress> own = wish.peer().map(peer -> own(peer, wish, network));
         Map<IpAddress, Held> gateways = new LinkedHashMap<>();
         if (wish.peer().isPresent()) {
@@ -79,6 +69,18 @@ record Placement(Map<IpAddress, String> clients, Optional<IpAddress> own, Map<Ip
                     "the interface " + interfaceName + " has no address: bring it up before, or name"
                             + " another one with --interface",
                     Part.INTERFACE);
+        }
+    }
+
+    private static void requireBackend(Endpoint target, Wish wish, Network network) {
+        if (!isHere(target, network)) {
+            requireRoute(target, network);
+        } else if (wish.peer().isPresent()) {
+            throw new SetupException(
+                    "the backend " + target.address()
+                            + " is this host, and would die with it: name those of a pair on other hosts",
+                    Part.TARGETS,
+                    Part.PEER);
         }
     }
 
