@@ -24,7 +24,6 @@ import io.weir.model.Settings.XdpMode;
 import io.weir.stats.DataPathCounts;
 import io.weir.testing.LabTest;
 import io.weir.testing.Namespaces;
-import io.weir.testing.Run;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -35,7 +34,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -59,9 +57,6 @@ class KernelDataplaneTest {
     private static final Endpoint V4 = Endpoint.of("10.0.2.2", 8080);
     private static final Endpoint V6 = Endpoint.of("2001:db8::2", 8080);
     private static final Image.Slice SLICE = new Image.Slice(100, 3);
-
-    private static final LoadedPrograms.How FILTERS =
-            new LoadedPrograms.How(ObjectFiles.shipped(), TcHook.Kind.FILTER, Set.of(), Takeover.Steps.UNWATCHED);
 
     private final Namespaces namespaces = new Namespaces("dp");
     private final Path pins =
@@ -596,68 +591,6 @@ class KernelDataplaneTest {
                 return null;
             }
         });
-    }
-
-    @Test
-    void before_kernel_6_6_filters_on_clsact_do_the_same() throws Exception {
-        inside(() -> {
-            int index = Interfaces.index("front").orElseThrow();
-            for (XdpMode mode : new XdpMode[] {XdpMode.TC, XdpMode.TC, XdpMode.NATIVE, XdpMode.TC}) {
-                try (KernelDataplane dataplane = KernelDataplane.open(settings, FILTERS)) {
-                    dataplane.apply(new Write.Attach("front", new Image.Hook(index, mode)));
-                    assertThat(dataplane.read().hooks()).containsOnly(Map.entry("front", new Image.Hook(index, mode)));
-                }
-            }
-            assertThat(namespaces.in("lb", "tc filter show dev front ingress; tc filter show dev front egress"))
-                    .contains("weir_ingress", "weir_egress");
-            assertThat(Detach.everythingUnder(pins, TcHook.Kind.FILTER)).contains("removed clsact from front");
-            assertThat(namespaces.in("lb", "tc qdisc show dev front")).doesNotContain("clsact");
-            return null;
-        });
-    }
-
-    @Test
-    void weir_ready_sees_filters_as_long_as_an_interface_has_them() throws Exception {
-        namespaces.connect("lb", "back", "peer", "eth1");
-        Supplier<Boolean> isSeen = () ->
-                !Run.shell("cluster-config/weir-ready " + pins + " || true").contains("no data path is attached");
-        inside(() -> {
-            try (KernelDataplane dataplane = KernelDataplane.open(settings, FILTERS)) {
-                assertThat(isSeen.get()).isFalse();
-                for (String name : List.of("front", "back")) {
-                    dataplane.apply(new Write.Attach(
-                            name, new Image.Hook(Interfaces.index(name).orElseThrow(), XdpMode.TC)));
-                }
-                dataplane.apply(new Write.Detach("back"));
-                assertThat(isSeen.get()).isTrue();
-                dataplane.apply(new Write.Detach("front"));
-                assertThat(isSeen.get()).isFalse();
-                dataplane.apply(new Write.Attach(
-                        "front", new Image.Hook(Interfaces.index("front").orElseThrow(), XdpMode.TC)));
-            }
-            new PinDirectory(pins).markFilters(false); // as an earlier version leaves it
-            KernelDataplane.open(settings, FILTERS).close();
-            assertThat(isSeen.get()).isTrue();
-            Detach.everythingUnder(pins, TcHook.Kind.FILTER);
-            assertThat(pins).doesNotExist();
-            return null;
-        });
-    }
-
-    @Test
-    void a_clsact_that_was_there_before_stays() throws Exception {
-        namespaces.in("lb", "tc qdisc add dev front clsact");
-        inside(() -> {
-            int index = Interfaces.index("front").orElseThrow();
-            try (KernelDataplane dataplane = KernelDataplane.open(settings, FILTERS)) {
-                dataplane.apply(new Write.Attach("front", new Image.Hook(index, XdpMode.TC)));
-            }
-            assertThat(Detach.everythingUnder(pins, TcHook.Kind.FILTER)).isNotEmpty();
-            return null;
-        });
-        assertThat(namespaces.in("lb", "tc qdisc show dev front; tc filter show dev front ingress"))
-                .contains("clsact")
-                .doesNotContain("weir");
     }
 
     private long generation() {

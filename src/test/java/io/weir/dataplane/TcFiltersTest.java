@@ -1,0 +1,114 @@
+package io.weir.dataplane;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.engine.image.Image;
+import io.weir.engine.image.Write;
+import io.weir.libbpf.Interfaces;
+import io.weir.libbpf.NetworkNamespace;
+import io.weir.model.Settings;
+import io.weir.model.Settings.XdpMode;
+import io.weir.testing.LabTest;
+import io.weir.testing.Namespaces;
+import io.weir.testing.Run;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The data path as kernels before 6.6 have it at TC: filters on clsact, which cannot be pinned. */
+@LabTest
+class TcFiltersTest {
+
+    private static final LoadedPrograms.How FILTERS =
+            new LoadedPrograms.How(ObjectFiles.shipped(), TcHook.Kind.FILTER, Set.of(), Takeover.Steps.UNWATCHED);
+
+    private final Namespaces namespaces = new Namespaces("tf");
+    private final Path pins =
+            Path.of("/sys/fs/bpf/weirtest-tf-" + ProcessHandle.current().pid());
+    private final Settings settings = Settings.DEFAULT.withPinPath(pins).withMaxConnections(1000);
+
+    @BeforeEach
+    void prepare() {
+        namespaces.make("lb");
+        namespaces.make("peer");
+        namespaces.connect("lb", "front", "peer", "eth0");
+    }
+
+    @AfterEach
+    void cleanUp() throws Exception {
+        inside(() -> Detach.everythingUnder(pins));
+        namespaces.close();
+    }
+
+    @Test
+    void before_kernel_6_6_filters_on_clsact_do_the_same() throws Exception {
+        inside(() -> {
+            int index = Interfaces.index("front").orElseThrow();
+            for (XdpMode mode : new XdpMode[] {XdpMode.TC, XdpMode.TC, XdpMode.NATIVE, XdpMode.TC}) {
+                try (KernelDataplane dataplane = KernelDataplane.open(settings, FILTERS)) {
+                    dataplane.apply(new Write.Attach("front", new Image.Hook(index, mode)));
+                    assertThat(dataplane.read().hooks()).containsOnly(Map.entry("front", new Image.Hook(index, mode)));
+                }
+            }
+            assertThat(namespaces.in("lb", "tc filter show dev front ingress; tc filter show dev front egress"))
+                    .contains("weir_ingress", "weir_egress");
+            assertThat(Detach.everythingUnder(pins, TcHook.Kind.FILTER)).contains("removed clsact from front");
+            assertThat(namespaces.in("lb", "tc qdisc show dev front")).doesNotContain("clsact");
+            return null;
+        });
+    }
+
+    @Test
+    void weir_ready_sees_filters_as_long_as_an_interface_has_them() throws Exception {
+        namespaces.connect("lb", "back", "peer", "eth1");
+        Supplier<Boolean> isSeen = () ->
+                !Run.shell("cluster-config/weir-ready " + pins + " || true").contains("no data path is attached");
+        inside(() -> {
+            try (KernelDataplane dataplane = KernelDataplane.open(settings, FILTERS)) {
+                assertThat(isSeen.get()).isFalse();
+                for (String name : List.of("front", "back")) {
+                    dataplane.apply(new Write.Attach(
+                            name, new Image.Hook(Interfaces.index(name).orElseThrow(), XdpMode.TC)));
+                }
+                dataplane.apply(new Write.Detach("back"));
+                assertThat(isSeen.get()).isTrue();
+                dataplane.apply(new Write.Detach("front"));
+                assertThat(isSeen.get()).isFalse();
+                dataplane.apply(new Write.Attach(
+                        "front", new Image.Hook(Interfaces.index("front").orElseThrow(), XdpMode.TC)));
+            }
+            new PinDirectory(pins).markFilters(false); // as an earlier version leaves it
+            KernelDataplane.open(settings, FILTERS).close();
+            assertThat(isSeen.get()).isTrue();
+            Detach.everythingUnder(pins, TcHook.Kind.FILTER);
+            assertThat(pins).doesNotExist();
+            return null;
+        });
+    }
+
+    @Test
+    void a_clsact_that_was_there_before_stays() throws Exception {
+        namespaces.in("lb", "tc qdisc add dev front clsact");
+        inside(() -> {
+            int index = Interfaces.index("front").orElseThrow();
+            try (KernelDataplane dataplane = KernelDataplane.open(settings, FILTERS)) {
+                dataplane.apply(new Write.Attach("front", new Image.Hook(index, XdpMode.TC)));
+            }
+            assertThat(Detach.everythingUnder(pins, TcHook.Kind.FILTER)).isNotEmpty();
+            return null;
+        });
+        assertThat(namespaces.in("lb", "tc qdisc show dev front; tc filter show dev front ingress"))
+                .contains("clsact")
+                .doesNotContain("weir");
+    }
+
+    private <T> T inside(Callable<T> work) throws Exception {
+        return NetworkNamespace.run(namespaces.path("lb"), work);
+    }
+}
