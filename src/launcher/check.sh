@@ -2,6 +2,9 @@
 # shellcheck shell=bash
 # Runs and counts the tests, and formats the sources. Sourced by weir.
 
+# Those with the tag "alone". An emulated machine needs the processors that tests of races keep busy.
+TESTS_ALONE=CardsTest
+
 run_tests() {
     local arguments=() names=() excluded=slow
     while (($#)); do
@@ -27,11 +30,18 @@ run_tests() {
     rm -rf "$TARGET/surefire-reports"
     say "running the tests"
     local status=0
-    # Whoever started this may have SIGHUP ignored, which every process below would keep to.
-    (cd "$ROOT" && env --default-signal=HUP mvn -B -ntp -Dstyle.color=never test -Dweir.excluded="$excluded" "${arguments[@]}") 2>&1 | calm || status=$?
+    if ((${#names[@]})); then
+        maven_test -Dweir.excluded="$excluded" "${arguments[@]}" || status=$?
+    else
+        maven_test -Dweir.excluded="${excluded:+$excluded,}alone" "${arguments[@]}" || status=$?
+        maven_test -Dweir.excluded="$excluded" -Dtest="$TESTS_ALONE" "${arguments[@]}" || status=$?
+    fi
     give_back
     summarise "$status"
 }
+
+# Whoever started this may have SIGHUP ignored, which every process below would keep to.
+maven_test() { (cd "$ROOT" && env --default-signal=HUP mvn -B -ntp -Dstyle.color=never test "$@") 2>&1 | calm; }
 
 # Of several names, Maven runs those that it knows and says nothing of the others.
 require_tests() {

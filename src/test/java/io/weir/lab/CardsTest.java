@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.testing.LabTest;
 import io.weir.testing.Run;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
@@ -12,6 +13,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
  * by hand.
  */
 @LabTest
+@Tag("alone")
 class CardsTest {
 
     private static final String LAB = "src/test/kernels/cards.sh --short --mode auto"
