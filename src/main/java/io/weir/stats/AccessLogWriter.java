@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -33,6 +34,9 @@ final class AccessLogWriter implements AutoCloseable {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
+    /** Losses come in bursts. They are reported for this long, so that a scrape between two bursts sees them. */
+    private static final Duration LOSS_REPORTED = Duration.ofMinutes(1);
+
     private final Subscription<Closed> subscription;
     private final RotatingFile file;
     private final Function<Closed, String> format;
@@ -40,11 +44,13 @@ final class AccessLogWriter implements AutoCloseable {
     private final Thread thread;
     private final CountDownLatch stop = new CountDownLatch(1);
     private List<Closed> pending = List.of();
-    private volatile boolean failing;
+    private volatile Optional<String> failure = Optional.empty();
     private volatile boolean reopen;
     private volatile long written;
     private volatile long failures;
     private volatile long abandoned;
+    private long lostBefore;
+    private long lastLossNanos;
 
     /**
      * Counters of the access log.
@@ -80,6 +86,31 @@ final class AccessLogWriter implements AutoCloseable {
         return new Counts(written, subscription.lost() + abandoned, failures);
     }
 
+    /** @param nowNanos by the monotonic clock */
+    AccessLogLoss loss(long nowNanos) {
+        Optional<String> overflow = lostRecently(nowNanos)
+                ? Optional.of("connections end faster than their lines are written: use a faster disk, or raise"
+                        + " :buffer-size")
+                : Optional.empty();
+        return new AccessLogLoss(counts().lost(), failure.or(() -> overflow).map(why -> file.path() + ": " + why));
+    }
+
+    /** The writer calls this to date losses, and so do readers, because a disk that hangs blocks the writer. */
+    private synchronized boolean lostRecently(long nowNanos) {
+        long lost = subscription.lost();
+        if (lost != lostBefore) {
+            lostBefore = lost;
+            lastLossNanos = nowNanos;
+        }
+        return lost > 0 && nowNanos - lastLossNanos < LOSS_REPORTED.toNanos();
+    }
+
+    /** Ends the report of the losses so far, which a failure of the file has caused. */
+    private synchronized void forgetLosses() {
+        lostBefore = subscription.lost();
+        lastLossNanos = System.nanoTime() - LOSS_REPORTED.toNanos();
+    }
+
     /** Opens the file again before the next line, because a log rotation has moved the old one away. */
     public void reopen() {
         reopen = true;
@@ -90,7 +121,8 @@ final class AccessLogWriter implements AutoCloseable {
             open();
             do {
                 writeNext();
-            } while (!stop.await(failing ? RETRY_INTERVAL.toMillis() : 0, TimeUnit.MILLISECONDS));
+                lostRecently(System.nanoTime());
+            } while (!stop.await(failure.isPresent() ? RETRY_INTERVAL.toMillis() : 0, TimeUnit.MILLISECONDS));
         } catch (InterruptedException ended) {
             LOG.warn("access log {}: interrupted, no line is written any more", file.path());
         }
@@ -127,8 +159,10 @@ final class AccessLogWriter implements AutoCloseable {
                 file.append(lines(pending));
                 written += pending.size();
                 pending = List.of();
-                recovered();
+            } else if (failure.isPresent()) {
+                file.open();
             }
+            recovered();
         } catch (IOException failed) {
             failed(failed);
         }
@@ -136,15 +170,17 @@ final class AccessLogWriter implements AutoCloseable {
 
     private void failed(IOException failed) {
         failures++;
-        if (!failing) {
-            failing = true;
+        boolean first = failure.isEmpty();
+        failure = Optional.of(describe(failed));
+        if (first) {
             LOG.error("access log {}: {}; lines wait, at most :buffer-size of them", file.path(), describe(failed));
         }
     }
 
     private void recovered() {
-        if (failing) {
-            failing = false;
+        if (failure.isPresent()) {
+            forgetLosses();
+            failure = Optional.empty();
             LOG.info(
                     "access log {}: written again; {} lost in all",
                     file.path(),
@@ -195,7 +231,7 @@ final class AccessLogWriter implements AutoCloseable {
                 return;
             }
             flush();
-            if (failing) {
+            if (failure.isPresent()) {
                 abandoned +=
                         pending.size() + subscription.take(Integer.MAX_VALUE).size();
                 return;

@@ -12,7 +12,10 @@ public final class FlowStatistics implements AutoCloseable {
     private final Latencies latencies = new Latencies();
     private final FlowStream stream;
     private AccessLog settings = AccessLog.DEFAULT;
-    private Optional<AccessLogWriter> accessLog = Optional.empty();
+    private volatile Logging logging = new Logging(Optional.empty(), 0);
+
+    /** @param lostEarlier lines that the writers of earlier settings lost */
+    private record Logging(Optional<AccessLogWriter> writer, long lostEarlier) {}
 
     /**
      * Starts reading events.
@@ -41,14 +44,24 @@ public final class FlowStatistics implements AutoCloseable {
         if (wanted.equals(settings)) {
             return;
         }
-        accessLog.ifPresent(AccessLogWriter::close);
-        accessLog = wanted.enabled() ? Optional.of(AccessLogWriter.start(stream, wanted)) : Optional.empty();
+        logging.writer().ifPresent(AccessLogWriter::close);
+        logging = new Logging(
+                wanted.enabled() ? Optional.of(AccessLogWriter.start(stream, wanted)) : Optional.empty(),
+                accessLogLoss().lines());
         settings = wanted;
+    }
+
+    /** What the access log has lost, and why it is losing lines now. Never waits for the disk. */
+    public AccessLogLoss accessLogLoss() {
+        Logging present = logging;
+        AccessLogLoss loss =
+                present.writer().map(writer -> writer.loss(System.nanoTime())).orElse(AccessLogLoss.NONE);
+        return new AccessLogLoss(present.lostEarlier() + loss.lines(), loss.reason());
     }
 
     /** Opens the access log again after a log rotation. The writer also notices a rotation by itself. */
     public synchronized void reopenAccessLog() {
-        accessLog.ifPresent(AccessLogWriter::reopen);
+        logging.writer().ifPresent(AccessLogWriter::reopen);
     }
 
     public FlowStream stream() {
@@ -61,7 +74,7 @@ public final class FlowStatistics implements AutoCloseable {
 
     @Override
     public synchronized void close() {
-        accessLog.ifPresent(AccessLogWriter::close);
+        logging.writer().ifPresent(AccessLogWriter::close);
         stream.close();
     }
 }

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -61,11 +62,24 @@ class AccessLogWriterTest {
         tell(3, 4, 5, 6, 7, 8);
         writer.writeNext();
         assertThat(writer.counts()).isEqualTo(new AccessLogWriter.Counts(0, 2, 3));
+        assertThat(writer.loss(System.nanoTime()))
+                .isEqualTo(new AccessLogLoss(2, Optional.of(path + ": IOException No space left on device")));
         Files.delete(path);
         writer.writeNext();
         writer.writeNext();
         assertThat(Files.readAllLines(path)).containsExactly("1", "2", "3", "4", "5", "6");
         assertThat(writer.counts()).isEqualTo(new AccessLogWriter.Counts(6, 2, 3));
+        assertThat(writer.loss(System.nanoTime())).isEqualTo(new AccessLogLoss(2, Optional.empty()));
+    }
+
+    @Test
+    void lines_that_a_slow_disk_has_lost_are_reported_for_a_minute() {
+        AccessLogWriter writer = writer(directory.resolve("access.log"));
+        assertThat(writer.loss(0)).isEqualTo(AccessLogLoss.NONE);
+        tell(1, 2, 3, 4, 5);
+        assertThat(writer.loss(0).reason().orElseThrow()).contains("access.log: ", "raise :buffer-size");
+        assertThat(writer.loss(Duration.ofSeconds(59).toNanos()).reason()).isPresent();
+        assertThat(writer.loss(Duration.ofSeconds(60).toNanos())).isEqualTo(new AccessLogLoss(1, Optional.empty()));
     }
 
     @Test
