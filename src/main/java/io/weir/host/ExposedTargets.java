@@ -1,7 +1,9 @@
 package io.weir.host;
 
 import io.weir.host.Obstacles.Service;
+import io.weir.libbpf.BpfException;
 import io.weir.libbpf.Interfaces;
+import io.weir.libbpf.NetfilterChains;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
@@ -17,7 +19,7 @@ import java.util.function.Predicate;
 
 /**
  * Finds targets whose every port clients reach past the listeners, because Weir has this host forward: the data path needs that on its
- * interfaces. Says only what is certain.
+ * interfaces. Says only what is certain, or names its doubt.
  */
 public final class ExposedTargets {
 
@@ -28,23 +30,48 @@ public final class ExposedTargets {
     private static final List<Path> LEGACY = List.of(
             Path.of("/proc/thread-self/net/ip_tables_names"), Path.of("/proc/thread-self/net/ip6_tables_names"));
 
-    private final Optional<Firewall> firewall;
+    private final Predicate<FirewallPacket> passes;
+    private final String proviso;
     private final Predicate<String> interfaces;
 
     /**
-     * @param firewall empty if the rules are not known
+     * @param passes whether the firewall lets a packet through
+     * @param proviso what the warning says if that is not certain
      * @param interfaces whether this host has an interface
      */
-    ExposedTargets(Optional<Firewall> firewall, Predicate<String> interfaces) {
-        this.firewall = firewall;
+    ExposedTargets(Predicate<FirewallPacket> passes, String proviso, Predicate<String> interfaces) {
+        this.passes = passes;
+        this.proviso = proviso;
         this.interfaces = interfaces;
     }
 
-    /** In the calling thread's network namespace. */
+    /**
+     * In the calling thread's network namespace.
+     *
+     * @param firewall empty if nft has not told the rules
+     */
     static ExposedTargets behind(Optional<Firewall> firewall) {
-        return new ExposedTargets(
-                firewall.filter(_ -> LEGACY.stream().allMatch(ExposedTargets::isEmpty)),
-                name -> Interfaces.index(name).isPresent());
+        Predicate<String> interfaces = name -> Interfaces.index(name).isPresent();
+        if (!LEGACY.stream().allMatch(ExposedTargets::isEmpty)) {
+            return new ExposedTargets(_ -> false, "", interfaces);
+        }
+        return firewall.map(rules -> new ExposedTargets(rules::passes, "", interfaces))
+                .orElseGet(() -> withoutNft(interfaces));
+    }
+
+    /** The kernel tells the policy of each chain and whether it has rules. On most hosts without nft there is no chain. */
+    private static ExposedTargets withoutNft(Predicate<String> interfaces) {
+        try {
+            List<NetfilterChains.Chain> chains = NetfilterChains.ofForwardedPackets();
+            boolean isOpen = chains.stream().noneMatch(NetfilterChains.Chain::drops);
+            boolean hasRules = chains.stream().anyMatch(NetfilterChains.Chain::hasRules);
+            return new ExposedTargets(
+                    _ -> isOpen,
+                    hasRules ? "unless a firewall rule stops them (nft cannot be asked), " : "",
+                    interfaces);
+        } catch (BpfException notPermitted) {
+            return new ExposedTargets(_ -> false, "", interfaces);
+        }
     }
 
     private static boolean isEmpty(Path names) {
@@ -85,8 +112,7 @@ public final class ExposedTargets {
                 && interfaces.test(from)
                 && !target.address().isLinkLocal()
                 && !target.address().isLoopback()
-                && firewall.filter(rules -> rules.passes(opening(from, to, target)))
-                        .isPresent();
+                && passes.test(opening(from, to, target));
     }
 
     /** The first packet of a connection to any port. */
@@ -102,11 +128,11 @@ public final class ExposedTargets {
                 "new");
     }
 
-    private static String warning(Set<String> from, List<IpAddress> exposed) {
+    private String warning(Set<String> from, List<IpAddress> exposed) {
         String targets = String.join(
                 ", ", exposed.stream().limit(MOST).map(IpAddress::toString).toList());
         int more = exposed.size() - MOST;
-        return "hosts on " + String.join(", ", from) + " reach every port of " + targets
+        return proviso + "hosts on " + String.join(", ", from) + " reach every port of " + targets
                 + (more > 0 ? " and " + more + " more" : "")
                 + " past the listeners, because Weir has this host forward: set :protect-targets true, or use the firewall rules in"
                 + " docs/getting-started.md";

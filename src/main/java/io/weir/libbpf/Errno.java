@@ -36,6 +36,7 @@ public record Errno(int number, String name, Category category, String advice) {
     public static final int EINVAL = 22;
     public static final int ENOSPC = 28;
     public static final int ENOLINK = 67;
+    public static final int EPROTONOSUPPORT = 93;
     public static final int EOPNOTSUPP = 95;
     public static final int ENOBUFS = 105;
 

@@ -17,6 +17,7 @@ final class NetlinkSocket implements AutoCloseable {
     private static final int AF_NETLINK = 16;
     private static final int SOCK_RAW_CLOEXEC = 0x80003;
     private static final int NETLINK_ROUTE = 0;
+    private static final int NETLINK_NETFILTER = 12;
     private static final int NETLINK_GENERIC = 16;
     private static final int ANSWER_BYTES = 65_536;
 
@@ -36,6 +37,11 @@ final class NetlinkSocket implements AutoCloseable {
     /** For routes, traffic control and interfaces (NETLINK_ROUTE). */
     static NetlinkSocket route() {
         return new NetlinkSocket(NETLINK_ROUTE);
+    }
+
+    /** For the packet filter (NETLINK_NETFILTER). */
+    static NetlinkSocket netfilter() {
+        return new NetlinkSocket(NETLINK_NETFILTER);
     }
 
     /** For message families that are found by their name (NETLINK_GENERIC). */

@@ -33,7 +33,8 @@ class ExposedTargetsTest {
         }
         Listen listen = new Listen(List.of(from), 80, Optional.of(IpAddress.parse("192.0.2.80")), Set.of(Protocol.TCP));
         return new ExposedTargets(
-                        Optional.of(Firewall.parse(rules.getBytes(StandardCharsets.UTF_8))),
+                        Firewall.parse(rules.getBytes(StandardCharsets.UTF_8))::passes,
+                        "",
                         Set.of("lo", "eth0", "eth1")::contains)
                 .of(List.of(new Service(listen, paths.keySet())), paths);
     }
@@ -52,12 +53,6 @@ class ExposedTargetsTest {
     @Test
     void a_firewall_that_may_stop_them_is_enough() throws IOException {
         assertThat(warning(CLOSED, "eth0", "eth1", "10.0.0.1")).isEmpty();
-        Endpoint target = Endpoint.of("10.0.0.1", 8080);
-        Service web =
-                new Service(new Listen(List.of("eth0"), 80, Optional.empty(), Set.of(Protocol.TCP)), Set.of(target));
-        assertThat(new ExposedTargets(Optional.empty(), _ -> true).of(List.of(web), Map.of(target, "eth1")))
-                .as("rules that nobody could read")
-                .isEmpty();
     }
 
     @Test
