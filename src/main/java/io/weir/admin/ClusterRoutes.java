@@ -37,7 +37,7 @@ final class ClusterRoutes {
                 Route.get("cluster/status", "How the node stands among its peers")
                         .answers(Shape.of(ClusterView.class))
                         .by(request -> Answer.ok(ClusterViews.status(cluster.status()))),
-                Route.get("cluster/nodes", "All nodes of the cluster, by name")
+                Route.get("cluster/nodes", "All nodes of the cluster, by id")
                         .answers(new Shape.MapOf(Shape.of(ClusterNodeView.class)))
                         .by(request -> Answer.ok(ClusterViews.nodes(cluster.status()))),
                 Route.get("cluster/sync", "Whether facts and connections of the peers are known here")
@@ -96,7 +96,7 @@ final class ClusterRoutes {
     }
 
     /** @param dead dead nodes, whether or not they were asked */
-    private static Answer.Done done(SyncResult result, Set<NodeId> dead) {
+    private Answer.Done done(SyncResult result, Set<NodeId> dead) {
         List<String> parts = new ArrayList<>();
         if (result.isAlone()) {
             parts.add("no peer is alive, so there is nothing to compare");
@@ -114,9 +114,10 @@ final class ClusterRoutes {
                 result.isComplete() && dead.isEmpty(), "facts and connections compared: " + String.join("; ", parts));
     }
 
-    private static void named(List<String> parts, String what, Set<NodeId> peers) {
+    private void named(List<String> parts, String what, Set<NodeId> peers) {
         if (!peers.isEmpty()) {
-            parts.add(what + peers.stream().sorted().map(NodeId::name).collect(Collectors.joining(", ")));
+            parts.add(
+                    what + peers.stream().map(cluster.status()::nameOf).sorted().collect(Collectors.joining(", ")));
         }
     }
 }

@@ -23,7 +23,9 @@ final class ClusterViews {
 
     /**
      * @param status {@code running}, {@code disabled}, or {@code stood-back}: another member has the same name
-     * @param nodeId this node's name; like {@code boot} and {@code address} null without a cluster
+     * @param nodeId this node's id; like {@code nodeName}, {@code boot} and {@code address} null without a cluster
+     * @param nodeName what people call this node
+     * @param nodeNames what people call each node, by its id
      * @param boot a new id for each start
      * @param address where peers reach it
      * @param clusterSize number of members, including this node
@@ -41,6 +43,8 @@ final class ClusterViews {
     record ClusterView(
             String status,
             Optional<String> nodeId,
+            Optional<String> nodeName,
+            Map<String, String> nodeNames,
             Optional<String> boot,
             Optional<String> address,
             int clusterSize,
@@ -82,6 +86,7 @@ final class ClusterViews {
             long otherVersion) {}
 
     /**
+     * @param name its host name if its id is generated, with the id beside it if two are alike; else its id
      * @param state {@code alive}, {@code suspected}, {@code dead} or {@code left}
      * @param self whether it is this node
      * @param boot a new id for each start
@@ -91,6 +96,7 @@ final class ClusterViews {
      * @param shadows its connections held ready here
      */
     record ClusterNodeView(
+            String name,
             ClusterNode.State state,
             boolean self,
             String boot,
@@ -103,7 +109,7 @@ final class ClusterViews {
      * @param inSync whether facts and connections of all peers are known here
      * @param sync connections
      * @param facts health, circuits and drains
-     * @param peers by name
+     * @param peers by id
      */
     record ClusterSyncView(boolean inSync, FlowsView sync, FactCounts facts, Map<String, PeerView> peers) {}
 
@@ -145,6 +151,8 @@ final class ClusterViews {
         return new ClusterView(
                 Refusals.kebab(status.state()),
                 status.node().map(NodeId::name),
+                status.node().map(status::nameOf),
+                names(status),
                 self.map(node -> node.boot().toString()),
                 self.map(ClusterNode::address),
                 status.size(),
@@ -158,6 +166,12 @@ final class ClusterViews {
                 flows(status),
                 status.refused(),
                 status.withoutForwardSecrecy().stream().map(NodeId::name).toList());
+    }
+
+    private static Map<String, String> names(ClusterStatus status) {
+        Map<String, String> names = new TreeMap<>();
+        status.nodes().forEach(node -> names.put(node.node().name(), node.name()));
+        return names;
     }
 
     private static Map<String, Integer> counts(ClusterStatus status) {
@@ -201,6 +215,7 @@ final class ClusterViews {
     private static ClusterNodeView node(ClusterStatus status, ClusterNode node) {
         boolean self = status.node().equals(Optional.of(node.node()));
         return new ClusterNodeView(
+                node.name(),
                 node.state(),
                 self,
                 node.boot().toString(),

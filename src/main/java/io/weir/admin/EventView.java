@@ -23,6 +23,7 @@ import java.util.stream.Collectors;
  * @param state the new state
  * @param detail for people; may be empty
  * @param route the server name or the source of the route that has changed; null for other kinds
+ * @param nodeName what people call the node whose id begins the detail; null for other kinds than {@code cluster}
  */
 record EventView(
         String kind,
@@ -32,7 +33,8 @@ record EventView(
         Optional<String> targetId,
         String state,
         String detail,
-        Optional<String> route) {
+        Optional<String> route,
+        Optional<String> nodeName) {
 
     static final String CONNECTIONS = "connections";
 
@@ -59,7 +61,7 @@ record EventView(
             Optional<String> targetId,
             String state,
             String detail) {
-        this(kind, type, time, proxy, targetId, state, detail, Optional.empty());
+        this(kind, type, time, proxy, targetId, state, detail, Optional.empty(), Optional.empty());
     }
 
     static EventView of(Notice notice) {
@@ -90,7 +92,7 @@ record EventView(
                         Optional.empty(),
                         role.word(),
                         "VRRP instance " + instance + (why.isEmpty() ? "" : ", " + why));
-            case Notice.MemberNotice(var node, var change, var detail) ->
+            case Notice.MemberNotice(var node, var change, var detail, var name) ->
                 new EventView(
                         "cluster",
                         "node-" + Refusals.kebab(change),
@@ -98,7 +100,9 @@ record EventView(
                         Optional.empty(),
                         Optional.empty(),
                         state(change),
-                        detail.isEmpty() ? node.name() : node + ", " + detail);
+                        detail.isEmpty() ? node.name() : node + ", " + detail,
+                        Optional.empty(),
+                        Optional.of(name));
         };
     }
 
@@ -133,7 +137,8 @@ record EventView(
                 state,
                 change.route() + " to " + named(change.group().targets())
                         + (change.sessionPersistence() ? ", with session persistence" : ""),
-                Optional.of(change.route()));
+                Optional.of(change.route()),
+                Optional.empty());
     }
 
     private static String named(List<Target> targets) {

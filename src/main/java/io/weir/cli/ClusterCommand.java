@@ -54,7 +54,7 @@ final class ClusterCommand extends NodeCommand {
             out().println("the node has no cluster: write :cluster {:enabled true} under :settings, and restart it");
             return;
         }
-        out().println(status.path("node-id").asText() + " at "
+        out().println(name(status, status.path("node-id").asText()) + " at "
                 + status.path("address").asText() + ", " + counted(status.path("nodes")) + " in the cluster");
         if (status.path("trouble").isTextual()) {
             String what = status.path("status").asText().equals("stood-back") ? "it takes no part: " : "alone: ";
@@ -66,9 +66,9 @@ final class ClusterCommand extends NodeCommand {
         if (status.path("insecure").asBoolean()) {
             out().println("insecure: whoever reaches the port can join; write a :keyring-file");
         }
-        printOldPeers(status.path("without-forward-secrecy"));
+        printOldPeers(status);
         out().println();
-        flows(status.path("sync")).print(out());
+        flows(status).print(out());
         Table refused = new Table("REFUSED OF PEERS", "COUNT");
         boolean any = false;
         for (Map.Entry<String, JsonNode> reason : status.path("refused").properties()) {
@@ -83,10 +83,17 @@ final class ClusterCommand extends NodeCommand {
         }
     }
 
-    private void printOldPeers(JsonNode names) {
-        if (!names.isEmpty()) {
-            List<String> peers = new ArrayList<>();
-            names.forEach(name -> peers.add(name.asText()));
+    /** A node of an earlier version tells no names. */
+    private static String name(JsonNode status, String id) {
+        return status.path("node-names").path(id).asText(id);
+    }
+
+    private void printOldPeers(JsonNode status) {
+        List<String> peers = status.path("without-forward-secrecy")
+                .valueStream()
+                .map(id -> name(status, id.asText()))
+                .toList();
+        if (!peers.isEmpty()) {
             out().println("links without forward secrecy: to " + String.join(", ", peers)
                     + "; upgrade them, then write :require-forward-secrecy true");
         }
@@ -103,14 +110,15 @@ final class ClusterCommand extends NodeCommand {
         return String.join(", ", parts);
     }
 
-    private static Table flows(JsonNode sync) {
+    private static Table flows(JsonNode status) {
+        JsonNode sync = status.path("sync");
         Table table = new Table("CONNECTIONS", "COUNT");
         table.row("own, told to peers", sync.path("own").asLong());
         table.row("own, unprotected", sync.path("unprotected").asLong());
         sync.path("shadows-by-owner")
                 .properties()
                 .forEach(owner -> table.row(
-                        "of " + owner.getKey() + ", held ready",
+                        "of " + name(status, owner.getKey()) + ", held ready",
                         owner.getValue().asLong()));
         table.row("taken over", sync.path("promoted").asLong());
         table.row("lag p50, ms", milliseconds(sync.path("lag-p50-ms")));
@@ -130,7 +138,7 @@ final class ClusterCommand extends NodeCommand {
                 JsonNode one = entry.getValue();
                 boolean isSelf = one.path("self").asBoolean();
                 table.row(
-                        entry.getKey(),
+                        one.path("name").asText(entry.getKey()),
                         one.path("state").asText(),
                         NodeStatus.since(one.path("since-ms")),
                         one.path("address").asText(),

@@ -42,7 +42,9 @@ final class DrainRows {
     /** The names of the peers that have not counted their connections yet; empty if all have. */
     private static String uncounted(JsonNode drains) {
         return drains.valueStream()
-                .flatMap(drain -> drain.path("uncounted-peers").valueStream())
+                .flatMap(drain -> drain.path(
+                                drain.has("uncounted-peer-names") ? "uncounted-peer-names" : "uncounted-peers")
+                        .valueStream())
                 .map(JsonNode::asText)
                 .distinct()
                 .sorted()

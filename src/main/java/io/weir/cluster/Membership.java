@@ -63,23 +63,33 @@ public final class Membership implements AutoCloseable {
     private final Links links;
     private final FlowLinks flows;
     private final Swim swim;
-    private final MembershipLog log = new MembershipLog();
+    private final Optional<String> hostName;
+    private final NodeNames names = new NodeNames();
+    private final MembershipLog log = new MembershipLog(this::nameOf);
     private final GossipQueue gossips = new GossipQueue();
     private final LinkTransport transport;
     private final IsolationAlarm isolation;
     private volatile Optional<PeerAddress> older = Optional.empty();
     private volatile BiConsumer<NodeId, byte[]> facts = (_, _) -> {};
 
+    /** A node that goes by its id. */
+    public Membership(NodeId self, Cluster settings, Keyring keyring) {
+        this(self, Optional.empty(), settings, keyring);
+    }
+
     /**
      * Opens the port for peers; {@link #start} joins the cluster.
      *
+     * @param hostName what people call this node; empty: its id
      * @throws IllegalStateException if the port cannot be opened or a setting is wrong; the message says what to do
      */
-    public Membership(NodeId self, Cluster settings, Keyring keyring) {
+    public Membership(NodeId self, Optional<String> hostName, Cluster settings, Keyring keyring) {
         Swim.requireHostName();
         this.self = self;
+        this.hostName = hostName;
         this.peers = new Roster(self);
         this.address = new PeerAddress(AdvertisedAddress.of(settings).toString(), settings.bindPort());
+        names.met(identity());
         List<PeerAddress> seeds = others(settings.seeds());
         this.missing = new MissingPeers(seeds, address);
         this.aliases = new Aliases(address, this::isPresent);
@@ -118,7 +128,7 @@ public final class Membership implements AutoCloseable {
     }
 
     private Identity identity() {
-        return new Identity(self, boot, address, Duration.ofNanos(System.nanoTime() - started));
+        return new Identity(self, boot, address, Duration.ofNanos(System.nanoTime() - started), true, hostName);
     }
 
     /** Searches for peers in another thread: a node without peers works alone. */
@@ -153,7 +163,12 @@ public final class Membership implements AutoCloseable {
         return List.copyOf(members);
     }
 
-    /** Names of the members, this node included. */
+    /** What people call a node: its host name, with its id if two are alike. The id if it has no other name. */
+    public String nameOf(NodeId node) {
+        return names.of(node, members().stream().map(Member::node).toList());
+    }
+
+    /** Ids of the members, this node included. */
     public Set<NodeId> present() {
         return members().stream()
                 .filter(member -> member.state().isPresent())
@@ -377,6 +392,9 @@ public final class Membership implements AutoCloseable {
 
         @Override
         public Answer answered(PeerAddress called, Identity answering) {
+            if (!answering.node().equals(self)) {
+                names.met(answering);
+            }
             aliases.answered(called, answering.address(), System.nanoTime());
             synchronized (peers) {
                 return peers.judge(called, answering.node(), answering.address());
@@ -389,6 +407,7 @@ public final class Membership implements AutoCloseable {
                 resolveNameClash(peer);
                 return false;
             }
+            names.met(peer);
             missing.met(peer.address());
             synchronized (peers) {
                 peers.met(peer.node(), peer.boot(), peer.address());

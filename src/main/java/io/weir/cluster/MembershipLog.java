@@ -6,6 +6,7 @@ import io.weir.model.NodeId;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -16,16 +17,24 @@ final class MembershipLog {
 
     private final LogPause namesake = new LogPause(Duration.ofMinutes(1), System::nanoTime);
     private final Set<NodeId> old = ConcurrentHashMap.newKeySet();
+    private final Function<NodeId, String> names;
+
+    MembershipLog(Function<NodeId, String> names) {
+        this.names = names;
+    }
 
     void write(MembershipEvent event) {
         switch (event) {
-            case MembershipEvent.Joined joined -> LOG.info("cluster: {} at {} joined", joined.node(), joined.address());
+            case MembershipEvent.Joined joined ->
+                LOG.info("cluster: {} at {} joined", names.apply(joined.node()), joined.address());
             case MembershipEvent.Restarted again ->
-                LOG.info("cluster: {} at {} was started again", again.node(), again.address());
-            case MembershipEvent.Suspected suspected -> LOG.info("cluster: {} does not answer", suspected.node());
-            case MembershipEvent.Recovered recovered -> LOG.info("cluster: {} answers again", recovered.node());
-            case MembershipEvent.Left left -> LOG.info("cluster: {} left", left.node());
-            case MembershipEvent.Died died -> LOG.warn("cluster: {} is dead", died.node());
+                LOG.info("cluster: {} at {} was started again", names.apply(again.node()), again.address());
+            case MembershipEvent.Suspected suspected ->
+                LOG.info("cluster: {} does not answer", names.apply(suspected.node()));
+            case MembershipEvent.Recovered recovered ->
+                LOG.info("cluster: {} answers again", names.apply(recovered.node()));
+            case MembershipEvent.Left left -> LOG.info("cluster: {} left", names.apply(left.node()));
+            case MembershipEvent.Died died -> LOG.warn("cluster: {} is dead", names.apply(died.node()));
             case MembershipEvent.NameTaken taken ->
                 LOG.warn(
                         "cluster: the node at {} is called {} as another one that lives: it is left out until that one"
@@ -42,7 +51,7 @@ final class MembershipLog {
                 LOG.warn(
                         "cluster: {} has an older version, whose links have no forward secrecy: upgrade it; when all are"
                                 + " upgraded, :require-forward-secrecy true refuses such versions",
-                        peer);
+                        names.apply(peer));
             }
         }
     }

@@ -29,6 +29,11 @@ public final class NodeIdFile {
         }
     }
 
+    /** Whether Weir has made this id up. An operator may write another one into the file. */
+    public static boolean isGenerated(NodeId node) {
+        return node.name().matches("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
+    }
+
     private static NodeId read(Path file) throws IOException {
         String text = OwnFiles.read(file, MAX_BYTES).strip();
         try {

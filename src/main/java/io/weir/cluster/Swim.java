@@ -8,11 +8,8 @@ import io.weir.cluster.link.PeerAddress;
 import io.weir.model.Cluster.Detection;
 import io.weir.model.Cluster.Gossip;
 import io.weir.model.NodeId;
-import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.UUID;
@@ -41,8 +38,6 @@ final class Swim implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Swim.class);
 
     static final int SYNC_MILLIS = 1000;
-
-    private static final Path HOST_NAME = Path.of("/proc/sys/kernel/hostname");
 
     /** Must cover a round trip, a handshake and a busy scheduler, so that a slow answer does not exclude a node. */
     private static final int METADATA_MILLIS = 3000;
@@ -125,11 +120,7 @@ final class Swim implements AutoCloseable {
 
     /** The host's name for the error message; Java's own message mixes it with other text. */
     private static String ownName() {
-        try {
-            return ", " + Files.readString(HOST_NAME).strip() + ",";
-        } catch (IOException unknown) {
-            return "";
-        }
+        return NodeNames.ofThisHost().map(name -> ", " + name + ",").orElse("");
     }
 
     /** Contacts the seeds. Returns when they have answered, or after a second. */

@@ -45,7 +45,7 @@ public final class PeerChecks {
         return switch (TrialCall.to(address, cluster.bindAddress(), security)) {
             case TrialCall.Answered answered
             when answered.hasFirstKey() ->
-                good(peer + " answers as " + answered.node().node()
+                good(peer + " answers as " + answered.node().name()
                         + (cluster.keyringFile().isPresent() ? ", and has our key" : ""));
             case TrialCall.Answered _ ->
                 warning(peer + " lacks the first key of our keyring: before another is taken out, " + copy);

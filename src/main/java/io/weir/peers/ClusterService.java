@@ -3,6 +3,7 @@ package io.weir.peers;
 import io.weir.checks.TargetProbes;
 import io.weir.cluster.Membership;
 import io.weir.cluster.NodeIdFile;
+import io.weir.cluster.NodeNames;
 import io.weir.cluster.SharedFacts;
 import io.weir.cluster.link.Keyring;
 import io.weir.dataplane.KernelDataplane;
@@ -52,7 +53,8 @@ public final class ClusterService implements AutoCloseable {
     private ClusterService(NodeId self, Cluster settings, boolean resumed) {
         this.settings = settings;
         this.keys = keyring(settings);
-        this.membership = new Membership(self, settings, keys);
+        boolean isGenerated = settings.nodeId().isEmpty() && NodeIdFile.isGenerated(self);
+        this.membership = new Membership(self, NodeNames.ofThisHost().filter(_ -> isGenerated), settings, keys);
         this.facts = new SharedFacts(self, settings);
         this.initialSync = new InitialSync(resumed, System::nanoTime, this::exclusion, this::missing);
     }
@@ -219,7 +221,7 @@ public final class ClusterService implements AutoCloseable {
                                 .map(known -> known.linked() && known.inSync())
                                 .orElse(false))
                 .findFirst()
-                .map(peer -> "the connections of " + peer + " are not drawn yet");
+                .map(peer -> "the connections of " + membership.nameOf(peer) + " are not drawn yet");
     }
 
     /**

@@ -84,7 +84,14 @@ public final class Fabric implements AutoCloseable {
     }
 
     public Membership start(int node, NodeId name, Keyring keyring, Detection detection) {
-        Membership membership = new Membership(name, settings(node, detection), keyring);
+        return start(node, new Membership(name, settings(node, detection), keyring));
+    }
+
+    Membership start(int node, String hostName) {
+        return start(node, new Membership(name(node), Optional.of(hostName), settings(node, QUICK), KEYS));
+    }
+
+    private Membership start(int node, Membership membership) {
         nodes.put(node, membership);
         membership.start();
         return membership;

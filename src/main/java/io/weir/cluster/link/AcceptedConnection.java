@@ -71,7 +71,7 @@ final class AcceptedConnection {
     }
 
     private String name() {
-        return session.peer().node() + " at " + session.peer().address();
+        return session.peer().name() + " at " + session.peer().address();
     }
 
     void end() {

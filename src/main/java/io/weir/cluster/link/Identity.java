@@ -8,25 +8,41 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.regex.Pattern;
 
 /**
  * A node's identity, sent encrypted at the beginning of a link. Later versions may append fields: what follows the known
  * ones is ignored.
  *
- * @param node name of the node
+ * @param node id of the node
  * @param boot a new id for each start of the process
  * @param address address where peers reach it
  * @param age time since its start; an age and no timestamp, because the clocks of hosts differ
  * @param holdsSplices whether it reads frames with spliced flows. Sent as the lowest bit of a byte that earlier versions lack
+ * @param hostName what people call a node whose id is generated. Follows that byte. A name that is not fit for a log or a terminal
+ *     is left out
  */
-public record Identity(NodeId node, UUID boot, PeerAddress address, Duration age, boolean holdsSplices) {
+public record Identity(
+        NodeId node, UUID boot, PeerAddress address, Duration age, boolean holdsSplices, Optional<String> hostName) {
 
     private static final int SPLICES = 1;
 
-    /** A node of this version. */
+    private static final Pattern HOST_NAME = Pattern.compile("[A-Za-z0-9._-]{1,64}");
+
+    public Identity {
+        hostName = hostName.filter(HOST_NAME.asMatchPredicate());
+    }
+
+    /** A node of this version that goes by its id. */
     public Identity(NodeId node, UUID boot, PeerAddress address, Duration age) {
-        this(node, boot, address, age, true);
+        this(node, boot, address, age, true, Optional.empty());
+    }
+
+    /** Its host name, else its id. */
+    public String name() {
+        return hostName.orElseGet(node::name);
     }
 
     byte[] bytes() {
@@ -38,8 +54,11 @@ public record Identity(NodeId node, UUID boot, PeerAddress address, Duration age
             out.writeUTF(address.host());
             out.writeShort(address.port());
             out.writeLong(age.toMillis());
-            if (holdsSplices) {
-                out.writeByte(SPLICES);
+            if (holdsSplices || hostName.isPresent()) {
+                out.writeByte(holdsSplices ? SPLICES : 0);
+            }
+            if (hostName.isPresent()) {
+                out.writeUTF(hostName.get());
             }
         } catch (IOException impossible) {
             throw new UncheckedIOException(impossible);
@@ -54,7 +73,8 @@ public record Identity(NodeId node, UUID boot, PeerAddress address, Duration age
             PeerAddress address = new PeerAddress(in.readUTF(), in.readUnsignedShort());
             Duration age = Duration.ofMillis(Math.max(0, in.readLong()));
             int abilities = in.available() > 0 ? in.readUnsignedByte() : 0;
-            return new Identity(node, boot, address, age, (abilities & SPLICES) != 0);
+            Optional<String> hostName = in.available() > 0 ? Optional.of(in.readUTF()) : Optional.empty();
+            return new Identity(node, boot, address, age, (abilities & SPLICES) != 0, hostName);
         } catch (IOException | IllegalArgumentException malformed) {
             throw new RefusedLinkException(LinkRefusal.MALFORMED);
         }

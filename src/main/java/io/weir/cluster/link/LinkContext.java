@@ -45,7 +45,7 @@ record LinkContext(
         LinkHandler.Answer answer = called.node()
                 .map(node -> node.equals(answering.node()) ? LinkHandler.Answer.WANTED : LinkHandler.Answer.WRONG_NODE)
                 .orElseGet(() -> handler.answered(called.address(), answering));
-        String who = answering.node() + " at " + answering.address();
+        String who = answering.name() + " at " + answering.address();
         switch (answer) {
             case WANTED -> {}
             case MEMBER_ELSEWHERE -> throw new DeclinedLinkException("that is " + who + ", which is a member");

@@ -13,7 +13,7 @@ export function render(seen, isLive, act) {
   drained.sort((one, other) => (one.state.name === 'draining' ? 0 : 1) - (other.state.name === 'draining' ? 0 : 1));
   show(byId('drains'), drained.length > 0);
   say(byId('drains-title'), drained.length > SHOWN ? `Drains: ${SHOWN} of ${drained.length}` : 'Drains');
-  keep(byId('drain-list'), drained.slice(0, SHOWN), (row) => row.pair, (row) => drainItem(row, act), (element, row) => fillDrain(element, row, aged, isLive));
+  keep(byId('drain-list'), drained.slice(0, SHOWN), (row) => row.pair, (row) => drainItem(row, act), (element, row) => fillDrain(element, row, aged, isLive, seen.nodes));
   const open = unique(seen.rows.filter((row) => row.circuit && row.circuit.state !== 'closed'));
   show(byId('circuits'), open.length > 0);
   keep(byId('circuit-list'), open.slice(0, SHOWN), (row) => row.pair, circuitItem, (element, row) => fillCircuit(element, row, aged));
@@ -38,7 +38,7 @@ function drainItem(row, act) {
 
 const ENDS = { completed: 'drained', timeout: 'time is over' };
 
-function fillDrain(element, row, aged, isLive) {
+function fillDrain(element, row, aged, isLive, nodes) {
   const drain = row.drain;
   const goesOn = drain.status === 'draining';
   const left = drain['current-connections'];
@@ -52,7 +52,8 @@ function fillDrain(element, row, aged, isLive) {
   progress.firstChild.style.width = `${percent}%`;
   const elapsed = drain['elapsed-ms'] + (goesOn && isLive ? aged : 0);
   const time = goesOn ? `${span(elapsed)} of ${span(drain['timeout-ms'])}` : `took ${span(elapsed)}`;
-  const uncounted = drain['uncounted-peers'].length > 0 ? ` (without those at ${drain['uncounted-peers'].join(', ')}, not counted yet)` : '';
+  const peers = drain['uncounted-peers'].map((id) => nodes[id]?.name ?? id);
+  const uncounted = peers.length > 0 ? ` (without those at ${peers.join(', ')}, not counted yet)` : '';
   say(foot.firstChild, `${plural(left, 'connection')} left of ${drain['initial-connections']}${uncounted}, ${time}`);
   if (head.childElementCount > 1) head.lastChild.disabled = !isLive;
 }

@@ -8,12 +8,12 @@ const ROLES = { master: 'good', backup: 'note', fault: 'bad', stopped: 'warn' };
 
 export function render(seen) {
   const aged = performance.now() - seen.clusterAt;
-  const nodes = Object.entries(seen.nodes).map(([name, node]) => ({ name, ...node }));
+  const nodes = Object.entries(seen.nodes).map(([id, node]) => ({ id, ...node }));
   const vips = seen.status.vips;
   const isOn = seen.cluster !== null && seen.cluster.status !== 'disabled';
   show(byId('cluster'), isOn || vips.length > 0);
   say(byId('cluster-text'), isOn ? summary(seen.cluster) : '');
-  keep(byId('node-list'), nodes, (node) => node.name, nodeItem, (element, node) => fillNode(element, node, aged));
+  keep(byId('node-list'), nodes, (node) => node.id, nodeItem, (element, node) => fillNode(element, node, aged));
   keep(byId('vip-list'), vips, (vip) => vip.instance, vipItem, fillVip);
 }
 

@@ -85,13 +85,14 @@ export function add(event) {
   show(byId('no-event'), false);
   const about = [event['target-id'], event.proxy && `in ${event.proxy}`].filter(Boolean).join(' ');
   const [of, kept] = event.route ? ['route', KEPT_ROUTES] : ['other', KEPT];
+  const detail = event['node-name'] ? event.detail.replace(/^[^,]+/, event['node-name']) : event.detail;
   list.prepend(
     make(
       'li',
       { 'data-tone': TONES[event.state] ?? 'none', 'data-of': of },
       make('time', { datetime: event.time }, clock(event.time)),
       make('span', {}, make('span', { class: 'what' }, `${event.route ? 'route' : event.kind} ${event.state}`), ` ${about}`),
-      make('span', { class: 'detail' }, event.detail ?? ''),
+      make('span', { class: 'detail' }, detail ?? ''),
     ),
   );
   list.querySelectorAll(`[data-of="${of}"]`)[kept]?.remove();

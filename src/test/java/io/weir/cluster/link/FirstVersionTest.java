@@ -15,6 +15,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -52,7 +53,8 @@ class FirstVersionTest {
                 new UUID(number, number),
                 new PeerAddress("127.0.0.1", 7946),
                 Duration.ofSeconds(number),
-                false);
+                false,
+                Optional.empty());
     }
 
     @Test
