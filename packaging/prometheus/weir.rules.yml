@@ -91,12 +91,14 @@ groups:
           description: "VRRP (IP protocol 112) does not pass between them."
 
       - alert: WeirPeerMissing
-        expr: lb_cluster_nodes_total{state=~"dead|suspected"} > 0
+        expr: >-
+          sum without (state) (lb_cluster_nodes_total{state=~"dead|suspected"}) > 0
+          or sum without (kind) (lb_outages{kind="peer_dead"}) > 0
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} misses {{ $value }} of its peers"
-          description: "weir cluster nodes names them."
+          description: "weir status and weir cluster nodes name them."
 
       - alert: WeirNotInSync
         expr: lb_cluster_in_sync == 0
@@ -127,3 +129,58 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} lost events of connections"
           description: "The access log lacks lines, and peers learn of connections later."
+
+      - alert: WeirVipMissing
+        expr: lb_outages{kind="vip_missing"} > 0
+        for: 10s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} lacks a VIP"
+          description: "Clients do not reach it. weir status names it, and says what to do."
+
+      - alert: WeirForwardingOff
+        expr: lb_outages{kind="forwarding_off"} > 0
+        for: 10s
+        labels: {severity: critical}
+        annotations:
+          summary: "Forwarding is switched off on {{ $labels.instance }}"
+          description: "weir status names the kernel setting."
+
+      - alert: WeirTrafficOnBackup
+        expr: lb_outages{kind="traffic_on_backup"} > 0
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: "The backup {{ $labels.instance }} carries traffic of a VIP"
+          description: "That traffic would stop with it. weir doctor checks keepalived's announcements."
+
+      - alert: WeirRoleUnknown
+        expr: lb_outages{kind="role_unknown"} > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not hear keepalived"
+          description: "The alerts on masters and VIPs are blind meanwhile. weir status says why."
+
+      - alert: WeirHealthDisputed
+        expr: lb_outages{kind="health_disputed"} > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} and a peer disagree about a target"
+          description: "One of them may not reach it after a failover. weir status names both."
+
+      - alert: WeirStateNotStored
+        expr: lb_outages{kind="state_not_stored"} > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot store its state"
+          description: "A restart would undo drains and forced health. weir status says why."
+
+      - alert: WeirAccessLogLoss
+        expr: lb_outages{kind="access_log_loss"} > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} loses lines of its access log"
+          description: "The disk is full or too slow. weir status says which."

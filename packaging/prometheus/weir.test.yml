@@ -22,15 +22,26 @@ tests:
       - {series: 'lb_unprotected_connections{instance="b"}', values: '5000x60'}
       - {series: 'lb_cluster_refused_total{instance="b", reason="wrong_key"}', values: '0+1x60'}
       - {series: 'lb_events_lost_total{instance="b"}', values: '0+1x60'}
+      - {series: 'lb_outages{instance="b", kind="vip_missing"}', values: '1x60'}
+      - {series: 'lb_outages{instance="b", kind="forwarding_off"}', values: '1x60'}
+      - {series: 'lb_outages{instance="b", kind="traffic_on_backup"}', values: '1x60'}
+      - {series: 'lb_outages{instance="b", kind="role_unknown"}', values: '1x60'}
+      - {series: 'lb_outages{instance="b", kind="health_disputed"}', values: '1x60'}
+      - {series: 'lb_outages{instance="b", kind="state_not_stored"}', values: '1x60'}
+      - {series: 'lb_outages{instance="b", kind="access_log_loss"}', values: '1x60'}
+      - {series: 'lb_outages{instance="c", kind="peer_dead"}', values: '1x60'}
     promql_expr_test:
       - expr: group by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 20m
         exp_samples:
+          - {labels: '{alertname="WeirAccessLogLoss"}', value: 1}
           - {labels: '{alertname="WeirAllTargetsFailed"}', value: 1}
           - {labels: '{alertname="WeirCircuitOpen"}', value: 1}
           - {labels: '{alertname="WeirConnectionsUnprotected"}', value: 1}
           - {labels: '{alertname="WeirDown"}', value: 1}
           - {labels: '{alertname="WeirEventsLost"}', value: 1}
+          - {labels: '{alertname="WeirForwardingOff"}', value: 1}
+          - {labels: '{alertname="WeirHealthDisputed"}', value: 1}
           - {labels: '{alertname="WeirNameUnresolved"}', value: 1}
           - {labels: '{alertname="WeirNoMaster"}', value: 1}
           - {labels: '{alertname="WeirNotAttached"}', value: 1}
@@ -38,10 +49,19 @@ tests:
           - {labels: '{alertname="WeirPeerMissing"}', value: 1}
           - {labels: '{alertname="WeirPeerRefused"}', value: 1}
           - {labels: '{alertname="WeirReloadFailed"}', value: 1}
+          - {labels: '{alertname="WeirRoleUnknown"}', value: 1}
+          - {labels: '{alertname="WeirStateNotStored"}', value: 1}
           - {labels: '{alertname="WeirTableFull"}', value: 1}
           - {labels: '{alertname="WeirTableNearlyFull"}', value: 1}
           - {labels: '{alertname="WeirTargetFailed"}', value: 1}
+          - {labels: '{alertname="WeirTrafficOnBackup"}', value: 1}
           - {labels: '{alertname="WeirTwoMasters"}', value: 1}
+          - {labels: '{alertname="WeirVipMissing"}', value: 1}
+      - expr: group by (instance) (ALERTS{alertname="WeirPeerMissing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{instance="b"}', value: 1}
+          - {labels: '{instance="c"}', value: 1}
 
   - interval: 30s
     input_series:
@@ -62,6 +82,14 @@ tests:
       - {series: 'lb_unprotected_connections{instance="b"}', values: '3x60'}
       - {series: 'lb_cluster_refused_total{instance="b", reason="wrong_key"}', values: '4x60'}
       - {series: 'lb_events_lost_total{instance="b"}', values: '0x60'}
+      - {series: 'lb_outages{instance="b", kind="vip_missing"}', values: '0x60'}
+      - {series: 'lb_outages{instance="b", kind="forwarding_off"}', values: '0x60'}
+      - {series: 'lb_outages{instance="b", kind="traffic_on_backup"}', values: '0x60'}
+      - {series: 'lb_outages{instance="b", kind="role_unknown"}', values: '0x60'}
+      - {series: 'lb_outages{instance="b", kind="health_disputed"}', values: '0x60'}
+      - {series: 'lb_outages{instance="b", kind="state_not_stored"}', values: '0x60'}
+      - {series: 'lb_outages{instance="b", kind="access_log_loss"}', values: '0x60'}
+      - {series: 'lb_outages{instance="b", kind="peer_dead"}', values: '0x60'}
     promql_expr_test:
       - expr: ALERTS
         eval_time: 20m

@@ -35,6 +35,7 @@ final class AdminApiSetup {
                 reload,
                 loadBalancer::vipRoles,
                 () -> HostObstacles.of(loadBalancer.status()),
+                loadBalancer.outages()::all,
                 OwnAddress::is,
                 loadBalancer.refusedCalls(),
                 Version.text());

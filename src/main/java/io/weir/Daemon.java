@@ -64,7 +64,7 @@ final class Daemon implements CommandServices.RunningNode {
                 servers,
                 loadBalancer.reloads(),
                 record,
-                () -> systemd.ifPresent(SystemdNotifier::refresh));
+                this::reloadEnded);
         this.requests = new ReloadRequests(this::reload);
         this.watch = request.file().filter(_ -> request.watch()).map(file -> new ConfigWatch(file, this::fileChanged));
         try {
@@ -81,6 +81,11 @@ final class Daemon implements CommandServices.RunningNode {
         watch.ifPresent(ConfigWatch::start);
         source.filter(_ -> request.watch()).ifPresent(this::reloadIfChanged);
         this.systemd = SystemdNotifier.ofThisProcess(() -> NodeSummary.of(loadBalancer.status()), loadBalancer::works);
+    }
+
+    private void reloadEnded() {
+        loadBalancer.outages().look();
+        systemd.ifPresent(SystemdNotifier::refresh);
     }
 
     private void lookAtHost() {

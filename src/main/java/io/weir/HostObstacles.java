@@ -2,6 +2,8 @@ package io.weir;
 
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.HookStatus;
+import io.weir.host.Forwarding;
+import io.weir.host.HostAddresses;
 import io.weir.host.HostView;
 import io.weir.host.Obstacles;
 import io.weir.host.Obstacles.Service;
@@ -10,6 +12,7 @@ import io.weir.model.Destination;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
+import io.weir.model.Outage;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import java.util.HashSet;
@@ -38,15 +41,16 @@ final class HostObstacles {
             return host.of(services, paths, catchesReplies);
         }
 
-        /** With what has changed since the data path was attached. */
-        List<String> obstacles(Set<String> attached) {
+        List<String> forwardingOff(Set<String> attached) {
+            HostAddresses own = HostAddresses.read();
             Set<Family> families = targets(services).stream()
                     .map(Endpoint::address)
-                    .filter(address -> !address.isLoopback())
+                    .filter(address -> !own.has(address))
                     .map(IpAddress::family)
                     .collect(Collectors.toSet());
-            return and(
-                    host.forwardingOff(attached.stream().sorted().toList(), families), obstacles(attached::contains));
+            return Forwarding.ofThisHost().outages(attached, families).stream()
+                    .map(Outage::text)
+                    .toList();
         }
 
         /** A warning if clients reach targets past the listeners. */
@@ -77,12 +81,13 @@ final class HostObstacles {
 
     /** Of a pinned data path. Host names are not looked up. */
     static List<String> of(Desired desired, Set<String> attached) {
-        return Look.at(fixed(desired)).obstacles(attached);
+        Look look = Look.at(fixed(desired));
+        return and(look.forwardingOff(attached), look.obstacles(attached::contains));
     }
 
-    /** Of a node that runs. Never fails. */
+    /** Of a node that runs, without those that are outages. Never fails. */
     static List<String> of(Snapshot snapshot) {
-        return found(snapshot, look -> look.obstacles(attached(snapshot)));
+        return found(snapshot, look -> look.obstacles(attached(snapshot)::contains));
     }
 
     /** Of a node that has just started: also what reaches its targets past the listeners. Never fails. */
@@ -90,7 +95,7 @@ final class HostObstacles {
         return found(
                 snapshot,
                 look -> and(
-                        look.obstacles(attached(snapshot)),
+                        look.obstacles(attached(snapshot)::contains),
                         look.exposed(snapshot.settings().orElse(Settings.DEFAULT))));
     }
 

@@ -46,6 +46,8 @@ import io.weir.model.Subscription;
 import io.weir.operations.EngineOperations;
 import io.weir.operations.NodeStats;
 import io.weir.operations.TrackedConnections;
+import io.weir.outage.ForwardingOff;
+import io.weir.outage.OutageWatch;
 import io.weir.peers.ClusterControl;
 import io.weir.peers.ClusterReload;
 import io.weir.peers.ClusterService;
@@ -83,6 +85,8 @@ public final class LoadBalancer implements Operations {
     private final DataPathCounts counts;
     private final Metrics metrics;
     private final VipWatch vips;
+    private final OutageWatch outages = new OutageWatch(System::nanoTime);
+    private final ForwardingOff forwarding = new ForwardingOff();
     private final RefusedCalls refusedCalls = new RefusedCalls();
     private final ReloadCounts reloads = new ReloadCounts(System.currentTimeMillis() / 1e3);
     private final AtomicBoolean closed = new AtomicBoolean();
@@ -134,6 +138,7 @@ public final class LoadBalancer implements Operations {
                 reloads,
                 vips::roles,
                 refusedCalls::counts,
+                outages::all,
                 () -> cluster().status(),
                 Version.text());
         dataplane.awaitPrograms();
@@ -158,6 +163,7 @@ public final class LoadBalancer implements Operations {
             loadBalancer.apply(desired);
             loadBalancer.requireListening();
             loadBalancer.clusterService.ifPresent(loadBalancer::join);
+            loadBalancer.watchOutages();
             return loadBalancer;
         } catch (RuntimeException failed) {
             try {
@@ -199,6 +205,20 @@ public final class LoadBalancer implements Operations {
         resources.add(new MembershipNotifier(cluster.membership(), engine::announce), MembershipNotifier::close);
         cluster.start(engine, probes);
         resources.add(cluster, ClusterService::close);
+    }
+
+    private void watchOutages() {
+        NodeOutages.connect(outages, this, vips, counts, forwarding);
+        resources.add(outages, OutageWatch::close).start();
+    }
+
+    OutageWatch outages() {
+        return outages;
+    }
+
+    /** Why this host can serve no client although its data path is attached. */
+    Optional<String> standstill() {
+        return forwarding.standstill();
     }
 
     /**

@@ -61,6 +61,7 @@ class ArchitectureTest {
                             "host",
                             "setup",
                             "cli")),
+            Map.entry("outage", List.of("model", "policy", "engine", "stats", "host")),
             Map.entry("setup", List.of("model")),
             Map.entry("cli", List.of("model", "files", "api", "setup")),
             Map.entry(

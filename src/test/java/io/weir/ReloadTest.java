@@ -81,6 +81,7 @@ class ReloadTest {
             counts,
             Map::of,
             Map::of,
+            List::of,
             Cluster.NONE::status,
             "1");
     private final List<ControlPlane.Metrics> opened = new ArrayList<>();

@@ -7,6 +7,7 @@ import io.weir.api.Stats;
 import io.weir.engine.Notice;
 import io.weir.model.Change;
 import io.weir.model.IpAddress;
+import io.weir.model.Outage;
 import io.weir.model.Subscription;
 import io.weir.policy.VipRole;
 import java.util.List;
@@ -28,6 +29,7 @@ import java.util.function.Supplier;
  * @param reload reloads the configuration; empty without a configuration file
  * @param vips roles by VRRP instance
  * @param obstacles settings of the host that stop traffic, one line each; takes some time to find
+ * @param outages what is wrong at present
  * @param isOwn whether an address belongs to this host
  * @param refused counts the requests that are refused because of their caller
  * @param version of the program
@@ -42,6 +44,7 @@ public record ManagedNode(
         Optional<Reload> reload,
         Supplier<Map<String, VipRole>> vips,
         Supplier<List<String>> obstacles,
+        Supplier<List<Outage.Ongoing>> outages,
         Predicate<IpAddress> isOwn,
         RefusedCalls refused,
         String version) {

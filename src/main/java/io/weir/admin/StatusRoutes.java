@@ -6,11 +6,14 @@ import io.weir.admin.Views.InterfaceView;
 import io.weir.api.Stats;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.model.Outage;
+import io.weir.model.Outage.Ongoing;
 import io.weir.stats.DataPathCounts.Verdict;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Liveness, readiness and status of the node. */
 final class StatusRoutes {
@@ -63,6 +66,7 @@ final class StatusRoutes {
      * @param hellos what TLS hellos led to, without zeros; as old as the verdicts
      * @param vips VRRP roles of this node, from keepalived
      * @param obstacles settings of the host that stop traffic, and how to correct them; at most half a minute old
+     * @param outages what is wrong at present
      * @param events readers of {@code GET events}
      */
     record StatusView(
@@ -82,7 +86,27 @@ final class StatusRoutes {
             List<HelloView> hellos,
             List<VipView> vips,
             List<String> obstacles,
+            List<OutageView> outages,
             StreamsView events) {}
+
+    /**
+     * @param kind as in {@code lb_outages}
+     * @param subject tells it from others of its kind; may be empty
+     * @param message what is wrong, and what to do
+     * @param sinceMs how long it has lasted
+     */
+    record OutageView(String kind, String subject, String message, boolean stopsTraffic, long sinceMs) {
+
+        static OutageView of(Ongoing ongoing) {
+            Outage outage = ongoing.outage();
+            return new OutageView(
+                    outage.kind().word(),
+                    outage.subject(),
+                    outage.text(),
+                    outage.kind().stopsTraffic(),
+                    ongoing.since().toMillis());
+        }
+    }
 
     /** @param outcome as in {@code lb_tls_hellos_total} */
     record HelloView(String proxyName, String outcome, long connections) {}
@@ -102,7 +126,7 @@ final class StatusRoutes {
                         .by(request -> Answer.ok(new AliveView("ok"))),
                 Route.get(
                                 "/ready",
-                                "Whether the data path holds all that is wanted and peers' connections are known; 503 while not")
+                                "Whether the data path holds all that is wanted and peers' connections are known, and no outage stops traffic; 503 while not")
                         .open()
                         .answers(Shape.of(ReadyView.class))
                         .by(request -> ready()),
@@ -131,6 +155,11 @@ final class StatusRoutes {
         node.cluster().behind().ifPresent(why -> {
             throw Refusals.unavailable("not-ready", why);
         });
+        for (Ongoing ongoing : node.outages().get()) {
+            if (ongoing.outage().unready()) {
+                throw Refusals.unavailable("not-ready", ongoing.outage().text());
+            }
+        }
         return Answer.ok(new ReadyView(true, ""));
     }
 
@@ -138,6 +167,7 @@ final class StatusRoutes {
         Snapshot snapshot = node.operations().status();
         List<InterfaceView> interfaces =
                 snapshot.hooks().stream().map(Views::of).toList();
+        List<Ongoing> outages = node.outages().get();
         return new StatusView(
                 true,
                 node.version(),
@@ -157,8 +187,18 @@ final class StatusRoutes {
                 verdicts.get().stream().filter(verdict -> verdict.packets() > 0).toList(),
                 hellos.get(),
                 vips(),
-                obstacles.get(),
+                obstacles(outages),
+                outages.stream().map(OutageView::of).toList(),
                 events.view());
+    }
+
+    /** Forwarding that is switched off is an obstacle too, and its outage is more recent than the others. */
+    private List<String> obstacles(List<Ongoing> outages) {
+        Stream<String> forwarding = outages.stream()
+                .map(Ongoing::outage)
+                .filter(outage -> outage.kind() == Outage.Kind.FORWARDING_OFF)
+                .map(Outage::text);
+        return Stream.concat(forwarding, obstacles.get().stream()).toList();
     }
 
     private static List<HelloView> hellos(Stats stats) {

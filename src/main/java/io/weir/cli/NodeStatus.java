@@ -40,6 +40,7 @@ record NodeStatus(String url, JsonNode general, JsonNode targets, JsonNode circu
         json.set("verdicts", node.remove("verdicts"));
         json.set("hellos", node.has("hellos") ? node.remove("hellos") : json.arrayNode()); // earlier versions have none
         json.set("obstacles", node.remove("obstacles"));
+        json.set("outages", node.has("outages") ? node.remove("outages") : json.arrayNode());
         json.set("node", node);
         return json;
     }
@@ -53,7 +54,7 @@ record NodeStatus(String url, JsonNode general, JsonNode targets, JsonNode circu
         if (general.path("last-error").isTextual()) {
             out.println("last error: " + general.path("last-error").asText());
         }
-        general.path("obstacles").forEach(obstacle -> out.println("warning: " + obstacle.asText()));
+        printOutages(out);
         out.println();
         printInterfaces(out);
         printVips(out);
@@ -62,6 +63,18 @@ record NodeStatus(String url, JsonNode general, JsonNode targets, JsonNode circu
         printDrains(out);
         printHellos(out);
         printVerdicts(out);
+    }
+
+    private void printOutages(PrintWriter out) {
+        JsonNode outages = general.path("outages");
+        outages.forEach(outage -> out.println("outage for " + since(outage.path("since-ms")) + ": "
+                + outage.path("message").asText()));
+        List<String> said = outages.findValuesAsText("message");
+        general.path("obstacles")
+                .valueStream()
+                .map(JsonNode::asText)
+                .filter(obstacle -> !said.contains(obstacle))
+                .forEach(obstacle -> out.println("warning: " + obstacle));
     }
 
     private void printInterfaces(PrintWriter out) {

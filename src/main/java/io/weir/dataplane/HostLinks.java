@@ -73,20 +73,7 @@ record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeatures> feat
 
     /** The interfaces on top of it, the uppermost last. */
     Set<NetworkLink> above(NetworkLink link) {
-        Set<NetworkLink> above = new LinkedHashSet<>();
-        addAbove(link, above);
-        return above;
-    }
-
-    private void addAbove(NetworkLink link, Set<NetworkLink> above) {
-        links.values().stream()
-                .filter(upper -> stands(upper, link))
-                .filter(above::add)
-                .forEach(upper -> addAbove(upper, above));
-    }
-
-    private static boolean stands(NetworkLink upper, NetworkLink link) {
-        return upper.lower() == link.index() || link.master() == upper.index();
+        return link.above(links.values());
     }
 
     /** The numbers of its bridge ports or bond members. */
@@ -125,7 +112,7 @@ record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeatures> feat
             stations.add(NodeAbi.station(at, link.mac()));
         }
         links.values().stream()
-                .filter(upper -> stands(upper, link))
+                .filter(upper -> upper.standsOn(link))
                 .forEach(upper -> addStations(at, upper, stations, seen));
     }
 }

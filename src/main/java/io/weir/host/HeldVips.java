@@ -17,7 +17,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The VIPs that this host has by VRRP. Also works while no node runs. Client packets reach this host because of these
@@ -28,6 +30,9 @@ import java.util.stream.Collectors;
 public final class HeldVips {
 
     private static final String KEEPALIVED = "keepalived";
+
+    /** The kernel lists the protocol of a raw socket as its local port. */
+    private static final Pattern VRRP_SOCKET = Pattern.compile("(?m)^ *[0-9]+: [0-9A-F]+:0070 ");
 
     private HeldVips() {}
 
@@ -107,6 +112,22 @@ public final class HeldVips {
             throw new UncheckedIOException(e);
         }
         return addresses;
+    }
+
+    /**
+     * Whether any program has a socket for VRRP (IP protocol 112) in the network namespace of the calling thread. Unlike
+     * the processes of others, the service's user can see that.
+     */
+    public static boolean speaksVrrp() {
+        return Stream.of("raw", "raw6").anyMatch(table -> {
+            try {
+                return VRRP_SOCKET
+                        .matcher(Files.readString(Path.of("/proc/thread-self/net", table)))
+                        .find();
+            } catch (IOException withoutIpv6) {
+                return false;
+            }
+        });
     }
 
     /** Whether a keepalived runs in the network namespace of this process. */

@@ -64,7 +64,7 @@ public final class Obstacles {
         return ExposedTargets.behind(firewall);
     }
 
-    private static String sysctl(String name) {
+    static String sysctl(String name) {
         try {
             return Files.readString(Path.of("/proc/sys/net", name)).strip();
         } catch (IOException absent) {
@@ -97,22 +97,6 @@ public final class Obstacles {
                                                         .stream()))))
                 .distinct()
                 .limit(MOST)
-                .toList();
-    }
-
-    /** Without forwarding, the data path cannot look up routes. It was switched on when the interface was attached. */
-    public List<String> forwardingOff(List<String> attached, Set<Family> families) {
-        List<String> off = new ArrayList<>();
-        if (families.contains(Family.V4)) {
-            attached.stream().map(name -> "ipv4/conf/" + name + "/forwarding").forEach(off::add);
-        }
-        if (families.contains(Family.V6)) {
-            off.add("ipv6/conf/all/forwarding");
-        }
-        return off.stream()
-                .filter(name -> sysctls.apply(name).equals("0"))
-                .map(name -> "net/" + name)
-                .map(name -> "somebody has switched forwarding off: sysctl -w " + name + "=1")
                 .toList();
     }
 

@@ -2,8 +2,11 @@ package io.weir.libbpf;
 
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The properties of a network interface, in the network namespace of the calling thread (RTM_GETLINK).
@@ -105,6 +108,25 @@ public record NetworkLink(
             mac = mac << 8 | address[i] & 0xff;
         }
         return mac;
+    }
+
+    /** Whether its packets arrive by the other interface, as those of a VLAN, a macvlan, a bridge or a bond do. */
+    public boolean standsOn(NetworkLink other) {
+        return lower == other.index || other.master == index;
+    }
+
+    /** Those of some interfaces that are on top of this one, the uppermost last. */
+    public Set<NetworkLink> above(Collection<NetworkLink> all) {
+        Set<NetworkLink> above = new LinkedHashSet<>();
+        addAbove(all, above);
+        return above;
+    }
+
+    private void addAbove(Collection<NetworkLink> all, Set<NetworkLink> above) {
+        all.stream()
+                .filter(upper -> upper.standsOn(this))
+                .filter(above::add)
+                .forEach(upper -> upper.addAbove(all, above));
     }
 
     public boolean isKind(String name) {

@@ -4,6 +4,7 @@ import io.prometheus.client.Collector;
 import io.prometheus.client.exporter.common.TextFormat;
 import io.weir.api.ClusterStatus;
 import io.weir.engine.Snapshot;
+import io.weir.model.Outage;
 import io.weir.policy.VipRole;
 import io.weir.stats.DataPathCounts;
 import io.weir.stats.Latencies;
@@ -47,6 +48,7 @@ public final class Metrics {
     private final HelloMetrics hellos;
     private final ClusterMetrics cluster;
     private final Supplier<Map<String, Long>> refusedCalls;
+    private final Supplier<List<Outage.Ongoing>> outages;
 
     /**
      * @param snapshots supplies the engine's latest snapshot
@@ -55,6 +57,7 @@ public final class Metrics {
      * @param reloads the results of reloads
      * @param vips the VRRP roles of this node, by VRRP instance
      * @param refusedCalls the number of requests that the admin API refused because of their caller, by reason
+     * @param outages what is wrong at present
      * @param cluster supplies the status of the cluster
      * @param version the version of the program
      */
@@ -67,6 +70,7 @@ public final class Metrics {
             ReloadCounts reloads,
             Supplier<Map<String, VipRole>> vips,
             Supplier<Map<String, Long>> refusedCalls,
+            Supplier<List<Outage.Ongoing>> outages,
             Supplier<ClusterStatus> cluster,
             String version) {
         this.snapshots = snapshots;
@@ -77,6 +81,7 @@ public final class Metrics {
         this.hellos = new HelloMetrics(counts);
         this.cluster = new ClusterMetrics(cluster);
         this.refusedCalls = refusedCalls;
+        this.outages = outages;
     }
 
     /** All metrics as text. For one caller at a time; others wait. */
@@ -103,6 +108,7 @@ public final class Metrics {
         families.add(hellos.of(snapshot));
         families.addAll(cluster.all());
         families.add(refused());
+        families.add(OutageMetrics.of(outages.get()));
         return families;
     }
 

@@ -1,8 +1,10 @@
 package io.weir.metrics;
 
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 
 /** Counts the reloads of the configuration by result since the node was started. */
 public final class ReloadCounts {
@@ -29,7 +31,7 @@ public final class ReloadCounts {
     }
 
     private final Map<Result, Long> counts = new EnumMap<>(Result.class);
-    private boolean lastWasGood = true;
+    private Optional<String> failure = Optional.empty();
     private double lastGoodAt;
 
     /** @param startedAt when the node was started with its first configuration, in seconds of Unix time */
@@ -38,12 +40,23 @@ public final class ReloadCounts {
     }
 
     /** @param at when the reload ended, in seconds of Unix time */
-    public synchronized void add(Result result, double at) {
+    public synchronized void succeeded(Result result, double at) {
         counts.merge(result, 1L, Long::sum);
-        lastWasGood = result.isGood();
-        if (lastWasGood) {
-            lastGoodAt = at;
-        }
+        failure = Optional.empty();
+        lastGoodAt = at;
+    }
+
+    /** @param reasons at least one */
+    public synchronized void failed(Result result, List<String> reasons) {
+        counts.merge(result, 1L, Long::sum);
+        failure = Optional.of("the last reload failed, and what ran before goes on: "
+                + reasons.getFirst().lines().findFirst().orElse("")
+                + (reasons.size() > 1 ? " (and " + (reasons.size() - 1) + " more in the log)" : ""));
+    }
+
+    /** Why the last reload failed, in one line; empty if it did not. */
+    public synchronized Optional<String> failure() {
+        return failure;
     }
 
     synchronized long count(Result result) {
@@ -51,7 +64,7 @@ public final class ReloadCounts {
     }
 
     synchronized boolean wasLastGood() {
-        return lastWasGood;
+        return failure.isEmpty();
     }
 
     synchronized double lastGoodAt() {

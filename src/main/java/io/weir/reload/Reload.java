@@ -47,7 +47,7 @@ public final class Reload {
     /**
      * @param unresolved returns those of some host names that have no known address
      * @param clusters reads the files of the cluster settings again
-     * @param ended runs after each reload, before anybody learns its result; must neither throw nor wait
+     * @param ended runs after each reload, before anybody learns its result; must not throw
      */
     public Reload(
             Operations operations,
@@ -99,7 +99,7 @@ public final class Reload {
 
     private void done(String why, List<Change> changes) {
         Result result = changes.isEmpty() ? Result.UNCHANGED : Result.APPLIED;
-        count(result);
+        counts.succeeded(result, System.currentTimeMillis() / 1e3);
         ended.run();
         record.succeed(result, changes);
         LOG.info("reload ({}): {}", why, summary(changes));
@@ -107,15 +107,11 @@ public final class Reload {
     }
 
     private void refused(Result result, String why, List<String> reasons) {
-        count(result);
+        counts.failed(result, reasons);
         ended.run();
         record.fail(result, reasons);
         LOG.error("reload ({}): {}; what ran before goes on", why, result.word());
         reasons.forEach(line -> LOG.error("  {}", line));
-    }
-
-    private void count(Result result) {
-        counts.add(result, System.currentTimeMillis() / 1e3);
     }
 
     /** What a reload would change. Does not test whether the data path and the ports would accept it. */

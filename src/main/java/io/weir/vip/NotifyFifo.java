@@ -39,7 +39,7 @@ final class NotifyFifo implements AutoCloseable {
     private final Thread watcher;
     private final CountDownLatch closed = new CountDownLatch(1);
     private volatile @Nullable Opened opened;
-    private String lastProblem = "";
+    private volatile Optional<String> trouble = Optional.empty();
 
     /** @param inode of the FIFO when it was opened */
     private record Opened(FileChannel channel, Object inode) {}
@@ -56,7 +56,7 @@ final class NotifyFifo implements AutoCloseable {
     private void read() {
         while (!isClosed()) {
             try (FileChannel channel = open()) {
-                lastProblem = "";
+                trouble = Optional.empty();
                 LineSplitter splitter = new LineSplitter(lines);
                 ByteBuffer buffer = ByteBuffer.allocateDirect(4096);
                 while (channel.read(buffer.clear()) >= 0) {
@@ -65,7 +65,7 @@ final class NotifyFifo implements AutoCloseable {
             } catch (ClosedChannelException replaced) {
                 continue;
             } catch (IOException failed) {
-                logOnce(failed.getMessage());
+                note(failed);
             }
             if (closesMeanwhile()) {
                 return;
@@ -128,17 +128,18 @@ final class NotifyFifo implements AutoCloseable {
                     now.channel().close();
                 }
             } catch (IOException failed) {
-                logOnce(failed.getMessage());
+                note(failed);
             }
         }
     }
 
-    private synchronized void logOnce(@Nullable String why) {
-        String text = String.valueOf(why);
-        if (!text.equals(lastProblem)) {
-            lastProblem = text;
-            LOG.warn("cannot listen to keepalived at {}: {}", path, text);
-        }
+    private void note(IOException failed) {
+        trouble = Optional.of("cannot listen to keepalived at " + path + ": " + failed.getMessage());
+    }
+
+    /** Why the FIFO is not being read. */
+    Optional<String> trouble() {
+        return trouble;
     }
 
     private boolean isClosed() {

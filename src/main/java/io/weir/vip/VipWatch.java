@@ -19,7 +19,7 @@ public final class VipWatch implements AutoCloseable {
     private final VipRoles roles = new VipRoles();
     private final RoleRecord record;
     private final Listener listener;
-    private Optional<NotifyFifo> fifo = Optional.empty();
+    private volatile Optional<NotifyFifo> fifo = Optional.empty();
     private Optional<Path> path = Optional.empty();
 
     /** Gets each change of a role. */
@@ -54,6 +54,11 @@ public final class VipWatch implements AutoCloseable {
     /** The roles by VRRP instance; empty until keepalived reports one. */
     public Map<String, VipRole> roles() {
         return roles.all();
+    }
+
+    /** Why keepalived's reports do not arrive; empty if nothing is known against it. */
+    public Optional<String> trouble() {
+        return fifo.flatMap(NotifyFifo::trouble);
     }
 
     private void onLine(String line) {

@@ -20,6 +20,7 @@ import io.weir.model.Flow;
 import io.weir.model.Group;
 import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
+import io.weir.model.Outage;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
@@ -191,6 +192,8 @@ public final class Rig implements AutoCloseable {
         }
     }
 
+    volatile List<Outage.Ongoing> outages = List.of();
+
     ManagedNode node() {
         return new ManagedNode(
                 operations,
@@ -202,6 +205,7 @@ public final class Rig implements AutoCloseable {
                 Optional.of(new Reloading()),
                 () -> Map.of("clients", new VipRole.Master(0)),
                 () -> List.of("the firewall drops something: accept it"),
+                () -> outages,
                 caller -> isOwn.test(caller),
                 refused,
                 "1.2.3");

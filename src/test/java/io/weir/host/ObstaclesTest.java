@@ -7,7 +7,6 @@ import io.weir.host.Obstacles.Service;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
-import io.weir.model.IpAddress.Family;
 import io.weir.model.Listen;
 import io.weir.model.PortRange;
 import io.weir.model.Protocol;
@@ -117,12 +116,5 @@ class ObstaclesTest {
                 .isEmpty();
         List<Service> elsewhere = List.of(new Service(listen("192.0.2.80", Set.of(Protocol.TCP)), Set.of(REMOTE)));
         assertThat(host(ignoring).of(elsewhere, Map.of(), _ -> true)).isEmpty();
-    }
-
-    @Test
-    void forwarding_that_was_switched_off_is_named() throws IOException {
-        Map<String, String> off = Map.of("ipv4/conf/eth0/forwarding", "0", "ipv4/conf/eth1/forwarding", "1");
-        assertThat(host(off).forwardingOff(List.of("eth0", "eth1"), Set.of(Family.V4)))
-                .containsExactly("somebody has switched forwarding off: sysctl -w net/ipv4/conf/eth0/forwarding=1");
     }
 }

@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.io.StringWriter;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -48,6 +49,7 @@ class MetricsCollectorTest {
             new ReloadCounts(1_000.5),
             () -> Map.of("clients", new VipRole.Backup(0)),
             Map::of,
+            List::of,
             () -> cluster,
             "1.2.3");
     private final CollectorRegistry registry = new CollectorRegistry();

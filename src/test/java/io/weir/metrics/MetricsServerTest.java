@@ -48,6 +48,7 @@ class MetricsServerTest {
                 new ReloadCounts(0),
                 Map::of,
                 Map::of,
+                List::of,
                 Cluster.NONE::status,
                 "1");
         return MetricsServer.start(

@@ -8,6 +8,7 @@ import io.weir.api.ClusterStatus;
 import io.weir.engine.Snapshot;
 import io.weir.metrics.Metrics.Format;
 import io.weir.model.Endpoint;
+import io.weir.model.Outage;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Circuit;
 import io.weir.policy.HealthTrack.Status;
@@ -63,6 +64,7 @@ class MetricsTest {
             reloads,
             () -> Map.of("clients", new VipRole.Backup(0)),
             () -> Map.of("wrong_key", 3L, "foreign_address", 0L),
+            () -> List.of(new Outage.Ongoing(new Outage(Outage.Kind.PEER_DEAD, "lb-2", "dead"), Duration.ZERO)),
             () -> cluster,
             "1.2.3-\"x\\y\"");
 
@@ -93,6 +95,7 @@ class MetricsTest {
                         Map.entry("lb_info", "gauge"),
                         Map.entry("lb_xdp_mode", "gauge"),
                         Map.entry("lb_vip_role", "gauge"),
+                        Map.entry("lb_outages", "gauge"),
                         Map.entry("lb_config_reloads_total", "counter"),
                         Map.entry("lb_config_last_reload_successful", "gauge"),
                         Map.entry("lb_config_last_reload_success_timestamp_seconds", "gauge"),
@@ -121,6 +124,8 @@ class MetricsTest {
         assertThat(text.value("lb_xdp_mode", "interface", "eth0", "mode", "tc")).isEqualTo(1);
         assertThat(text.value("lb_xdp_mode", "interface", "eth0", "mode", "native"))
                 .isZero();
+        assertThat(text.value("lb_outages", "kind", "peer_dead")).isEqualTo(1);
+        assertThat(text.value("lb_outages", "kind", "vip_missing")).isEqualTo(0);
         assertThat(text.value("lb_vip_role", "instance", "clients", "role", "backup"))
                 .isEqualTo(1);
         assertThat(text.value("lb_vip_role", "instance", "clients", "role", "master"))
@@ -140,8 +145,8 @@ class MetricsTest {
         assertThat(read().value("lb_config_last_reload_success_timestamp_seconds"))
                 .isEqualTo(1_000.5);
 
-        reloads.add(ReloadCounts.Result.APPLIED, 2_000);
-        reloads.add(ReloadCounts.Result.REFUSED, 3_000);
+        reloads.succeeded(ReloadCounts.Result.APPLIED, 2_000);
+        reloads.failed(ReloadCounts.Result.REFUSED, List.of("a typo"));
 
         assertThat(read().value("lb_config_reloads_total", "result", "applied")).isEqualTo(1);
         assertThat(read().value("lb_config_reloads_total", "result", "refused")).isEqualTo(1);

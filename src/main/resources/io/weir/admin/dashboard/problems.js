@@ -10,6 +10,16 @@ const CAUSES = 3;
 const RANKS = { bad: 0, warn: 1, note: 2 };
 const MARKS = { bad: '✕', warn: '▲', note: '◌' };
 const NEARLY_FULL = 0.9;
+const OUTAGES = {
+  vip_missing: 'A VIP is missing',
+  forwarding_off: 'Forwarding is switched off',
+  traffic_on_backup: 'This backup carries traffic',
+  role_unknown: 'keepalived is not heard',
+  health_disputed: 'Nodes disagree about a target',
+  state_not_stored: 'Drains would not outlive a restart',
+  access_log_loss: 'The access log loses lines',
+  reload_failed: 'The last reload failed',
+};
 
 function* ofNode(seen) {
   const status = seen.status;
@@ -30,6 +40,15 @@ function* ofNode(seen) {
   }
   for (const name of seen.dns.filter((one) => one['last-error'])) {
     yield problem('warn', `name ${name.hostname}`, `${name.hostname} does not resolve`, name['last-error']);
+  }
+}
+
+/** Dead peers are left to ofCluster, which knows more of them. */
+function* ofOutages(seen) {
+  for (const outage of seen.status.outages.filter((one) => one.kind !== 'peer_dead')) {
+    const tone = outage['stops-traffic'] ? 'bad' : 'warn';
+    const title = OUTAGES[outage.kind] ?? outage.kind;
+    yield { ...problem(tone, `outage ${outage.kind} ${outage.subject}`, title, outage.message), since: outage['since-ms'] };
   }
 }
 
@@ -109,7 +128,7 @@ function problem(tone, key, title, why) {
 }
 
 function problemsOf(seen) {
-  return [...ofNode(seen), ...ofCluster(seen), ...ofGroups(seen), ...ofPackets(seen), ...ofTargets(seen)].sort(
+  return [...ofOutages(seen), ...ofNode(seen), ...ofCluster(seen), ...ofGroups(seen), ...ofPackets(seen), ...ofTargets(seen)].sort(
     (one, other) => RANKS[one.tone] - RANKS[other.tone],
   );
 }

@@ -1,0 +1,60 @@
+package io.weir;
+
+import io.weir.api.ClusterNode;
+import io.weir.api.ClusterStatus;
+import io.weir.host.Forwarding;
+import io.weir.host.HeldVips;
+import io.weir.host.HostAddresses;
+import io.weir.model.Outage;
+import io.weir.model.Outage.Kind;
+import io.weir.outage.BackupTraffic;
+import io.weir.outage.ForwardingOff;
+import io.weir.outage.MissingVips;
+import io.weir.outage.OutageWatch;
+import io.weir.stats.DataPathCounts;
+import io.weir.vip.VipWatch;
+import java.util.List;
+import java.util.Optional;
+
+/** Connects each kind of outage to the part of a load balancer that knows of it. */
+final class NodeOutages {
+
+    private NodeOutages() {}
+
+    static void connect(
+            OutageWatch watch, LoadBalancer node, VipWatch vips, DataPathCounts counts, ForwardingOff forwarding) {
+        MissingVips missing = new MissingVips(HeldVips::speaksVrrp);
+        BackupTraffic backup = new BackupTraffic(counts);
+        watch.add(Kind.VIP_MISSING, () -> missing.find(node.status(), vips.roles(), HostAddresses.read()))
+                .add(
+                        Kind.FORWARDING_OFF,
+                        () -> forwarding.find(node.status(), Forwarding.ofThisHost(), HostAddresses.read()))
+                .add(
+                        Kind.TRAFFIC_ON_BACKUP,
+                        () -> backup.find(
+                                node.status(), vips.roles(), HostAddresses.read(), System.currentTimeMillis()))
+                .addSingle(Kind.ROLE_UNKNOWN, vips::trouble)
+                .add(Kind.PEER_DEAD, () -> deadPeers(node.cluster().status()))
+                .addSingle(
+                        Kind.ACCESS_LOG_LOSS,
+                        () -> node.statistics()
+                                .accessLogLoss()
+                                .reason()
+                                .map(why -> "lines of the access log are being lost: " + why))
+                .addSingle(Kind.RELOAD_FAILED, node.reloads()::failure);
+    }
+
+    /** A peer that died before this node started was never a member here. It shows as a seed that does not answer. */
+    static List<Outage> deadPeers(ClusterStatus cluster) {
+        List<Outage> dead = cluster.nodes().stream()
+                .filter(peer -> peer.state() == ClusterNode.State.DEAD)
+                .map(peer -> new Outage(
+                        Kind.PEER_DEAD,
+                        peer.node().toString(),
+                        "the peer " + peer.node() + " at " + peer.address()
+                                + " is dead: start it, or open its port in the firewall"))
+                .toList();
+        Optional<String> alone = cluster.trouble().filter(_ -> cluster.nodes().size() <= 1);
+        return alone.map(why -> List.of(new Outage(Kind.PEER_DEAD, "", why))).orElse(dead);
+    }
+}

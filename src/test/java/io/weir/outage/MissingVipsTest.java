@@ -1,0 +1,87 @@
+package io.weir.outage;
+
+import static io.weir.outage.Hosts.ROUTED;
+import static io.weir.outage.Hosts.VIP;
+import static io.weir.outage.Hosts.host;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.engine.Snapshot;
+import io.weir.host.HostAddresses;
+import io.weir.model.IpAddress;
+import io.weir.model.Outage;
+import io.weir.policy.VipRole;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** Which VIPs a host misses, and which it does not. */
+class MissingVipsTest {
+
+    private static final Snapshot SINGLE = Hosts.node("");
+    private static final Snapshot PAIRED = Hosts.node(":vrrp-notify-fifo \"/run/weir/vrrp\"");
+    private static final VipRole MASTER = new VipRole.Master(1);
+    private static final VipRole BACKUP = new VipRole.Backup(2);
+
+    private boolean speaksVrrp;
+    private final MissingVips vips = new MissingVips(() -> speaksVrrp);
+
+    private List<String> look(Snapshot node, Map<String, VipRole> roles, HostAddresses host) {
+        return vips.find(node, roles, host).stream()
+                .map(outage -> outage.subject() + (outage.unready() ? " unready" : ""))
+                .toList();
+    }
+
+    @Test
+    void a_single_node_that_loses_a_VIP_is_unready_until_it_is_back() {
+        assertThat(look(SINGLE, Map.of(), host(VIP, ROUTED))).isEmpty();
+        assertThat(look(SINGLE, Map.of(), host())).containsExactly(VIP + " unready", ROUTED + " unready");
+        assertThat(vips.find(SINGLE, Map.of(), host(ROUTED)))
+                .map(Outage::text)
+                .singleElement()
+                .asString()
+                .endsWith("ip address add 192.0.2.10/32 dev eth0");
+        assertThat(look(SINGLE, Map.of(), host(VIP, ROUTED))).isEmpty();
+    }
+
+    @Test
+    void a_VIP_that_was_never_here_is_missed_only_on_a_link_and_leaves_the_node_ready() {
+        assertThat(look(SINGLE, Map.of(), host())).containsExactly(VIP);
+        assertThat(look(PAIRED, Map.of("clients", MASTER), host())).containsExactly(VIP);
+    }
+
+    @Test
+    void a_routed_VIP_may_leave_the_loopback_interface() {
+        HostAddresses host = host(VIP);
+        Set<IpAddress> all = Set.of(IpAddress.parse(VIP), IpAddress.parse(ROUTED), IpAddress.parse(Hosts.OWN));
+        look(SINGLE, Map.of(), new HostAddresses(all, host.ethernet(), host.networks()));
+        assertThat(look(SINGLE, Map.of(), host)).isEmpty();
+    }
+
+    @Test
+    void a_master_misses_what_it_had_until_its_role_changes() {
+        look(PAIRED, Map.of("clients", MASTER), host(VIP));
+        assertThat(look(PAIRED, Map.of("clients", MASTER), host())).containsExactly(VIP + " unready");
+        assertThat(look(PAIRED, Map.of("clients", BACKUP), host())).isEmpty();
+        assertThat(look(PAIRED, Map.of("clients", new VipRole.Master(3)), host()))
+                .containsExactly(VIP);
+    }
+
+    @Test
+    void a_master_of_some_instances_misses_only_the_VIPs_that_it_had() {
+        Map<String, VipRole> roles = Map.of("a", MASTER, "b", BACKUP);
+        assertThat(look(PAIRED, roles, host(ROUTED))).isEmpty();
+        assertThat(look(PAIRED, roles, host())).containsExactly(ROUTED + " unready");
+    }
+
+    @Test
+    void a_node_that_does_not_know_its_role_misses_nothing() {
+        assertThat(look(PAIRED, Map.of(), host())).isEmpty();
+        assertThat(look(Hosts.node(":cluster {:enabled true}"), Map.of(), host()))
+                .isEmpty();
+        speaksVrrp = true;
+        look(SINGLE, Map.of(), host(VIP));
+        speaksVrrp = false;
+        assertThat(look(SINGLE, Map.of(), host())).isEmpty();
+    }
+}
