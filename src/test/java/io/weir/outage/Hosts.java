@@ -35,8 +35,7 @@ final class Hosts {
                         {:name "%s" :listen {:interfaces ["eth0"] :address "%<s" :port 80}
                          :default-target {:ip "10.0.0.1" :port 80}}""".formatted(address))
                 .collect(Collectors.joining());
-        Desired desired = ConfigFile.parse("weir.edn", "{:proxies [" + proxies + "] :settings {" + settings + "}}")
-                .desired();
+        Desired desired = ConfigFile.parse("{:proxies [" + proxies + "] :settings {" + settings + "}}", "weir.edn");
         return new Snapshot(
                 1,
                 true,
@@ -49,7 +48,7 @@ final class Hosts {
                         new HookStatus("eth1", Set.of(Purpose.REPLY), 3, Optional.of(XdpMode.TC), "")),
                 IntStream.range(0, targets.length)
                         .boxed()
-                        .collect(Collectors.toMap(i -> i, i -> new Endpoint(IpAddress.parse(targets[i]), 80))),
+                        .collect(Collectors.toMap(i -> i, i -> Endpoint.of(targets[i], 80))),
                 Map.of(),
                 Snapshot.NONE.conditions(),
                 Optional.empty(),
