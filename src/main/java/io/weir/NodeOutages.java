@@ -51,7 +51,7 @@ final class NodeOutages {
                 .map(peer -> new Outage(
                         Kind.PEER_DEAD,
                         peer.node().toString(),
-                        "the peer " + peer.node() + " at " + peer.address()
+                        "the peer " + peer.name() + " at " + peer.address()
                                 + " is dead: start it, or open its port in the firewall"))
                 .toList();
         Optional<String> alone = cluster.trouble().filter(_ -> cluster.nodes().size() <= 1);

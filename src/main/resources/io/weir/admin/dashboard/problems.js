@@ -60,7 +60,8 @@ function* ofCluster(seen) {
     const title = isOut ? 'This node takes no part in the cluster' : 'This node is alone in the cluster';
     yield problem(isOut ? 'bad' : 'warn', 'cluster', title, cluster.trouble);
   }
-  for (const [name, node] of Object.entries(seen.nodes)) {
+  for (const node of Object.values(seen.nodes)) {
+    const name = node.name;
     const since = node['since-ms'];
     if (node.state === 'dead') yield { ...problem('warn', `node ${name}`, `${name} is dead`, `was at ${node.address}; what it carried goes on at its peers`), since };
     if (node.state === 'suspected') yield { ...problem('warn', `node ${name}`, `${name} does not answer`, `at ${node.address}`), since };
