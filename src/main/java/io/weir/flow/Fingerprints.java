@@ -1,12 +1,17 @@
 package io.weir.flow;
 
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * A set of flow fingerprints (8 to 27 bytes a flow) with the XOR and the count of each bucket. Sets with different
- * secrets cannot be compared.
+ * A set of flow fingerprints with the XOR and the count of each bucket. Sets with different secrets cannot be
+ * compared. A large set takes 11 to 22 bytes a flow outside the Java heap, until it shrinks or {@link #clear} is called.
  *
  * <p>{@link #begin} starts a generation: what is put from then on is marked, and {@link #sweep} removes what was not
  * put again.
@@ -22,7 +27,7 @@ final class Fingerprints {
      * Open addressing with linear probing; zero is a free slot. The lowest bit is the generation in which the entry was
      * put.
      */
-    private long[] slots = new long[SMALLEST];
+    private Slots slots = new Slots(SMALLEST);
 
     private int size;
     private long generation;
@@ -48,12 +53,12 @@ final class Fingerprints {
 
     /** Whether the set has this flow, with any target. */
     boolean contains(long fingerprint) {
-        return slots[slot(fingerprint)] != 0;
+        return slots.get(slot(fingerprint)) != 0;
     }
 
     /** Whether the set has this flow with this target and splice. */
     boolean containsAsIs(long fingerprint) {
-        return (slots[slot(fingerprint)] & ~GENERATION) == fingerprint;
+        return (slots.get(slot(fingerprint)) & ~GENERATION) == fingerprint;
     }
 
     /**
@@ -63,8 +68,8 @@ final class Fingerprints {
      */
     boolean put(long fingerprint) {
         int slot = slot(fingerprint);
-        long before = slots[slot] & ~GENERATION;
-        slots[slot] = fingerprint | generation;
+        long before = slots.get(slot) & ~GENERATION;
+        slots.set(slot, fingerprint | generation);
         if (before == fingerprint) {
             return false;
         }
@@ -82,7 +87,7 @@ final class Fingerprints {
     /** @return whether the set had it */
     boolean remove(long fingerprint) {
         int slot = slot(fingerprint);
-        if (slots[slot] == 0) {
+        if (slots.get(slot) == 0) {
             return false;
         }
         clear(slot);
@@ -93,7 +98,8 @@ final class Fingerprints {
     }
 
     void clear() {
-        slots = new long[SMALLEST];
+        slots.free();
+        slots = new Slots(SMALLEST);
         size = 0;
         Arrays.fill(counts, 0);
         Arrays.fill(sums, 0);
@@ -102,8 +108,8 @@ final class Fingerprints {
     /** Begins a generation. One that was not ended is discarded. */
     void begin() {
         for (int slot = 0; slot < slots.length; slot++) {
-            if (slots[slot] != 0) {
-                slots[slot] = slots[slot] & ~GENERATION | generation;
+            if (slots.get(slot) != 0) {
+                slots.set(slot, slots.get(slot) & ~GENERATION | generation);
             }
         }
         generation ^= GENERATION;
@@ -118,9 +124,9 @@ final class Fingerprints {
     int sweep(BitSet buckets) {
         int before = size;
         for (int slot = 0; slot < slots.length; slot++) {
-            while (slots[slot] != 0
-                    && (slots[slot] & GENERATION) != generation
-                    && buckets.get(Fingerprint.bucket(slots[slot]))) {
+            while (slots.get(slot) != 0
+                    && (slots.get(slot) & GENERATION) != generation
+                    && buckets.get(Fingerprint.bucket(slots.get(slot)))) {
                 clear(slot); // this may move another entry into the slot
             }
         }
@@ -152,7 +158,7 @@ final class Fingerprints {
     private int slot(long fingerprint) {
         int mask = slots.length - 1;
         int slot = Fingerprint.spread(fingerprint) & mask;
-        while (slots[slot] != 0 && !Fingerprint.same(slots[slot], fingerprint)) {
+        while (slots.get(slot) != 0 && !Fingerprint.same(slots.get(slot), fingerprint)) {
             slot = slot + 1 & mask;
         }
         return slot;
@@ -160,29 +166,59 @@ final class Fingerprints {
 
     /** Frees a slot and moves up the entries behind it that a search would no longer find. */
     private void clear(int slot) {
-        long gone = slots[slot] & ~GENERATION;
+        long gone = slots.get(slot) & ~GENERATION;
         size--;
         counts[Fingerprint.bucket(gone)]--;
         sums[Fingerprint.bucket(gone)] ^= gone;
         int mask = slots.length - 1;
         int free = slot;
-        for (int next = free + 1 & mask; slots[next] != 0; next = next + 1 & mask) {
-            int home = Fingerprint.spread(slots[next]) & mask;
+        for (int next = free + 1 & mask; slots.get(next) != 0; next = next + 1 & mask) {
+            int home = Fingerprint.spread(slots.get(next)) & mask;
             if ((next - home & mask) >= (next - free & mask)) {
-                slots[free] = slots[next];
+                slots.set(free, slots.get(next));
                 free = next;
             }
         }
-        slots[free] = 0;
+        slots.set(free, 0);
     }
 
     private void resize(int length) {
-        long[] old = slots;
-        slots = new long[length];
-        for (long entry : old) {
+        Slots old = slots;
+        slots = new Slots(length);
+        for (int slot = 0; slot < old.length; slot++) {
+            long entry = old.get(slot);
             if (entry != 0) {
-                slots[slot(entry)] = entry;
+                slots.set(slot(entry), entry);
             }
+        }
+        old.free();
+    }
+
+    /** An array of longs. Only a small one is on the heap, so that the heap need not grow with the connections. */
+    private static final class Slots {
+        private static final int MOST_ON_HEAP = 1 << 15;
+
+        final int length;
+        private final Optional<Arena> arena;
+        private final MemorySegment memory;
+
+        Slots(int length) {
+            this.length = length;
+            this.arena = length > MOST_ON_HEAP ? Optional.of(Arena.ofShared()) : Optional.empty();
+            this.memory = arena.map(outside -> outside.allocate(JAVA_LONG, length))
+                    .orElseGet(() -> MemorySegment.ofArray(new long[length]));
+        }
+
+        long get(int slot) {
+            return memory.getAtIndex(JAVA_LONG, slot);
+        }
+
+        void set(int slot, long entry) {
+            memory.setAtIndex(JAVA_LONG, slot, entry);
+        }
+
+        void free() {
+            arena.ifPresent(Arena::close);
         }
     }
 }
