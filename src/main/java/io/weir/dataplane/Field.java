@@ -19,11 +19,7 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
     private static final ValueLayout.OfShort SHORT = ValueLayout.JAVA_SHORT_UNALIGNED;
     private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED;
     private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED;
-
-    // Created once, because the first access through a layout is slow.
-    private static final ValueLayout.OfShort BIG_SHORT = SHORT.withOrder(ByteOrder.BIG_ENDIAN);
-    private static final ValueLayout.OfInt BIG_INT = INT.withOrder(ByteOrder.BIG_ENDIAN);
-    private static final ValueLayout.OfLong BIG_LONG = LONG.withOrder(ByteOrder.BIG_ENDIAN);
+    private static final boolean LITTLE_ENDIAN = ByteOrder.nativeOrder() == ByteOrder.LITTLE_ENDIAN;
 
     static Field of(Btf.Field compiled) {
         return new Field(compiled.name(), compiled.offset(), compiled.size(), compiled.count(), compiled.bigEndian());
@@ -45,9 +41,9 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
         long at = place(index);
         return switch (width) {
             case 1 -> struct.get(ValueLayout.JAVA_BYTE, at) & 0xffL;
-            case 2 -> struct.get(bigEndian ? BIG_SHORT : SHORT, at) & 0xffffL;
-            case 4 -> struct.get(bigEndian ? BIG_INT : INT, at) & 0xffffffffL;
-            case 8 -> struct.get(bigEndian ? BIG_LONG : LONG, at);
+            case 2 -> ordered(struct.get(SHORT, at) & 0xffffL);
+            case 4 -> ordered(struct.get(INT, at) & 0xffffffffL);
+            case 8 -> ordered(struct.get(LONG, at));
             default -> throw new IllegalStateException(name + " is no number");
         };
     }
@@ -60,11 +56,16 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
         long at = place(index);
         switch (width) {
             case 1 -> struct.set(ValueLayout.JAVA_BYTE, at, (byte) value);
-            case 2 -> struct.set(bigEndian ? BIG_SHORT : SHORT, at, (short) value);
-            case 4 -> struct.set(bigEndian ? BIG_INT : INT, at, (int) value);
-            case 8 -> struct.set(bigEndian ? BIG_LONG : LONG, at, value);
+            case 2 -> struct.set(SHORT, at, (short) ordered(value));
+            case 4 -> struct.set(INT, at, (int) ordered(value));
+            case 8 -> struct.set(LONG, at, ordered(value));
             default -> throw new IllegalStateException(name + " is no number");
         }
+    }
+
+    /** Swaps the bytes here and not by a second layout, because an access is compiled inline only if its layout is a constant. */
+    private long ordered(long value) {
+        return bigEndian && LITTLE_ENDIAN ? Long.reverseBytes(value) >>> (Long.SIZE - Byte.SIZE * width) : value;
     }
 
     /** The memory of one element. */

@@ -24,14 +24,16 @@ final class FlowLookup {
         this.table = maps.apply(MapShape.FLOWS);
         this.key = arena.allocate(ValueLayout.JAVA_INT);
         this.bucket = FlowAbi.FlowBucket.LAYOUT.allocate(arena);
-        try (SettingsTable settings = new SettingsTable(maps.apply(MapShape.SETTINGS))) {
-            this.places = settings.places();
-        }
+        MemorySegment settings = maps.apply(MapShape.SETTINGS).element(arena);
+        this.places =
+                new FlowPlaces(NodeAbi.Settings.BUCKETS.getInt(settings), NodeAbi.Settings.TABLE_KEY.get(settings));
     }
 
     /** The first wanted record between a client and a VIP. It is valid until the next call. */
     Optional<StoredFlow> find(Flow.Peer client, Flow.Peer vip, Protocol protocol, Predicate<StoredFlow> wanted) {
-        Predicate<StoredFlow> matches = stored -> stored.protocol() == protocol.number()
+        // The port comes first, because it rules out the bucket's other records without making an object.
+        Predicate<StoredFlow> matches = stored -> stored.clientPort() == client.port()
+                && stored.protocol() == protocol.number()
                 && stored.client().equals(client)
                 && stored.vip().equals(vip)
                 && wanted.test(stored);

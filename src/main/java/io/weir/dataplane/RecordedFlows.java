@@ -80,9 +80,13 @@ final class RecordedFlows implements EarlierFlows {
 
     @Override
     public boolean has(Flow.Peer client, Flow.Peer vip, int protocol) {
-        try (SettingsTable settings = new SettingsTable(map(MapShape.SETTINGS))) {
-            return FlowTable.ofRecordsAlone(this::map, settings.jiffies())
-                    .find(client, vip, Protocol.ofNumber(protocol))
+        try (Arena arena = Arena.ofConfined()) {
+            return new FlowLookup(this::map, arena)
+                    .find(
+                            client,
+                            vip,
+                            Protocol.ofNumber(protocol),
+                            stored -> stored.state().isConfirmed())
                     .isPresent();
         }
     }

@@ -159,8 +159,9 @@ public final class ShadowTable implements Shadows, AutoCloseable {
 
     @Override
     public long capacity() {
-        try (SettingsTable settings = new SettingsTable(objects.map(MapShape.SETTINGS))) {
-            return settings.full();
+        // Not through SettingsTable: mapping and unmapping its memory takes fifty times as long.
+        try (Arena arena = Arena.ofConfined()) {
+            return NodeAbi.Settings.FULL.get(objects.map(MapShape.SETTINGS).element(arena));
         }
     }
 

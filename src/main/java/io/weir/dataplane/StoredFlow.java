@@ -3,6 +3,7 @@ package io.weir.dataplane;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.util.Optional;
 import java.util.function.Predicate;
 
@@ -13,7 +14,7 @@ final class StoredFlow {
     static final int WAY_BITS = 5;
 
     private MemorySegment flow = MemorySegment.NULL;
-    private MemorySegment addresses = MemorySegment.NULL;
+    private MemorySegment bucket = MemorySegment.NULL;
     private int place;
 
     /**
@@ -23,11 +24,13 @@ final class StoredFlow {
      * @return whether to go on
      */
     boolean each(int bucketIndex, MemorySegment bucket, Predicate<StoredFlow> visitor) {
-        int ways = FlowAbi.FlowBucket.FLOWS.count();
-        for (int way = 0; way < ways; way++) {
-            flow = FlowAbi.FlowBucket.FLOWS.slice(bucket, way);
-            if (FlowAbi.Flow.STATE.get(flow) != 0) { // nobody's, or the second line of an IPv6 flow
-                addresses = FlowAbi.FlowBucket.FLOWS.slice(bucket, way | 1);
+        Field ways = FlowAbi.FlowBucket.FLOWS;
+        this.bucket = bucket;
+        // Most ways are free, so their state is read without a slice.
+        long state = (long) ways.offset() + FlowAbi.Flow.STATE.offset();
+        for (int way = 0; way < ways.count(); way++, state += ways.width()) {
+            if (bucket.get(ValueLayout.JAVA_BYTE, state) != 0) { // nobody's, or the second line of an IPv6 flow
+                flow = ways.slice(bucket, way);
                 place = bucketIndex << WAY_BITS | way;
                 if (!visitor.test(this)) {
                     return false;
@@ -42,8 +45,11 @@ final class StoredFlow {
     }
 
     Flow.Peer client() {
-        return new Flow.Peer(
-                address(FlowAbi.Flow.CLIENT, FlowAbi.FlowAddresses.CLIENT), FlowAbi.Flow.CLIENT_PORT.getInt(flow));
+        return new Flow.Peer(address(FlowAbi.Flow.CLIENT, FlowAbi.FlowAddresses.CLIENT), clientPort());
+    }
+
+    int clientPort() {
+        return FlowAbi.Flow.CLIENT_PORT.getInt(flow);
     }
 
     Flow.Peer vip() {
@@ -56,9 +62,11 @@ final class StoredFlow {
     }
 
     private IpAddress address(Field word, Field whole) {
-        return family() == IpAddress.Family.V4
-                ? new IpAddress(IpAddress.Family.V4, 0, word.get(flow))
-                : Addresses.read(addresses, whole, IpAddress.Family.V6);
+        if (family() == IpAddress.Family.V4) {
+            return new IpAddress(IpAddress.Family.V4, 0, word.get(flow));
+        }
+        int way = place & ((1 << WAY_BITS) - 1);
+        return Addresses.read(FlowAbi.FlowBucket.FLOWS.slice(bucket, way | 1), whole, IpAddress.Family.V6);
     }
 
     /** The number of its protocol. */
