@@ -1,7 +1,6 @@
 package io.weir.flow;
 
 import io.weir.model.NodeId;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -226,13 +225,14 @@ final class FlowExchange {
         sync = Optional.empty();
     }
 
+    /** A walk that sends to nobody gives way, so that a joining peer does not wait for its end. */
     private void sync(long now) {
-        if (sync.isEmpty() && now - syncEnded >= SYNC_PAUSE_NANOS && !outgoing.isEmpty()) {
-            List<OutgoingStream> peers = new ArrayList<>();
-            outgoing.values().stream()
+        if (sync.map(TableSync::isUnheard).orElse(true) && now - syncEnded >= SYNC_PAUSE_NANOS && !outgoing.isEmpty()) {
+            List<OutgoingStream> peers = outgoing.values().stream()
                     .filter(peer -> !peer.requestedBuckets().isEmpty())
-                    .forEach(peers::add);
-            if (!peers.isEmpty() || now - syncEnded >= VERIFY_NANOS) {
+                    .toList();
+            if (!peers.isEmpty() || sync.isEmpty() && now - syncEnded >= VERIFY_NANOS) {
+                stopSync();
                 sync = Optional.of(TableSync.begin(own, carried, peers, now));
             }
         }
@@ -254,6 +254,20 @@ final class FlowExchange {
     /** Whether this node knows all flows of all linked peers. */
     boolean isInSync() {
         return links.keySet().stream().allMatch(peer -> incoming(peer).isInSync());
+    }
+
+    /** See {@link ReplicationThread#progress}. */
+    long progress() {
+        return incoming.values().stream()
+                .mapToLong(peer -> peer.counts().progress)
+                .sum();
+    }
+
+    /** Frees the memory outside the heap. The shadows stay. */
+    void close() {
+        stopSync();
+        carried.clear();
+        incoming.values().forEach(peer -> peer.dead(clock));
     }
 
     /**

@@ -31,6 +31,9 @@ final class IncomingStream {
     private static final long ASK_AGAIN_NANOS = Duration.ofSeconds(10).toNanos();
     private static final long RESTART_RETRY_NANOS = Duration.ofSeconds(1).toNanos();
 
+    /** A peer that has begun to send all of its flows more often than this is not getting anywhere. */
+    static final int ATTEMPTS = 5;
+
     private final NodeId owner;
     private final FlowOwners owners;
     private final ReplicatedFlows flows;
@@ -51,6 +54,10 @@ final class IncomingStream {
         long bytes;
         long repairs;
         long restarts;
+        long attempts;
+
+        /** Frames of the first {@link #ATTEMPTS} to send all flows. */
+        long progress;
     }
 
     IncomingStream(NodeId owner, Shadows shadows, FlowOwners owners, Consumer<FlowFrame.Answer> answers, long now) {
@@ -136,6 +143,9 @@ final class IncomingStream {
             return;
         }
         applied++;
+        if (state == State.SYNCING && counts.attempts <= ATTEMPTS) {
+            counts.progress++;
+        }
         long late = delay.of(frame.head().millis(), now / 1_000_000);
         switch (frame) {
             case FlowFrame.Begin begin -> onBegin(begin.buckets());
@@ -186,6 +196,7 @@ final class IncomingStream {
 
     private void onBegin(BitSet buckets) {
         state = state == State.HELLO_RECEIVED ? State.SYNCING : State.REPAIRING;
+        counts.attempts += state == State.SYNCING ? 1 : 0;
         flows.onBegin(buckets);
     }
 

@@ -49,6 +49,9 @@ final class ReplicatedFlows {
     /** The owner may be larger than this node: up to so many times. */
     private static final int LARGER = 2;
 
+    /** Shadows that change their owner are collected up to this number, because there may be millions. */
+    private static final int HAND_OVER_BATCH = 1024;
+
     private final NodeId owner;
     private final Shadows shadows;
     private final FlowOwners owners;
@@ -138,8 +141,9 @@ final class ReplicatedFlows {
             shadows.noteTable(owner, table);
         }
         if (flows.secret() != hello.secret()) {
+            flows.clear();
             flows = new Fingerprints(hello.secret());
-            hasOldShadows = true;
+            hasOldShadows = shadows.count(owner) > 0;
         }
         requests = new BucketRequests();
         overfull = false;
@@ -229,7 +233,13 @@ final class ReplicatedFlows {
             }
             Optional<NodeId> other = owners.otherOwner(owner, flow);
             other.ifPresentOrElse(
-                    peer -> others.computeIfAbsent(peer, _ -> new ArrayList<>()).add(flow),
+                    peer -> {
+                        List<FlowRecord> batch = others.computeIfAbsent(peer, _ -> new ArrayList<>());
+                        batch.add(flow);
+                        if (batch.size() == HAND_OVER_BATCH) {
+                            shadows.handOver(owner, peer, others.remove(peer));
+                        }
+                    },
                     // a peer that reported an earlier connection of the same port was ignored
                     () -> owners.requestFromOthers(owner, flow));
             return other.isEmpty();
@@ -254,6 +264,7 @@ final class ReplicatedFlows {
 
     /** @param late delay of the frame in milliseconds */
     void apply(List<Change> changes, long late, long now) {
+        long most = most();
         // Only the last change of each flow matters.
         Map<Long, Change> last = new LinkedHashMap<>(changes.size() * 2);
         for (Change change : changes) {
@@ -267,7 +278,7 @@ final class ReplicatedFlows {
                 closed.add(change.flow());
                 continue;
             }
-            if (!remember(change.flow())) {
+            if (!remember(change.flow(), most)) {
                 counts.refused++;
                 continue;
             }
@@ -287,9 +298,9 @@ final class ReplicatedFlows {
     }
 
     /** @return whether there was room for it */
-    private boolean remember(FlowRecord flow) {
+    private boolean remember(FlowRecord flow, long most) {
         long fingerprint = flows.of(flow);
-        if (flows.size() >= most() && !flows.contains(fingerprint)) {
+        if (flows.size() >= most && !flows.contains(fingerprint)) {
             overfull = true;
             return false;
         }

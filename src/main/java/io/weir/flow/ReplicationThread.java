@@ -46,6 +46,7 @@ public final class ReplicationThread implements Replication, AutoCloseable {
     private volatile boolean overflowed;
     private volatile boolean closed;
     private volatile ReplicationStatus status = ReplicationStatus.NONE;
+    private volatile long progress;
     private long published;
     private long lastWarning;
 
@@ -70,6 +71,14 @@ public final class ReplicationThread implements Replication, AutoCloseable {
     /** The status of at most 200 ms ago. */
     public ReplicationStatus status() {
         return status;
+    }
+
+    /**
+     * A number that rises while peers send all of their flows, as they do to a node that joins. Changes and digests of
+     * a peer that has sent all do not count, nor does a peer that keeps starting over.
+     */
+    public long progress() {
+        return progress;
     }
 
     @Override
@@ -163,6 +172,7 @@ public final class ReplicationThread implements Replication, AutoCloseable {
                 recover(failed);
             }
         }
+        exchange.close();
     }
 
     private void turn() {
@@ -194,6 +204,7 @@ public final class ReplicationThread implements Replication, AutoCloseable {
         exchange.tick(now);
         if (changed || now - published >= PUBLISH_NANOS) {
             published = now;
+            progress = exchange.progress();
             status = exchange.status(now);
         }
     }

@@ -33,7 +33,8 @@ public interface Shadows {
     void handOver(NodeId from, NodeId to, List<FlowRecord> flows);
 
     /**
-     * Removes the shadows of this owner that match. Walks over all shadows.
+     * Removes the shadows of this owner that match. Walks over all shadows; {@code gone} may {@link #handOver} those
+     * that it has seen.
      *
      * @return number of removed shadows
      */

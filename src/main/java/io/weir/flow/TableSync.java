@@ -59,6 +59,11 @@ final class TableSync implements AutoCloseable {
         return more;
     }
 
+    /** Whether the walk sends to nobody, and only corrects the index. */
+    boolean isUnheard() {
+        return peers.isEmpty();
+    }
+
     /** Whether all peers have room for the next slice. */
     boolean canStep() {
         return peers.stream().allMatch(peer -> !peer.isSyncing() || peer.hasRoom());
