@@ -22,7 +22,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** The connections in the flow table. Each answer walks the whole table, so only one request is handled at a time. */
+/** The connections in the flow table. An answer may walk the whole table, so only one request is handled at a time. */
 final class ConnectionRoutes {
 
     private static final int PAGE = 100;

@@ -6,7 +6,10 @@ import io.weir.stats.Connections.Totals;
 import io.weir.stats.Cursor;
 import java.util.Optional;
 
-/** The connections in the flow table. Each call walks the whole table, which takes time if it is large. */
+/**
+ * The connections in the flow table. A call walks the whole table, which takes time if it is large. Only the pages of a list share
+ * their walks, as long as each is asked for within 30 s of the one before.
+ */
 public interface Connections {
 
     /** The number of all connections. */

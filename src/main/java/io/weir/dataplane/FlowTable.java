@@ -4,6 +4,7 @@ import io.weir.libbpf.BpfMap;
 import io.weir.libbpf.MapSlices;
 import io.weir.model.Flow;
 import io.weir.model.Protocol;
+import io.weir.stats.Cursor;
 import io.weir.stats.TrackedFlows.TrackedFlow;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -97,11 +98,25 @@ final class FlowTable {
 
     /** This node's flow between a client and a VIP. */
     Optional<TrackedFlow> find(Flow.Peer client, Flow.Peer vip, Protocol protocol) {
+        return find(List.of(new Cursor(client, vip, protocol))).stream().findFirst();
+    }
+
+    /** This node's flows at these positions, in their order. */
+    List<TrackedFlow> find(List<Cursor> positions) {
+        List<TrackedFlow> found = new ArrayList<>();
         try (Reader reader = reader()) {
-            return new FlowLookup(maps, reader.arena)
-                    .find(client, vip, protocol, stored -> stored.state().isConfirmed())
-                    .flatMap(reader::read);
+            FlowLookup lookup = new FlowLookup(maps, reader.arena);
+            for (Cursor at : positions) {
+                lookup.find(
+                                at.client(),
+                                at.vip(),
+                                at.protocol(),
+                                stored -> stored.state().isConfirmed())
+                        .flatMap(reader::read)
+                        .ifPresent(found::add);
+            }
         }
+        return found;
     }
 
     /** Turns records into flows. */

@@ -14,11 +14,10 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 
 /**
- * The connections in the flow table. Each call walks the table once and keeps no more than one page in memory. Silent ones are not
- * shown or counted, as they count nowhere else; they end with the others.
+ * The connections in the flow table. Silent ones are not shown or counted, as they count nowhere else; they end
+ * with the others.
  */
 public final class TrackedConnections implements Connections {
 
@@ -27,10 +26,12 @@ public final class TrackedConnections implements Connections {
 
     private final TrackedFlows flows;
     private final IndexLookup names;
+    private final ConnectionPages pages;
 
     public TrackedConnections(TrackedFlows flows, IndexLookup names) {
         this.flows = flows;
         this.names = names;
+        this.pages = new ConnectionPages(flows, names);
     }
 
     @Override
@@ -38,25 +39,7 @@ public final class TrackedConnections implements Connections {
         if (limit < 1) {
             throw new IllegalArgumentException("a page of " + limit + " connections: ask for 1 or more");
         }
-        TreeMap<Cursor, Entry> smallest = new TreeMap<>();
-        each(filter, (entry, silent) -> {
-            Cursor place = Cursor.of(entry.flow());
-            if (silent || after.isPresent() && place.compareTo(after.get()) <= 0) {
-                return;
-            }
-            // Keep one more than asked for, to see whether there is a next page.
-            if (smallest.size() <= limit || place.compareTo(smallest.lastKey()) < 0) {
-                smallest.put(place, entry);
-                if (smallest.size() > limit + 1) {
-                    smallest.pollLastEntry();
-                }
-            }
-        });
-        if (smallest.size() <= limit) {
-            return new Page(List.copyOf(smallest.values()), Optional.empty());
-        }
-        smallest.pollLastEntry();
-        return new Page(List.copyOf(smallest.values()), Optional.of(smallest.lastKey()));
+        return pages.page(filter, after, limit);
     }
 
     @Override

@@ -3,7 +3,6 @@ package io.weir.stats;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
-import java.util.Comparator;
 import java.util.Locale;
 
 /**
@@ -11,13 +10,6 @@ import java.util.Locale;
  * stay the same when others start or end before it.
  */
 public record Cursor(Flow.Peer client, Flow.Peer vip, Protocol protocol) implements Comparable<Cursor> {
-
-    private static final Comparator<Flow.Peer> PEERS =
-            Comparator.comparing(Flow.Peer::address).thenComparingInt(Flow.Peer::port);
-
-    private static final Comparator<Cursor> ORDER = Comparator.comparing(Cursor::client, PEERS)
-            .thenComparing(Cursor::vip, PEERS)
-            .thenComparing(Cursor::protocol);
 
     public static Cursor of(Flow flow) {
         return new Cursor(flow.client(), flow.vip(), flow.protocol());
@@ -58,7 +50,14 @@ public record Cursor(Flow.Peer client, Flow.Peer vip, Protocol protocol) impleme
 
     @Override
     public int compareTo(Cursor other) {
-        return ORDER.compare(this, other);
+        int byClient = compare(client, other.client);
+        int byVip = byClient != 0 ? byClient : compare(vip, other.vip);
+        return byVip != 0 ? byVip : protocol.compareTo(other.protocol);
+    }
+
+    private static int compare(Flow.Peer one, Flow.Peer other) {
+        int byAddress = one.address().compareTo(other.address());
+        return byAddress != 0 ? byAddress : Integer.compare(one.port(), other.port());
     }
 
     /** The text form, as in {@code 192.0.2.9:40000,192.0.2.80:80,tcp}. */

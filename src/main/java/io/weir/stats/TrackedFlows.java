@@ -1,7 +1,9 @@
 package io.weir.stats;
 
 import io.weir.model.Flow;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /** Port: reads and ends the established flows in the data path's table. For several threads. */
@@ -28,6 +30,19 @@ public interface TrackedFlows {
      * @param visitor returns whether to continue
      */
     void walk(Predicate<TrackedFlow> visitor);
+
+    /** The flows at these positions that still exist, in any order. A table that can look them up does that instead of this walk. */
+    default List<TrackedFlow> find(List<Cursor> positions) {
+        Set<Cursor> wanted = Set.copyOf(positions);
+        List<TrackedFlow> found = new ArrayList<>();
+        walk(tracked -> {
+            if (wanted.contains(Cursor.of(tracked.flow()))) {
+                found.add(tracked);
+            }
+            return true;
+        });
+        return found;
+    }
 
     /**
      * Removes flows from the table and returns when this is done. The data path then treats their next packets as
