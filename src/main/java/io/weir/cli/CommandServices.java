@@ -87,6 +87,11 @@ public interface CommandServices {
     /** The status of a pinned data path. */
     StatusView status(Path pinPath);
 
+    /** Visits the connections of the pinned flow table until the visitor returns false. */
+    default void connections(Path pinPath, Predicate<Flow> visitor) {
+        connections(pinPath, visitor.negate(), 1);
+    }
+
     /** Connections from the pinned flow table: at most {@code limit} that match. */
     List<Flow> connections(Path pinPath, Predicate<Flow> wanted, int limit);
 

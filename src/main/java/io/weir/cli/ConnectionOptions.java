@@ -9,7 +9,9 @@ import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -46,27 +48,32 @@ final class ConnectionOptions {
         return query;
     }
 
-    /** Whether a flow of the pinned table matches. That table does not know the names of proxies. */
-    boolean matches(Flow flow) {
-        return target().filter(wanted -> !isAt(flow.target(), wanted)).isEmpty()
-                && client().filter(wanted -> !wanted.contains(flow.client().address()))
-                        .isEmpty()
-                && protocol().filter(wanted -> wanted != flow.protocol()).isEmpty()
-                && state().filter(wanted -> wanted != flow.state()).isEmpty();
-    }
-
-    /** Compares without the zone, because the flow table does not store it. */
-    private static boolean isAt(Flow.Peer peer, Endpoint endpoint) {
-        return peer.address().equals(endpoint.address()) && (!endpoint.hasPort() || peer.port() == endpoint.port());
-    }
-
-    /** @throws CommandFailure if an option needs data that the pinned table does not have */
-    void requirePinned() {
+    /**
+     * Selects flows of the pinned table.
+     *
+     * @throws CommandFailure with a proxy, because that table does not know their names
+     */
+    Predicate<Flow> ofPinned() {
         if (proxy != null) {
             throw new CommandFailure(
                     ExitCode.UNREACHABLE,
                     "only a node knows connections by their proxy: start it, or ask for a --target instead");
         }
+        Predicate<Flow> all = matching(target(), (wanted, flow) -> isAt(flow.target(), wanted));
+        return all.and(matching(
+                        client(),
+                        (wanted, flow) -> wanted.contains(flow.client().address())))
+                .and(matching(protocol(), (wanted, flow) -> wanted == flow.protocol()))
+                .and(matching(state(), (wanted, flow) -> wanted == flow.state()));
+    }
+
+    private static <T> Predicate<Flow> matching(Optional<T> option, BiPredicate<T, Flow> matches) {
+        return flow -> option.isEmpty() || matches.test(option.get(), flow);
+    }
+
+    /** Compares without the zone, because the flow table does not store it. */
+    private static boolean isAt(Flow.Peer peer, Endpoint endpoint) {
+        return peer.address().equals(endpoint.address()) && (!endpoint.hasPort() || peer.port() == endpoint.port());
     }
 
     private Optional<Endpoint> target() {

@@ -1,14 +1,16 @@
 package io.weir.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.weir.model.Flow;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * Connections as JSON rows, with the field names of the admin API. They come from a node or from the pinned flow table.
@@ -20,23 +22,41 @@ final class ConnectionRows {
 
     private ConnectionRows() {}
 
-    /** @param query the criteria for the connections */
-    static ArrayNode of(NodeClient node, Map<String, Optional<String>> query, int limit) {
-        ArrayNode rows = JsonNodeFactory.instance.arrayNode();
+    /**
+     * Prints the connections of a node.
+     *
+     * @param query the criteria for the connections
+     */
+    static void print(NodeClient node, Map<String, Optional<String>> query, int limit, ConnectionPrinter printer) {
         Map<String, Optional<String>> page = new LinkedHashMap<>(query);
+        boolean wanted;
         do {
-            page.put("limit", Optional.of(Integer.toString(Math.min(PAGE_SIZE, limit - rows.size()))));
+            page.put("limit", Optional.of(Long.toString(Math.min(PAGE_SIZE, limit - printer.printed()))));
             JsonNode answer = node.get(NodeClient.path("connections", page));
-            answer.path("connections").forEach(rows::add);
+            wanted = printer.print(answer.path("connections").valueStream().toList());
             page.put("after", Optional.ofNullable(answer.path("next").textValue()));
-        } while (rows.size() < limit && page.get("after").isPresent());
-        return rows;
+        } while (wanted && printer.printed() < limit && page.get("after").isPresent());
     }
 
-    static ArrayNode of(List<Flow> flows) {
-        ArrayNode rows = JsonNodeFactory.instance.arrayNode();
-        flows.forEach(flow -> rows.add(of(flow)));
-        return rows;
+    /**
+     * Prints the connections of a pinned flow table.
+     *
+     * @param table visits its flows until the visitor returns false
+     */
+    static void print(Consumer<Predicate<Flow>> table, Predicate<Flow> wanted, int limit, ConnectionPrinter printer) {
+        List<JsonNode> page = new ArrayList<>();
+        table.accept(flow -> {
+            if (wanted.test(flow)) {
+                page.add(of(flow));
+            }
+            boolean more = printer.printed() + page.size() < limit;
+            if (page.size() == PAGE_SIZE) {
+                more &= printer.print(page);
+                page.clear();
+            }
+            return more;
+        });
+        printer.print(page);
     }
 
     private static ObjectNode of(Flow flow) {
@@ -63,43 +83,5 @@ final class ConnectionRows {
                                 .putNull("packets-reverse")
                                 .putNull("bytes-reverse"));
         return row;
-    }
-
-    /**
-     * A table of the rows. It shows the proxy if a node returned them, else the VIP. It shows bytes if they are
-     * counted, and SNI routes if any hello was read.
-     */
-    static Table table(ArrayNode rows) {
-        boolean named = rows.valueStream().anyMatch(row -> row.path("proxy").isTextual());
-        boolean counted =
-                rows.valueStream().anyMatch(row -> row.path("bytes-forward").isNumber());
-        boolean read = rows.valueStream().anyMatch(row -> row.path("hello-read").asBoolean());
-        Table table = new Table(
-                "PROTO",
-                "CLIENT",
-                named ? "PROXY" : "VIP",
-                "TARGET",
-                "STATE",
-                "AGE s",
-                "IDLE s",
-                counted ? "TO" : "",
-                counted ? "FROM" : "",
-                read ? "SNI ROUTE" : "");
-        rows.forEach(row -> table.row(
-                row.path("protocol").asText(),
-                row.path("client").asText(),
-                row.path(named ? "proxy" : "vip").asText("-"),
-                row.path("target").asText("-"),
-                row.path("state").asText(),
-                row.path("age-sec").asLong(),
-                row.path("idle-sec").asLong(),
-                bytes(row.path("bytes-forward")),
-                bytes(row.path("bytes-reverse")),
-                row.path("hello-read").asBoolean() ? row.path("sni-route").asText("-") : ""));
-        return table;
-    }
-
-    private static String bytes(JsonNode count) {
-        return count.isNumber() ? CountFormat.text(count.asDouble()) : "";
     }
 }

@@ -1,7 +1,6 @@
 package io.weir.cli;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import java.io.PrintWriter;
+import io.weir.model.Plural;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -85,23 +84,36 @@ final class ConnectionsCommand extends PrintingCommand {
 
     private int list(int limit) {
         var query = wanted.query();
-        ArrayNode connections = source.read(
+        ConnectionPrinter printer = new ConnectionPrinter(out(), isJson());
+        long printed = source.read(
                 services,
-                node -> ConnectionRows.of(node, query, limit),
-                path -> {
-                    wanted.requirePinned();
-                    return ConnectionRows.of(services.connections(path, wanted::matches, limit));
-                },
+                node -> print(printer, () -> ConnectionRows.print(node, query, limit, printer)),
+                path -> print(
+                        printer,
+                        () -> ConnectionRows.print(
+                                visitor -> services.connections(path, visitor), wanted.ofPinned(), limit, printer)),
                 this::note);
-        PrintWriter out = out();
-        if (isJson()) {
-            out.println(Json.write(connections));
-            return ExitCode.DONE;
-        }
-        ConnectionRows.table(connections).print(out);
-        if (connections.size() == limit) {
-            out.println("the first " + limit + "; --limit shows more");
+        if (!isJson() && printed == limit) {
+            out().println("the first " + limit + "; --limit shows more");
         }
         return ExitCode.DONE;
+    }
+
+    /** A list that breaks off fails for good: the pins would start it again, and repeat connections. */
+    private static long print(ConnectionPrinter printer, Runnable list) {
+        try {
+            list.run();
+        } catch (CommandFailure failed) {
+            if (printer.printed() == 0) {
+                throw failed;
+            }
+            throw new CommandFailure(
+                    ExitCode.FAILED,
+                    "the list broke off after " + Plural.of(printer.printed(), "connection") + ": "
+                            + failed.getMessage(),
+                    failed);
+        }
+        printer.finish();
+        return printer.printed();
     }
 }

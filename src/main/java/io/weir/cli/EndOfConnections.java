@@ -1,7 +1,6 @@
 package io.weir.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.weir.model.Plural;
 import java.io.PrintWriter;
@@ -55,10 +54,10 @@ record EndOfConnections(CommandServices services, Map<String, Optional<String>> 
     }
 
     private boolean isWanted(NodeClient node, long count, PrintWriter out) {
-        ArrayNode some = ConnectionRows.of(node, query, SHOWN);
-        ConnectionRows.table(some).print(out);
-        if (count > some.size()) {
-            out.println("and " + (count - some.size()) + " more");
+        ConnectionPrinter some = new ConnectionPrinter(out, false);
+        ConnectionRows.print(node, query, SHOWN, some);
+        if (count > some.printed()) {
+            out.println("and " + (count - some.printed()) + " more");
         }
         out.flush();
         String answer = services.ask("End " + text(count) + "? [y/N] ")

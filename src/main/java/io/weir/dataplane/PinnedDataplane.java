@@ -72,8 +72,23 @@ public final class PinnedDataplane implements AutoCloseable {
 
     /** At most {@code limit} of the wanted confirmed flows, in no order. */
     public List<Flow> flows(Predicate<Flow> wanted, int limit) {
-        Optional<BpfMap> marks = Optional.ofNullable(maps.get(MapShape.ROUTE_MARKS));
-        return KernelErrors.translate(() -> new FlowTable(this::map, tables.settings(), marks).read(wanted, limit));
+        return KernelErrors.translate(() -> flowTable().read(wanted, limit));
+    }
+
+    /**
+     * Visits the confirmed flows, in no order.
+     *
+     * @param visitor returns whether to go on
+     */
+    public void walk(Predicate<Flow> visitor) {
+        KernelErrors.translate(() -> {
+            flowTable().walk(tracked -> visitor.test(tracked.flow()));
+            return true;
+        });
+    }
+
+    private FlowTable flowTable() {
+        return new FlowTable(this::map, tables.settings(), Optional.ofNullable(maps.get(MapShape.ROUTE_MARKS)));
     }
 
     private BpfMap map(String name) {
