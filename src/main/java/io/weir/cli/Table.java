@@ -4,6 +4,8 @@ import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /** A table of text. Each column is as wide as its longest cell, and numbers are aligned to the right. */
 final class Table {
@@ -15,6 +17,8 @@ final class Table {
     private static final int MIN_TEXT_WIDTH = 24;
 
     private static final String GAP = "  ";
+
+    private static final Pattern NUMBER = Pattern.compile("[0-9.]+( ?[kMGT])?");
 
     private final List<List<String>> rows = new ArrayList<>();
 
@@ -31,7 +35,7 @@ final class Table {
     }
 
     void print(PrintWriter out) {
-        lines().forEach(out::println);
+        out.println(String.join("\n", lines())); // each println is a system call
     }
 
     /** Prints the table with its last column wrapped, so that lines are not longer than {@link #WIDTH}. */
@@ -69,11 +73,14 @@ final class Table {
     }
 
     List<String> lines() {
+        int columns = rows.getFirst().size();
+        int[] widths = IntStream.range(0, columns).map(this::width).toArray();
+        List<Boolean> numeric = IntStream.range(0, columns).mapToObj(this::isNumeric).toList();
         List<String> lines = new ArrayList<>();
         for (List<String> row : rows) {
             StringBuilder line = new StringBuilder();
             for (int column = 0; column < row.size(); column++) {
-                pad(line, row.get(column), width(column), isNumeric(column));
+                pad(line, row.get(column), widths[column], numeric.get(column));
                 line.append(GAP);
             }
             lines.add(line.toString().stripTrailing());
@@ -92,7 +99,7 @@ final class Table {
                 .map(row -> row.get(column))
                 .filter(cell -> !cell.isEmpty() && !cell.equals("-"))
                 .toList();
-        return !cells.isEmpty() && cells.stream().allMatch(cell -> cell.matches("[0-9.]+( ?[kMGT])?"));
+        return !cells.isEmpty() && cells.stream().allMatch(cell -> NUMBER.matcher(cell).matches());
     }
 
     private static void pad(StringBuilder line, String text, int width, boolean right) {
