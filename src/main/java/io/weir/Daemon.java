@@ -73,7 +73,7 @@ final class Daemon implements CommandServices.RunningNode {
             loadBalancer.undoStart();
             throw failed;
         }
-        this.ready = new ReadyFile(pinPath, loadBalancer::status, loadBalancer::behindPeers);
+        this.ready = new ReadyFile(pinPath, loadBalancer::status, loadBalancer::behindPeers, loadBalancer::standstill);
         this.heap = HeapWatch.start();
         record.recordConfiguration(request.desired());
         requests.start();

@@ -16,7 +16,8 @@ import org.slf4j.LoggerFactory;
  * daemon reads it every second with {@code weir-ready}, which starts no JVM. The file stays when the node stops or
  * crashes, because the data path keeps forwarding. A node is ready when the data path is attached to the interfaces of
  * all listeners, and when the node was in sync with its peers once since the data path was loaded. A node that restarts
- * over a running data path stays ready, because that data path already has the connections.
+ * over a running data path stays ready, because that data path already has the connections. It is not ready while
+ * its host can serve no client.
  */
 public final class ReadyFile implements AutoCloseable {
 
@@ -30,13 +31,22 @@ public final class ReadyFile implements AutoCloseable {
     private final Path file;
     private final Supplier<Snapshot> snapshots;
     private final Supplier<Optional<String>> outOfSync;
+    private final Supplier<Optional<String>> standstill;
     private final Thread thread;
     private boolean wasInSync;
     private boolean failing;
     private String written;
 
-    /** @param outOfSync the reason why the node is not in sync with its peers; empty if it is */
-    public ReadyFile(Path pinPath, Supplier<Snapshot> snapshots, Supplier<Optional<String>> outOfSync) {
+    /**
+     * @param outOfSync the reason why the node is not in sync with its peers; empty if it is
+     * @param standstill why this host can serve no client although its data path is attached; empty if it can
+     */
+    public ReadyFile(
+            Path pinPath,
+            Supplier<Snapshot> snapshots,
+            Supplier<Optional<String>> outOfSync,
+            Supplier<Optional<String>> standstill) {
+        this.standstill = standstill;
         this.file = of(pinPath);
         this.snapshots = snapshots;
         this.outOfSync = outOfSync;
@@ -104,9 +114,9 @@ public final class ReadyFile implements AutoCloseable {
     }
 
     private Optional<String> whyNot() {
-        Optional<String> detached = detached(snapshots.get());
-        if (detached.isPresent() || wasInSync) {
-            return detached;
+        Optional<String> stopped = detached(snapshots.get()).or(standstill);
+        if (stopped.isPresent() || wasInSync) {
+            return stopped;
         }
         Optional<String> behind = outOfSync.get();
         wasInSync = behind.isEmpty();

@@ -29,6 +29,7 @@ class ReadyFileTest {
             Path.of("/sys/fs/bpf/weirready-" + ProcessHandle.current().pid());
     private volatile Optional<XdpMode> attached = Optional.of(XdpMode.NATIVE);
     private volatile Optional<String> outOfSync = Optional.of("it draws connections of lb-2");
+    private volatile Optional<String> standstill = Optional.empty();
 
     @AfterEach
     void remove() {
@@ -37,30 +38,34 @@ class ReadyFileTest {
 
     @Test
     void a_node_is_ready_once_it_was_in_sync_and_stays_so_through_a_start_over_the_same_data_path() {
-        try (ReadyFile _ = new ReadyFile(pins, this::snapshot, () -> outOfSync)) {
+        try (ReadyFile _ = new ReadyFile(pins, this::snapshot, () -> outOfSync, () -> standstill)) {
             awaitText("not-ready it draws connections of lb-2");
             outOfSync = Optional.empty();
             awaitText("ready");
             outOfSync = Optional.of("lb-2 is new");
         }
         assertThat(text()).isEqualTo("ready");
-        try (ReadyFile _ = new ReadyFile(pins, this::snapshot, () -> outOfSync)) {
+        try (ReadyFile _ = new ReadyFile(pins, this::snapshot, () -> outOfSync, () -> standstill)) {
             assertThat(text()).isEqualTo("ready");
         }
         ReadyFile.remove(pins);
-        try (ReadyFile _ = new ReadyFile(pins, this::snapshot, () -> outOfSync)) {
+        try (ReadyFile _ = new ReadyFile(pins, this::snapshot, () -> outOfSync, () -> standstill)) {
             awaitText("not-ready lb-2 is new");
         }
     }
 
     @Test
-    void a_node_is_not_ready_while_the_data_path_is_not_attached_where_a_listener_is() {
+    void a_node_is_not_ready_while_the_data_path_is_not_attached_where_a_listener_is_or_nothing_is_forwarded() {
         outOfSync = Optional.empty();
-        try (ReadyFile _ = new ReadyFile(pins, this::snapshot, () -> outOfSync)) {
+        try (ReadyFile _ = new ReadyFile(pins, this::snapshot, () -> outOfSync, () -> standstill)) {
             awaitText("ready");
             attached = Optional.empty();
             awaitText("not-ready the data path is not attached to eth0: because");
             attached = Optional.of(XdpMode.TC);
+            awaitText("ready");
+            standstill = Optional.of("forwarding is off");
+            awaitText("not-ready forwarding is off");
+            standstill = Optional.empty();
             awaitText("ready");
         }
     }
@@ -76,7 +81,7 @@ class ReadyFileTest {
             }
             return outOfSync;
         };
-        try (ReadyFile _ = new ReadyFile(pins, this::snapshot, source)) {
+        try (ReadyFile _ = new ReadyFile(pins, this::snapshot, source, () -> standstill)) {
             awaitText("not-ready it draws connections of lb-2");
             broken.set(true);
             Await.until("it was looked at twice", () -> looks.get() >= 2);
