@@ -12,7 +12,8 @@ import java.util.List;
 /** {@code ./weir run} in a namespace, as an operator runs it. It leaves nothing when it is closed. */
 final class WeirProcess implements AutoCloseable {
 
-    static final Path LAUNCHER = Path.of(System.getProperty("weir.root", "."), "weir").toAbsolutePath();
+    static final Path LAUNCHER =
+            Path.of(System.getProperty("weir.root", "."), "weir").toAbsolutePath();
     private static final Path BPFFS = Path.of("/sys/fs/bpf");
 
     private final Path pins;
@@ -63,6 +64,11 @@ final class WeirProcess implements AutoCloseable {
     /** The seconds from the command until it forwards. */
     double startSeconds() {
         return startSeconds;
+    }
+
+    /** Waits until it may have the VIPs. */
+    void awaitReady() {
+        daemon.await(line -> line.contains("this host is ready for the VIPs"));
     }
 
     Path pins() {

@@ -1,0 +1,131 @@
+package io.weir.bench;
+
+import io.weir.dataplane.MapShape;
+import io.weir.dataplane.OrderAbi;
+import io.weir.libbpf.BpfMap;
+import io.weir.testing.Leftovers;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** Measures what takes longer with more connections: a node that joins, and a list of them. */
+final class ManyConnections implements Part {
+
+    private static final String WEIR = "weir";
+
+    /** The goals are for this many connections, and grow with more. */
+    private static final int MILLION = 1_000_000;
+
+    private static final double JOIN_SECONDS = 5;
+    private static final double LIST_SECONDS = 10;
+
+    @Override
+    public String name() {
+        return "connections";
+    }
+
+    @Override
+    public String method() {
+        return "Two processes with the program's own JVM options, a keyring, and a router between them. One carries the"
+                + " connections, and 'weir connections --limit' lists half of them into a pipe. Then the other is started; the time"
+                + " runs from its command until it says that it is ready. With --long, also ten million connections.";
+    }
+
+    @Override
+    public void run(Effort effort, Consumer<Row> rows) throws Exception {
+        Path keyring = Files.createTempFile(Leftovers.ownName(Bench.NAME) + "-", ".keyring");
+        try (Site site = new Site()) {
+            Files.writeString(keyring, HexFormat.of().formatHex(new SecureRandom().generateSeed(32)) + "\n");
+            site.in(Site.BACKEND, "echo 1 >/proc/sys/net/ipv4/ip_forward");
+            Site.Lane first = lane(site, "first");
+            Site.Lane second = lane(site, "second");
+            for (int connections : effort.equals(Effort.LONG)
+                    ? List.of(MILLION / 10, MILLION, 10 * MILLION)
+                    : List.of(MILLION / 10, MILLION)) {
+                try (WeirProcess carrier = node(site, first, second, keyring, connections)) {
+                    fill(carrier, connections);
+                    list(site, first, "by the API", "--url http://127.0.0.1:8081", connections, rows);
+                    list(site, first, "from the pins", "--pin-path " + carrier.pins(), connections, rows);
+                    long start = System.nanoTime();
+                    try (WeirProcess joiner = node(site, second, first, keyring, connections)) {
+                        joiner.awaitReady();
+                        double seconds = (System.nanoTime() - start) / 1e9;
+                        requireHeld(joiner, connections);
+                        rows.accept(timed(
+                                        "a joining node holds " + connections + " connections",
+                                        seconds,
+                                        JOIN_SECONDS,
+                                        connections)
+                                .noting("its start took " + Numbers.text(joiner.startSeconds()) + " s; resident "
+                                        + Numbers.text(joiner.residentMegabytes()) + " MB, its peer "
+                                        + Numbers.text(carrier.residentMegabytes()) + " MB"));
+                    }
+                }
+            }
+        } finally {
+            Files.delete(keyring);
+        }
+    }
+
+    private static Site.Lane lane(Site site, String name) {
+        Site.Lane lane = site.lane(name);
+        site.in(lane.role(), "ip link set lo up; ip route add 10.2.0.0/16 via " + lane.backend());
+        return lane;
+    }
+
+    private static WeirProcess node(Site site, Site.Lane lane, Site.Lane peer, Path keyring, int connections) {
+        return new WeirProcess(site.path(lane.role()), lane.role(), """
+                [{:name "web" :listen {:interfaces ["client0"] :address "192.0.2.1" :port 80}
+                  :default-target {:ip "172.16.2.2" :port 8080}}]""", """
+                :admin-api {:enabled true} :connection-timeout-sec 86400 :max-connections %d
+                :cluster {:enabled true :node-id "%s" :bind-address "10.2.%d.1" :seeds ["10.2.%d.1:7946"] :keyring-file "%s"}""".formatted(
+                        connections + connections / 4, lane.role(), lane.number(), peer.number(), keyring));
+    }
+
+    private static void fill(WeirProcess weir, int connections) throws IOException {
+        Map<String, BpfMap> maps = new PinnedMaps(weir.pins()).openAll();
+        try (Driver driver = new Driver();
+                FlowTable table = new FlowTable(maps::get, Optional.empty())) {
+            table.add(Addresses.V4, WeirTables.TCP, connections, 0, 0, driver.jiffies(), _ -> {});
+        } finally {
+            maps.values().forEach(BpfMap::close);
+        }
+    }
+
+    private static void list(
+            Site site, Site.Lane lane, String how, String source, int connections, Consumer<Row> rows) {
+        int wanted = connections / 2;
+        long start = System.nanoTime();
+        String listed = site.in(
+                lane.role(),
+                WeirProcess.LAUNCHER + " connections --limit " + wanted + " " + source + " | grep -c ^tcp");
+        double seconds = (System.nanoTime() - start) / 1e9;
+        if (!listed.strip().equals(Integer.toString(wanted))) {
+            throw new IllegalStateException("listing " + wanted + " connections " + how + " gave: " + listed);
+        }
+        rows.accept(timed("listing " + wanted + " connections " + how, seconds, LIST_SECONDS, connections));
+    }
+
+    private static void requireHeld(WeirProcess weir, int connections) throws IOException {
+        try (BpfMap state = new PinnedMaps(weir.pins()).open(MapShape.SHADOW_STATE);
+                Arena arena = Arena.ofConfined()) {
+            long held = OrderAbi.ShadowState.ALL.get(state.element(arena));
+            if (held < connections) {
+                throw new IllegalStateException(
+                        "the node is ready with " + held + " of " + connections + " connections");
+            }
+        }
+    }
+
+    private static Row timed(String name, double seconds, double goal, int connections) {
+        return Row.of(name, "s", WEIR, seconds)
+                .with(Goal.atMost("seconds", seconds, goal * Math.max(1, connections / MILLION)));
+    }
+}
