@@ -12,6 +12,7 @@ import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import io.weir.model.Settings;
+import io.weir.stats.Cursor;
 import io.weir.stats.EventSource;
 import io.weir.stats.TrackedFlows;
 import java.util.ArrayList;
@@ -221,6 +222,11 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
                 objects::map,
                 tables.settings(),
                 Optional.ofNullable(objects.maps().get(MapShape.ROUTE_MARKS)));
+    }
+
+    @Override
+    public List<TrackedFlow> find(List<Cursor> positions) {
+        return KernelErrors.translate(() -> flowTable().find(positions));
     }
 
     @Override
