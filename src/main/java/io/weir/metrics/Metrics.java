@@ -98,7 +98,7 @@ public final class Metrics {
      * All families; some may have no sample. The order matters: {@link MonotonicCounts} needs its readings in the order in which
      * they are published, so this method is synchronized.
      */
-    private synchronized List<MetricFamily> families() {
+    synchronized List<MetricFamily> families() {
         Snapshot snapshot = snapshots.get();
         Backends backends = Backends.of(snapshot);
         List<MetricFamily> families = new ArrayList<>(node.of(snapshot));
@@ -109,6 +109,7 @@ public final class Metrics {
         families.addAll(cluster.all());
         families.add(refused());
         families.add(OutageMetrics.of(outages.get()));
+        families.addAll(HeapMetrics.all());
         return families;
     }
 

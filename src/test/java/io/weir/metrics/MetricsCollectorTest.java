@@ -67,9 +67,14 @@ class MetricsCollectorTest {
         registry.register(metrics.collector());
         StringWriter written = new StringWriter();
         TextFormat.writeFormat(format.contentType(), written, registry.metricFamilySamples());
-        Exposition text = Exposition.parse(metrics.text(format));
+        Exposition text = steady(metrics.text(format));
         assertThat(text.types().values()).contains("gauge", "counter", "histogram");
-        assertThat(Exposition.parse(written.toString())).isEqualTo(text);
+        assertThat(steady(written.toString())).isEqualTo(text);
+    }
+
+    /** The heap changes between two readings. */
+    private static Exposition steady(String page) {
+        return Exposition.parse(page.replaceAll("(?m)^(lb_heap_\\w+) .*", "$1 0"));
     }
 
     @Test
