@@ -56,7 +56,7 @@ public final class ClusterService implements AutoCloseable {
         boolean isGenerated = settings.nodeId().isEmpty() && NodeIdFile.isGenerated(self);
         this.membership = new Membership(self, NodeNames.ofThisHost().filter(_ -> isGenerated), settings, keys);
         this.facts = new SharedFacts(self, settings);
-        this.initialSync = new InitialSync(resumed, System::nanoTime, this::exclusion, this::missing);
+        this.initialSync = new InitialSync(resumed, System::nanoTime, this::exclusion, this::missing, this::progress);
     }
 
     /**
@@ -197,7 +197,7 @@ public final class ClusterService implements AutoCloseable {
         }
     }
 
-    /** Which state of the peers is still missing; empty once the initial sync is complete or has timed out. */
+    /** Which state of the peers is still missing; empty once the initial sync is complete or has stalled. */
     public Optional<String> behind() {
         return initialSync.behind();
     }
@@ -207,6 +207,10 @@ public final class ClusterService implements AutoCloseable {
         return membership
                 .olderNamesake()
                 .map(where -> "the node at " + where + " has this node's name and was there before it");
+    }
+
+    private long progress() {
+        return flows.map(ReplicationThread::progress).orElse(0L);
     }
 
     private Optional<String> missing() {
