@@ -148,7 +148,9 @@ final class Wiring implements CommandServices {
                     wrong.put(path, refused.hosts().get(host) + "; correct the name, or tell a DNS server of it");
                 }
             });
-            throw wrong.isEmpty() ? refused : file.wrong(wrong);
+            throw wrong.isEmpty()
+                    ? refused
+                    : new CommandFailure(exitCode(refused), file.wrong(wrong).lines());
         }
     }
 
@@ -225,8 +227,11 @@ final class Wiring implements CommandServices {
     }
 
     @Override
-    public List<Flow> connections(Path pinPath, Predicate<Flow> wanted, int limit) {
-        return read(pinPath, pinned -> pinned.flows(wanted, limit));
+    public void connections(Path pinPath, Predicate<Flow> visitor) {
+        read(pinPath, pinned -> {
+            pinned.walk(visitor);
+            return true;
+        });
     }
 
     @Override
@@ -274,10 +279,18 @@ final class Wiring implements CommandServices {
         } catch (BpfException e) {
             throw new CommandFailure(exitCode(e.errno()), String.valueOf(e.getMessage()), e);
         } catch (RefusedException e) {
-            throw new CommandFailure(ExitCode.USAGE, String.valueOf(e.getMessage()), e);
+            throw new CommandFailure(exitCode(e), String.valueOf(e.getMessage()), e);
         } catch (IllegalStateException e) {
             throw new CommandFailure(ExitCode.FAILED, String.valueOf(e.getMessage()), e);
         }
+    }
+
+    /** systemd does not start the service again after {@link ExitCode#USAGE}, so a cause that can pass must not end with it. */
+    private static int exitCode(RefusedException refused) {
+        return switch (refused.reason()) {
+            case UNRESOLVED_NAME, UNKNOWN_INTERFACE, NOT_NOW, BUSY, CLOSED -> ExitCode.FAILED;
+            default -> ExitCode.USAGE;
+        };
     }
 
     private static int exitCode(int errno) {

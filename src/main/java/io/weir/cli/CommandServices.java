@@ -88,12 +88,7 @@ public interface CommandServices {
     StatusView status(Path pinPath);
 
     /** Visits the connections of the pinned flow table until the visitor returns false. */
-    default void connections(Path pinPath, Predicate<Flow> visitor) {
-        connections(pinPath, visitor.negate(), 1);
-    }
-
-    /** Connections from the pinned flow table: at most {@code limit} that match. */
-    List<Flow> connections(Path pinPath, Predicate<Flow> wanted, int limit);
+    void connections(Path pinPath, Predicate<Flow> visitor);
 
     /** The network of this host. */
     Network network();

@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /** Returns fixed results and records the calls. */
 final class FakeCommandServices implements CommandServices {
@@ -158,7 +157,7 @@ final class FakeCommandServices implements CommandServices {
     }
 
     @Override
-    public List<Flow> connections(Path pinPath, Predicate<Flow> wanted, int limit) {
+    public void connections(Path pinPath, Predicate<Flow> visitor) {
         Flow flow = new Flow(
                 new Flow.Peer(IpAddress.parse("192.0.2.1"), 4000),
                 new Flow.Peer(IpAddress.parse("192.0.2.80"), 80),
@@ -168,7 +167,7 @@ final class FakeCommandServices implements CommandServices {
                 Duration.ZERO,
                 Duration.ofSeconds(9),
                 totals);
-        return Stream.of(flow).filter(wanted).toList();
+        visitor.test(flow);
     }
 
     @Override

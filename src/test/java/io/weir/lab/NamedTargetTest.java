@@ -54,7 +54,7 @@ class NamedTargetTest {
         try (ControlSite control = ControlSite.with(1)) {
             Dnsmasq.serve(control.site().balancer(), "10.0.0.1 other.site.test\n");
             Program.End end = run(control, "").end();
-            assertThat(end.status()).isEqualTo(2);
+            assertThat(end.status()).as("not 2, after which systemd gives up").isEqualTo(1);
             assertThat(end.errors())
                     .anyMatch(line -> line.matches(
                             ".*named\\.edn:[0-9]+: proxies\\[0]\\.default-target\\[0]\\.host: no address is"
