@@ -4,12 +4,14 @@ import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.facts.Event;
 import io.weir.engine.loop.Engine;
+import io.weir.model.Cidr;
 import io.weir.model.Desired;
 import io.weir.model.Destination;
 import io.weir.model.Endpoint;
 import io.weir.model.Feed;
 import io.weir.model.IpAddress;
 import io.weir.model.ProxyTarget;
+import io.weir.model.SourceRoute.Source;
 import io.weir.model.Subscription;
 import io.weir.probe.NameResolver;
 import io.weir.probe.NameStatus;
@@ -57,6 +59,11 @@ final class NameLookups implements AutoCloseable {
      */
     void start(Desired desired) {
         watch.start();
+        watch.keep(desired.proxies().stream()
+                .flatMap(proxy -> proxy.sourceRoutes().stream())
+                .flatMap(route -> route.source() instanceof Source.Host host ? Stream.of(host.name()) : Stream.of())
+                .distinct()
+                .collect(Collectors.toMap(host -> host, _ -> List.of())));
         Map<String, Duration> hosts =
                 refreshIntervals(desired.proxies().stream().flatMap(proxy -> proxy.names()));
         watch.setNames(hosts);
@@ -86,10 +93,19 @@ final class NameLookups implements AutoCloseable {
         }
     }
 
-    /** Resolves the names of these proxies from now on. */
+    /** Resolves the names of these proxies' targets from now on, and keeps the addresses of their sources. */
     void update(List<ProxyStatus> proxies) {
         watch.setNames(refreshIntervals(
                 proxies.stream().flatMap(status -> status.proxy().names())));
+        Map<String, List<IpAddress>> sources = new HashMap<>();
+        proxies.stream().flatMap(status -> status.routes().stream()).forEach(route -> {
+            if (route.route().source() instanceof Source.Host host) {
+                sources.put(
+                        host.name(),
+                        route.prefixes().stream().map(Cidr::address).toList());
+            }
+        });
+        watch.keep(sources);
     }
 
     /** The refresh interval of each name. If several targets share a name, the shortest of their intervals applies. */
@@ -153,14 +169,25 @@ final class NameLookups implements AutoCloseable {
         return watch.status(host)
                 .map(NameStatus::addresses)
                 .filter(known -> !known.isEmpty())
-                .orElseGet(() -> resolver.resolve(host).join().addresses());
+                .orElseGet(() -> lookUp(host));
+    }
+
+    private List<IpAddress> lookUp(String host) {
+        List<IpAddress> found = resolver.resolve(host).join().addresses();
+        List<IpAddress> last = watch.kept(host);
+        if (found.isEmpty() && !last.isEmpty()) {
+            LOG.warn("{}: the lookup found no address; its last addresses are used: {}", host, last);
+            return last;
+        }
+        return found;
     }
 
     /** Those of some host names that have no known address. Looks up the names that are not watched. */
     Set<String> unresolved(Set<String> hosts) {
         Map<String, CompletableFuture<NameResolver.Answer>> lookups = new HashMap<>();
         for (String host : hosts) {
-            if (watch.status(host).filter(status -> !status.isUnresolved()).isEmpty()) {
+            if (watch.status(host).filter(status -> !status.isUnresolved()).isEmpty()
+                    && watch.kept(host).isEmpty()) {
                 lookups.put(host, resolver.resolve(host));
             }
         }

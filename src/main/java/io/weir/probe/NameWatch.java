@@ -52,6 +52,7 @@ public final class NameWatch implements AutoCloseable {
     private final ScheduleRunner<String> runner;
     private final Map<String, WatchedName> watched = new HashMap<>();
     private final Map<String, List<IpAddress>> stored;
+    private Map<String, List<IpAddress>> kept = Map.of();
     private CompletableFuture<Void> saving = CompletableFuture.completedFuture(null);
     private boolean unsaved;
 
@@ -108,6 +109,30 @@ public final class NameWatch implements AutoCloseable {
                 }
             });
         });
+    }
+
+    /**
+     * Sets the names that are not looked up periodically, but whose addresses belong in the cache file.
+     *
+     * @param names their present addresses; a name without any keeps those of the file
+     */
+    public void keep(Map<String, List<IpAddress>> names) {
+        Map<String, List<IpAddress>> known = new HashMap<>(names);
+        known.replaceAll((host, addresses) -> addresses.isEmpty() ? stored.getOrDefault(host, List.of()) : addresses);
+        runner.locked(() -> {
+            boolean isNews = names.entrySet().stream()
+                    .anyMatch(name ->
+                            !name.getValue().isEmpty() && !name.getValue().equals(kept.get(name.getKey())));
+            kept = known;
+            if (isNews && !runner.isClosed()) {
+                save();
+            }
+        });
+    }
+
+    /** The last addresses of a name of {@link #keep}; none for other names. */
+    public List<IpAddress> kept(String host) {
+        return runner.locked(() -> kept.getOrDefault(host, List.of()));
     }
 
     private NameStatus unknown(String host) {
@@ -282,7 +307,7 @@ public final class NameWatch implements AutoCloseable {
             return Optional.empty();
         }
         unsaved = false;
-        SortedMap<String, List<IpAddress>> names = new TreeMap<>();
+        SortedMap<String, List<IpAddress>> names = new TreeMap<>(kept);
         watched.forEach((host, entry) -> names.put(host, entry.status.addresses()));
         return Optional.of(names);
     }
