@@ -5,6 +5,7 @@ import io.weir.admin.RefusedCalls.Reason;
 import io.weir.admin.Route.Access;
 import io.weir.model.AdminApi;
 import io.weir.model.IpAddress;
+import io.weir.model.WebOrigin;
 import java.net.URI;
 import java.util.List;
 import java.util.Locale;
@@ -171,7 +172,10 @@ final class Callers {
     }
 
     private boolean isNamed(String origin) {
-        return !origin.equals(ANY_ORIGIN) && origins().stream().anyMatch(origin::equalsIgnoreCase);
+        return !origin.equals(ANY_ORIGIN)
+                && origins().stream()
+                        .map(named -> WebOrigin.canonical(named).orElse(named))
+                        .anyMatch(origin::equalsIgnoreCase);
     }
 
     private List<String> origins() {

@@ -45,8 +45,10 @@ final class Gate {
         Caller caller = Caller.of(context);
         refuseOverride(caller);
         String method = context.req().getMethod();
-        String path = context.path();
-        boolean isApi = path.startsWith("/api");
+        boolean isApi = context.path().startsWith("/api");
+        // In the API a final slash is no route: DELETE connections/$ID with an empty variable must not end all
+        // connections.
+        String path = isApi ? context.path() : context.path().replaceFirst("(?<=[^/])/$", "");
         if (isApi) {
             context.header("Cache-Control", "no-store");
         }
@@ -107,9 +109,7 @@ final class Gate {
                     List.of(),
                     Map.of("Allow", allowed));
         }
-        if (path.startsWith("/api")) {
-            throw new Refusal(404, "unknown-path", "there is no such path; GET /api/v1/openapi.json lists them");
-        }
+        throw new Refusal(404, "unknown-path", "there is no such path; GET /api/v1/openapi.json lists them");
     }
 
     /** The Fetch standard's CORS protocol, without credentials: a key is a header that the page itself sends. */

@@ -7,6 +7,7 @@ import io.weir.model.Group;
 import io.weir.model.HealthCheck;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
+import io.weir.model.WebOrigin;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -42,6 +43,8 @@ final class Ineffective {
         found.sections();
         found.checks();
         found.breakers();
+        found.origins();
+        found.metricsPath();
         hosts.forEach(found::name);
         return found.findings.errors();
     }
@@ -79,6 +82,26 @@ final class Ineffective {
                 && !table.entries().isEmpty()
                 && table.find("enabled").isEmpty()) {
             tell(path, "does nothing without :enabled true");
+        }
+    }
+
+    private void origins() {
+        List<String> origins =
+                desired.settings().control().adminApi().allowedOrigins().orElse(List.of());
+        for (int i = 0; i < origins.size(); i++) {
+            if (!origins.get(i).equals("*")
+                    && WebOrigin.canonical(origins.get(i)).isEmpty()) {
+                tell(
+                        Paths.item("settings.admin-api.allowed-origins", i),
+                        "matches no web page: write the scheme, one host and its port alone, as in \"https://example.com:8443\"");
+            }
+        }
+    }
+
+    /** A request's path is compared after it has been decoded and normalised. */
+    private void metricsPath() {
+        if (desired.settings().control().metrics().path().matches(".*([?#;]|%\\p{XDigit}{2}|//|/\\.\\.?(/|$)).*")) {
+            tell("settings.metrics.path", "matches no request: write a plain path, as in \"/metrics\"");
         }
     }
 

@@ -69,6 +69,36 @@ final class IneffectiveTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
+                "https://*.example.com",
+                "https://example.com/app",
+                "https://example.com?a",
+                "https://me@example.com",
+                "https://a.example,https://b.example",
+                "https://example.com:99999"
+            })
+    void an_origin_that_no_browser_sends_is_a_warning(String origin) {
+        String settings = "{:admin-api {:enabled true :allowed-origins [\"https://example.com/\" \"" + origin + "\"]}}";
+        assertThat(ConfigFile.read("{:proxies [] :settings " + settings + "}", "web.edn")
+                        .warnings())
+                .singleElement()
+                .asString()
+                .startsWith("web.edn:1: settings.admin-api.allowed-origins[1]: matches no web page");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/metrics?a=b", "//metrics", "/a/../metrics", "/my%20metrics"})
+    void a_path_that_no_request_has_is_a_warning(String path) {
+        String settings = "{:metrics {:enabled true :path \"" + path + "\"}}";
+        assertThat(ConfigFile.read("{:proxies [] :settings " + settings + "}", "web.edn")
+                        .warnings())
+                .singleElement()
+                .asString()
+                .startsWith("web.edn:1: settings.metrics.path: matches no request");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
                 "{}",
                 "{:metrics {:enabled false :port 9100}}",
                 "{:metrics {}}",

@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
 /**
  * The keys of a cluster. A node encrypts with the first of its keys that the peer also has, and accepts any of them.
  *
- * <p>The file has one key a line: 32 bytes, as 44 characters of Base64 or 64 of hexadecimal. Blank lines and text after
+ * <p>The file has one key a line: 32 bytes, as 44 characters of Base64 (also URL-safe) or 64 of hexadecimal. Blank lines and text after
  * {@code #} are ignored. {@code openssl rand -base64 32} makes a key.
  */
 public final class Keyring {
@@ -113,7 +113,7 @@ public final class Keyring {
         try {
             byte[] bytes = line.length() == 64
                     ? HexFormat.of().parseHex(line)
-                    : Base64.getDecoder().decode(line);
+                    : Base64.getDecoder().decode(line.replace('-', '+').replace('_', '/'));
             return Optional.of(bytes).filter(key -> key.length == Key.BYTES).map(Key::new);
         } catch (IllegalArgumentException noKey) {
             return Optional.empty();

@@ -38,6 +38,13 @@ class KeyringTest {
         assertThat(keyring).hasToString("2 keys");
     }
 
+    @ParameterizedTest
+    @CsvSource({"-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_8=", "-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_8"})
+    void a_key_in_url_safe_base64_is_the_same_key(String key) {
+        assertThat(Keyring.parse("", key).names())
+                .isEqualTo(Keyring.parse("", "fbffbf".repeat(10) + "fbff").names());
+    }
+
     @Test
     void keys_are_called_by_names_that_do_not_show_them() {
         Keyring keyring = Keyring.parse("", OTHER + "\n" + HEX);

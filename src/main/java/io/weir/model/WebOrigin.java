@@ -1,0 +1,46 @@
+package io.weir.model;
+
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The origin of a web page (RFC 6454), which people copy from an address bar in more spellings than browsers send. */
+public final class WebOrigin {
+
+    private static final Pattern ORIGIN = Pattern.compile(
+            "(?<scheme>https?)://(?<host>\\[[0-9a-f:.]+]|[^\\s/?#@:*,\\[\\]\\\\]+)(:0*(?<port>[1-9][0-9]{0,4}))?/*");
+
+    private static final int LAST_PORT = 65_535;
+
+    private WebOrigin() {}
+
+    /**
+     * As a browser sends it: in lower case and Punycode, without a default port and a final slash. Empty for what is no origin, such
+     * as a URL with a path, a user or a wildcard.
+     */
+    public static Optional<String> canonical(String text) {
+        Matcher parts = ORIGIN.matcher(text.toLowerCase(Locale.ROOT));
+        if (!parts.matches()) {
+            return Optional.empty();
+        }
+        String scheme = parts.group("scheme");
+        int usual = scheme.equals("https") ? 443 : 80;
+        int port = parts.group("port") == null ? usual : Integer.parseInt(parts.group("port"));
+        return host(parts.group("host"))
+                .filter(_ -> port <= LAST_PORT)
+                .map(host -> scheme + "://" + host + (port == usual ? "" : ":" + port));
+    }
+
+    private static Optional<String> host(String text) {
+        try {
+            if (text.startsWith("[")) {
+                return Optional.of(
+                        IpAddress.parse(text.substring(1, text.length() - 1)).beforePort());
+            }
+            return Optional.of(text.matches("\\p{ASCII}+") ? text : ServerName.normalised(text));
+        } catch (IllegalArgumentException noHost) {
+            return Optional.empty();
+        }
+    }
+}
