@@ -1,17 +1,41 @@
 package io.weir;
 
 import io.weir.cli.Cli;
+import io.weir.cli.ExitCode;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 
 /** Where the program begins. */
 public final class Main {
+
+    private static final int S_IFMT = 0170000;
+    private static final int S_IFIFO = 0010000;
+    private static final int S_IFSOCK = 0140000;
 
     private Main() {}
 
     public static void main(String[] arguments) {
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
         PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
-        System.exit(new Cli(new Wiring(), out, err).run(arguments));
+        int exitCode = new Cli(new Wiring(), out, err).run(arguments);
+        if (out.checkError() && !isPiped()) {
+            err.println(
+                    "weir: cannot write the output, so it is incomplete: make room on its disk, or send it elsewhere");
+            exitCode = exitCode == ExitCode.DONE ? ExitCode.FAILED : exitCode;
+        }
+        System.exit(exitCode);
+    }
+
+    /** A pipe refuses output only when its reader has all it wants, as {@code head} and {@code grep -q} have. That is no failure. */
+    private static boolean isPiped() {
+        try {
+            int type = (int) Files.getAttribute(Path.of("/proc/self/fd/1"), "unix:mode") & S_IFMT;
+            return type == S_IFIFO || type == S_IFSOCK;
+        } catch (IOException closed) {
+            return false;
+        }
     }
 }

@@ -13,6 +13,8 @@ import java.util.stream.Stream;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.UnmatchedArgumentException;
 
 /** Parses a command line, runs its command, and turns every failure into a one-line message and an exit code. */
 public final class Cli {
@@ -110,9 +112,21 @@ public final class Cli {
         line.setUsageHelpWidth(Table.WIDTH);
         line.setOut(out);
         line.setErr(err);
+        line.setExecutionStrategy(Cli::execute);
         line.setParameterExceptionHandler(this::usageFailed);
         line.setExecutionExceptionHandler((exception, ignored, ignoredToo) -> failed(exception, verbose));
         return line;
+    }
+
+    /** picocli overlooks an unknown verb when help or the version is asked for. */
+    private static int execute(ParseResult parsed) {
+        List<String> unknown = parsed.unmatched().stream()
+                .filter(word -> !VerbFirst.isBuiltIn(word))
+                .toList();
+        if (!unknown.isEmpty()) {
+            throw new UnmatchedArgumentException(parsed.commandSpec().commandLine(), unknown);
+        }
+        return new CommandLine.RunLast().execute(parsed);
     }
 
     private int usageFailed(ParameterException exception, String... arguments) {

@@ -83,7 +83,7 @@ final class TopCommand extends NodeCommand {
 
     private void print(NodeClient node, TopFrame.Sample first) throws InterruptedException {
         TopFrame.Sample before = first;
-        for (int page = 0; page < (pages == null ? 1 : pages); page++) {
+        for (int page = 0; page < (pages == null ? 1 : pages) && !out().checkError(); page++) {
             Thread.sleep(interval());
             TopFrame.Sample now = TopFrame.Sample.at(node);
             TopFrame frame = TopFrame.between(before, now);

@@ -28,7 +28,7 @@ final class VerbFirst {
         List<String> words = List.of(arguments);
         for (int i = 0; i < words.size(); i++) {
             String word = words.get(i);
-            boolean isVerb = verbs.contains(word) || word.equals(HELP) || word.equals(VERSION);
+            boolean isVerb = verbs.contains(word) || isBuiltIn(word);
             List<String> before = words.subList(0, i);
             if (isVerb && !before.contains("--version") && !isValue(before, weir)) {
                 return of(word, before, words.subList(i + 1, words.size()));
@@ -38,6 +38,11 @@ final class VerbFirst {
             }
         }
         return arguments;
+    }
+
+    /** The verbs that stand for an option. */
+    static boolean isBuiltIn(String word) {
+        return word.equals(HELP) || word.equals(VERSION);
     }
 
     /** Whether the next word is the value of the last option: {@code status} in {@code -c status}. */

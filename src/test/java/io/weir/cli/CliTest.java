@@ -29,6 +29,9 @@ class CliTest {
             delimiter = '|',
             value = {
                 "statsu                    | weir: unknown verb 'statsu': did you mean 'status'?",
+                "help xyz                  | weir: unknown verb 'xyz': see 'weir --help'",
+                "statsu --help             | weir: unknown verb 'statsu': did you mean 'status'?",
+                "version statsu            | weir: unknown verb 'statsu': did you mean 'status'?",
                 "conections                | weir: unknown verb 'conections': did you mean 'connections'?",
                 "run --interfcae eth0      | weir: unknown option '--interfcae': did you mean '--interface'? see 'weir run --help'",
                 "check -c                  | weir: Missing required parameter for option '--config' (FILE): see 'weir check --help'",
@@ -137,7 +140,13 @@ class CliTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"help, Usage: weir [", "help status, Usage: weir status ", "version, weir ", "--version, weir "})
+    @CsvSource({
+        "help, Usage: weir [",
+        "help help, Usage: weir [",
+        "help status, Usage: weir status ",
+        "version, weir ",
+        "--version, weir "
+    })
     void help_and_version_are_understood_without_hyphens(String arguments, String beginning) {
         assertThat(run(arguments.split(" "))).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).startsWith(beginning);
