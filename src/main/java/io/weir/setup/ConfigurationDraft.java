@@ -28,6 +28,7 @@ final class ConfigurationDraft {
                  :settings
                  {%s
                   :dns-cache-path "/var/lib/weir/dns"
+                  :access-log {:enabled false :path "/var/log/weir/access.log"}
                   :admin-api {:enabled true :api-key-file "/etc/weir/api-key"}%s}}
                 """.formatted(proxies(wish, place), checks(wish).strip().replace("\n", "\n  "), cluster(wish, place));
     }

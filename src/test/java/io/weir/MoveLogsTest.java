@@ -1,0 +1,54 @@
+package io.weir;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The package's script that leads the access log's default path to /var/log/weir. */
+class MoveLogsTest {
+
+    @TempDir
+    private Path state;
+
+    @TempDir
+    private Path logs;
+
+    private Path former;
+
+    @BeforeEach
+    void name() {
+        former = state.resolve("logs");
+    }
+
+    private void start() throws Exception {
+        ProcessBuilder script = new ProcessBuilder("packaging/move-logs").inheritIO();
+        script.environment().put("STATE_DIRECTORY", state.toString());
+        script.environment().put("LOGS_DIRECTORY", logs.toString());
+        assertThat(script.start().waitFor()).isZero();
+    }
+
+    @Test
+    void earlier_files_move_and_replace_none_and_the_former_path_leads_to_them() throws Exception {
+        Files.createDirectory(former);
+        Files.writeString(former.resolve("access.log"), "today");
+        Files.writeString(former.resolve("access.log.1"), "yesterday");
+        Files.writeString(logs.resolve("access.log.1"), "another");
+        start();
+        start();
+        assertThat(former.resolve("access.log")).hasContent("today");
+        assertThat(logs.resolve("access.log")).hasContent("today");
+        assertThat(logs.resolve("access.log.1")).hasContent("another");
+        assertThat(logs.resolve("access.log.1.earlier")).hasContent("yesterday");
+    }
+
+    @Test
+    void a_link_of_the_operator_stays(@TempDir Path elsewhere) throws Exception {
+        Files.createSymbolicLink(former, elsewhere);
+        start();
+        assertThat(Files.readSymbolicLink(former)).isEqualTo(elsewhere);
+    }
+}
