@@ -78,15 +78,24 @@ say "set up: it serves IPv4 and IPv6; $status"
 lb chgrp root /etc/weir/api-key
 ! lb weir doctor >"$SHARED/log" || fail "weir doctor misses a key that the service may not read"
 grep -q "may not read /etc/weir/api-key" "$SHARED/log" || fail "weir doctor: $(<"$SHARED/log")"
+! lb weir check >"$SHARED/log" 2>&1 || fail "weir check misses a key that the service may not read"
 lb chgrp weir /etc/weir/api-key
+lb cp /etc/weir/weir.edn /shared/good.edn
+lb sed -i -e 's,:health-check-enabled,:metrics {:enabled true :port 90} :cluster {:enabled true :insecure true :bind-address "192.0.2.77"} &,' \
+    -e 's,false :path "/var/log/weir,true :path "/var/log,' /etc/weir/weir.edn
+! lb weir check >"$SHARED/log" 2>&1 || fail "weir check misses what stops the service"
+for found in "may not listen on :port 90" "no address of this host" "cannot write /var/log/access.log"; do
+    grep "$found" "$SHARED/log" || fail "weir check does not say '$found': $(<"$SHARED/log")"
+done
+lb cp /shared/good.edn /etc/weir/weir.edn
 lb weir doctor >"$SHARED/log" || fail "weir doctor: $(<"$SHARED/log")"
 lb systemd-analyze security --threshold=25 weir >"$SHARED/log" || fail "the unit is less hardened: $(tail -n 1 "$SHARED/log")"
 say "its $(grep -o 'exposure level.*[0-9]\.[0-9]' "$SHARED/log")"
 
-lb cp /etc/weir/weir.edn /shared/good.edn
 lb sh -c 'echo "{:proxies [{}]}" >/etc/weir/weir.edn'
 ! lb systemctl reload weir 2>/dev/null || fail "a bad file is taken"
 serves >/dev/null || fail "a bad file ended the service"
+lb weir health >/dev/null 2>&1 || fail "a bad file disables the command line"
 say "a bad file changes nothing: $(lb journalctl -u weir -p err -o cat --no-pager -n 1)"
 
 ! lb apt-get install -y -q /shared/later.deb >"$SHARED/log" 2>&1 || fail "an upgrade with a bad file succeeds"
@@ -102,11 +111,16 @@ lb systemctl --quiet is-active weir || fail "it does not run after the upgrade"
 downloaded "to the version before and back"
 measure
 
+# The access log at its default path, where earlier versions made a directory.
+lb runuser -u weir -- sh -ec 'cd /var/lib/weir; rm logs; mkdir logs; echo earlier >logs/access.log'
+lb sed -i 's,{:enabled false :path "/var/log/weir/access.log"},{:enabled true},' /etc/weir/weir.edn
 download
 lb sh -c 'kill -KILL "$(systemctl show weir --value -p MainPID)"'
 serves >/dev/null || fail "nobody answers while the process is dead"
 await "it runs again" lb sh -c '[ "$(systemctl show weir --value -p NRestarts)" = 1 ] && systemctl --quiet is-active weir'
 downloaded "the process was killed"
+lb grep -q earlier /var/log/weir/access.log || fail "the earlier access log is not in /var/log/weir"
+lb sh -c 'ls -l "/proc/$(systemctl show weir --value -p MainPID)/fd" | grep -q /var/log/weir/access.log' || fail "it logs elsewhere"
 
 lb sh -ec 'echo "10.0.0.1 web.test" >>/etc/hosts; sed -i "s/:ip \"10.0.0.1\"/:host \"web.test\"/" /etc/weir/weir.edn; systemctl reload weir'
 await "the name's address is kept" lb grep -q 10.0.0.1 /var/lib/weir/dns
@@ -153,7 +167,7 @@ lb mv /etc/weir/weir.edn.dpkg-old /etc/weir/weir.edn
 lb dpkg --configure weir >"$SHARED/log" 2>&1 || fail "with weir.edn put back: $(tail -n 5 "$SHARED/log")"
 serves >/dev/null || fail "it does not serve with weir.edn put back"
 
-lb sh -c 'echo "{" >>/etc/weir/weir.edn' # 'weir detach' cannot learn the pin path from it
+lb sh -c 'echo "{" >>/etc/weir/weir.edn' # the pin path must be found all the same
 lb apt-get remove -y -q weir >"$SHARED/log" 2>&1 || fail "remove: $(tail -n 5 "$SHARED/log")"
 ! serves_any >/dev/null || fail "the data path is there after the package is gone"
 lb apt-get purge -y -q weir >"$SHARED/log" 2>&1 || fail "purge: $(tail -n 5 "$SHARED/log")"

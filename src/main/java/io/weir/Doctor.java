@@ -114,9 +114,7 @@ final class Doctor {
             check(
                     "the data path",
                     () -> DataPathChecks.examine(desired, attached -> HostObstacles.of(desired, attached)));
-            check(
-                    "the service",
-                    () -> new ServiceChecks().examine(file, desired.settings().control()));
+            check("the service", () -> new ServiceChecks().examine(file, desired.settings()));
             check("keepalived", () -> vips.keepalived(Vrrp.of(desired)));
         }
         check("addresses", () -> vips.addresses(seesAll));

@@ -1,8 +1,11 @@
 package io.weir;
 
 import io.weir.admin.AdminServer;
+import io.weir.cluster.Membership;
+import io.weir.doctor.ServiceChecks;
 import io.weir.files.OwnFiles;
 import io.weir.files.UntrustedFileException;
+import io.weir.host.ListeningAddress;
 import io.weir.libbpf.Interfaces;
 import io.weir.libbpf.Pins;
 import io.weir.model.AccessLog;
@@ -14,6 +17,7 @@ import io.weir.model.Settings;
 import io.weir.model.UnusableFileException;
 import io.weir.peers.ClusterService;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +26,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Checks whether this host has what a configuration needs: interfaces, a BPF file system, readable key files, and no
+ * Checks whether this host has what a configuration needs: interfaces, addresses, a BPF file system, readable key files, and no
  * settings that stop its traffic. Changes nothing.
  */
 final class HostRequirements {
@@ -40,19 +44,56 @@ final class HostRequirements {
                 .filter(name -> Interfaces.index(name).isEmpty())
                 .map(name -> "there is no interface " + name)
                 .forEach(missing::add);
+        missing.addAll(places(settings));
+        missing.addAll(replaceable(settings));
+        missing.addAll(HostObstacles.before(desired));
+        missing.addAll(refusedKeys(settings.control()));
+        return missing;
+    }
+
+    /** What stops a start on this host, whoever runs it and in whichever directory. */
+    static List<String> stoppers(Desired desired) {
+        List<String> stoppers = new ArrayList<>(places(desired.settings()));
+        List<String> listening = desired.proxies().stream()
+                .flatMap(proxy -> proxy.listen().interfaces().stream())
+                .distinct()
+                .toList();
+        if (listening.stream().allMatch(name -> Interfaces.index(name).isEmpty())) {
+            listening.forEach(name -> stoppers.add("there is no interface " + name));
+        }
+        ControlPlane control = desired.settings().control();
+        if (ServiceChecks.keyFiles(control).allMatch(file -> file.isAbsolute() && Files.isReadable(file))) {
+            stoppers.addAll(refusedKeys(control));
+        }
+        return stoppers;
+    }
+
+    /** Why there is no place for the pins or for a socket. */
+    private static List<String> places(Settings settings) {
+        List<String> missing = new ArrayList<>();
         if (!Pins.wouldLieInBpfFileSystem(settings.pinPath())) {
             missing.add("the pin path " + settings.pinPath() + " does not lie in a BPF file system, which 'mount -t bpf"
                     + " bpf /sys/fs/bpf' makes there");
         }
-        missing.addAll(replaceable(settings));
-        missing.addAll(HostObstacles.before(desired));
-        Optional.of(settings.control().adminApi())
+        ListeningAddress.of(settings.control()).stream()
+                .filter(listening -> !listening.isOfThisHost())
+                .forEach(foreign -> missing.add(foreign.addressKey() + " of " + foreign.section() + " is "
+                        + foreign.address() + ", which is no address of this host: write one that 'ip address' lists"));
+        Cluster cluster = settings.control().cluster();
+        if (cluster.enabled()) {
+            refusal(() -> Membership.requireHost(cluster)).ifPresent(missing::add);
+        }
+        return missing;
+    }
+
+    private static List<String> refusedKeys(ControlPlane control) {
+        List<String> refused = new ArrayList<>();
+        Optional.of(control.adminApi())
                 .filter(AdminApi::enabled)
                 .map(AdminServer::refusedFiles)
-                .ifPresent(missing::addAll);
-        refusal(() -> ClusterService.requireKeyring(settings.control().cluster()))
-                .ifPresent(missing::add);
-        return missing;
+                .ifPresent(refused::addAll);
+        refusal(() -> ClusterService.requireKeyring(control.cluster())).ifPresent(refused::add);
+        return refused;
     }
 
     /** Why Weir will not write to some of its files: other users could put others in their places. */

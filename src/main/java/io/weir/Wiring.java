@@ -13,6 +13,7 @@ import io.weir.config.Flags;
 import io.weir.dataplane.DataPathLocations;
 import io.weir.dataplane.Detach;
 import io.weir.dataplane.PinnedDataplane;
+import io.weir.doctor.ServiceChecks;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.RefusedException;
 import io.weir.engine.plan.TrialPlan;
@@ -25,6 +26,8 @@ import io.weir.metrics.ReloadCounts;
 import io.weir.model.Change;
 import io.weir.model.Desired;
 import io.weir.model.Flow;
+import io.weir.model.NodeLocation;
+import io.weir.reload.NodeRecord;
 import io.weir.reload.ReloadRecord;
 import io.weir.reload.ReloadSignal;
 import io.weir.reload.RunningConfig;
@@ -39,6 +42,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Implements the commands of the command line with the other packages, and translates their exceptions into exit codes
@@ -114,7 +118,26 @@ final class Wiring implements CommandServices {
 
     @Override
     public List<String> missingOnHost(Desired desired) {
-        return HostRequirements.missing(desired);
+        return Stream.concat(
+                        HostRequirements.missing(desired).stream(),
+                        new ServiceChecks().obstacles(desired.settings()).stream())
+                .toList();
+    }
+
+    @Override
+    public Optional<NodeLocation> locateDespiteErrors(Path file) {
+        return NodeRecord.find(file);
+    }
+
+    @Override
+    public List<String> stopsService(Path file, Desired desired) {
+        ServiceChecks service = new ServiceChecks();
+        return service.runs(file)
+                ? Stream.concat(
+                                HostRequirements.stoppers(desired).stream(),
+                                service.stoppers(file, desired.settings()).stream())
+                        .toList()
+                : List.of();
     }
 
     @Override
@@ -128,7 +151,9 @@ final class Wiring implements CommandServices {
         Desired desired = request.desired();
         return checked(() -> translated(() -> {
             AdminApiSetup.requireFiles(desired.settings().control().adminApi());
-            return new Daemon(started(request), request);
+            Daemon daemon = new Daemon(started(request), request);
+            NodeRecord.write(request.file(), NodeLocation.of(desired.settings()));
+            return daemon;
         }));
     }
 

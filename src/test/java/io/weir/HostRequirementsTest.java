@@ -23,6 +23,19 @@ class HostRequirementsTest {
     }
 
     @Test
+    void an_address_of_another_host_stops_a_start_and_one_of_several_interfaces_does_not() {
+        String file = """
+                {:proxies [{:name "web" :listen {:interfaces ["lo" "weir-none0"] :port 80} :default-target {:ip "10.0.0.1" :port 80}}]
+                 :settings {:metrics {:enabled true :bind "203.0.113.7"} :admin-api {:enabled true}
+                            :cluster {:enabled true :insecure true :bind-address "203.0.113.8"}}}""";
+        assertThat(HostRequirements.stoppers(ConfigFile.parse(file, "weir.edn")))
+                .filteredOn(line -> line.contains("interface") || line.contains(":bind"))
+                .containsExactly(
+                        ":bind of :metrics is 203.0.113.7, which is no address of this host: write one that 'ip address' lists",
+                        ":bind-address of :cluster is 203.0.113.8, which is no address of this host: write one that 'ip address' lists");
+    }
+
+    @Test
     void a_pin_path_outside_of_a_bpf_file_system_is_named() {
         String path = directory.resolve("pins").toString();
         assertThat(lacking("\"lo\"", ":pin-path \"" + path + "\""))

@@ -16,13 +16,14 @@ import picocli.CommandLine.Option;
             "Check a configuration file, and change nothing.",
             "",
             "What this host lacks for it is a warning: the file may be meant for another."
-                    + " Keys and certificates that it names are checked if they can be read.",
+                    + " Keys and certificates that it names are checked if they can be read."
+                    + " If this host's service runs the file, what would stop its next start is an error.",
             "",
             "With --diff, also say what a reload with it would change of the weir that runs: a line a value, as in"
                     + " proxies[web].default-target[10.0.0.1:80].weight: 50 -> 30. It is asked by its admin API; where"
                     + " that does not answer, or with --pin-path, what it has read last is compared.",
             "",
-            "Exit codes: 0 the file is valid, whatever it changes; 2 it is not, or the data path has no room for it;"
+            "Exit codes: 0 the file is valid, whatever it changes; 2 it is not, the data path has no room for it, or the service would not start;"
                     + " 3 --diff, and no weir runs."
         })
 final class CheckCommand extends PrintingCommand {
@@ -55,16 +56,26 @@ final class CheckCommand extends PrintingCommand {
         Desired desired = configuration.desired();
         PrintWriter out = out();
         boolean json = isJson();
+        List<String> stoppers = services.stopsService(config, desired);
         if (!json) {
             out.println(config + " is valid: " + ConfigurationSummary.describe(desired));
             configuration.refusals().forEach(line -> out.println("'weir run' would refuse it: " + line));
             configuration.warnings().forEach(line -> out.println("warning: " + line));
-            services.missingOnHost(desired).forEach(line -> out.println("warning: on this host: " + line));
+            services.missingOnHost(desired).stream()
+                    .filter(line -> !stoppers.contains(line))
+                    .forEach(line -> out.println("warning: on this host: " + line));
             ConfigurationSummary.warnings(desired).forEach(line -> out.println("warning: " + line));
             configuration.notes().forEach(line -> out.println("note: " + line));
         }
         if (diff) {
             ChangesPage.print(changes(desired), out, json);
+        }
+        if (!stoppers.isEmpty()) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    stoppers.stream()
+                            .map(line -> "the service would not start: " + line)
+                            .toList());
         }
         return ExitCode.DONE;
     }

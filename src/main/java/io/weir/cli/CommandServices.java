@@ -3,6 +3,7 @@ package io.weir.cli;
 import io.weir.model.Change;
 import io.weir.model.Desired;
 import io.weir.model.Flow;
+import io.weir.model.NodeLocation;
 import io.weir.setup.Network;
 import java.io.Console;
 import java.nio.file.Path;
@@ -45,6 +46,12 @@ public interface CommandServices {
     default Configuration check(Path file) {
         return load(file);
     }
+
+    /** Where the node of a configuration file is, although {@link #load} refuses the file. Empty if nothing is known. */
+    Optional<NodeLocation> locateDespiteErrors(Path file);
+
+    /** If this host's service runs this file: what would stop its next start, one line each. */
+    List<String> stopsService(Path file, Desired desired);
 
     /** What is missing on this host at present to run a configuration, one line each. */
     List<String> missingOnHost(Desired desired);

@@ -41,7 +41,7 @@ final class DetachCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        Path path = pins.path(services);
+        Path path = pins.path(services, note -> spec.commandLine().getErr().println("weir: " + note));
         List<String> removed = services.detach(path, force);
         PrintWriter out = spec.commandLine().getOut();
         if (removed.isEmpty()) {

@@ -1,9 +1,9 @@
 package io.weir.cli;
 
 import io.weir.model.AdminApi;
-import io.weir.model.Desired;
 import io.weir.model.IpAddress;
 import io.weir.model.KeyFile;
+import io.weir.model.NodeLocation;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 
@@ -36,14 +37,14 @@ record NodeAddress(
     /**
      * Determines the address from options, environment and configuration file.
      *
-     * @throws CommandFailure if a file cannot be used
+     * @param note gets a warning if the configuration file has errors
+     * @throws CommandFailure if another file cannot be used
      */
-    static NodeAddress of(NodeOptions options, CommandServices services) {
+    static NodeAddress of(NodeOptions options, CommandServices services, Consumer<String> note) {
         Optional<Path> config = options.config(services);
-        Optional<Desired> file = config.map(path -> services.load(path).desired());
-        Optional<AdminApi> api =
-                file.map(desired -> desired.settings().control().adminApi());
         Optional<URI> named = options.url(services).map(NodeAddress::parse);
+        Optional<NodeLocation> file = config.flatMap(path -> locate(path, named.isPresent(), services, note));
+        Optional<AdminApi> api = file.map(NodeLocation::adminApi);
         return new NodeAddress(
                 named.orElseGet(() -> url(api.orElse(AdminApi.DEFAULT))),
                 options.keyFile(services)
@@ -54,12 +55,32 @@ record NodeAddress(
                 options.caFile(services)
                         .map(TrustedCertificates::signedBy)
                         .or(() -> api.flatMap(AdminApi::tls).map(tls -> TrustedCertificates.only(tls.certificate()))),
-                file.map(desired -> desired.settings().pinPath()),
+                file.map(NodeLocation::pinPath),
                 api.filter(settings -> named.isEmpty() && !settings.enabled())
                         .flatMap(_ -> config)
                         .map(path -> path + " switches no admin API on: set :admin-api {:enabled true} under :settings,"
                                 + " or name a node with --url"),
                 named.isPresent());
+    }
+
+    /**
+     * The node goes on while its file has errors, and that is when operators need to reach it. Only the name of a file that is not
+     * there, and that no node runs, is an error: a mistyped one must not lead to another node.
+     */
+    static Optional<NodeLocation> locate(Path file, boolean isNamed, CommandServices services, Consumer<String> note) {
+        try {
+            return Optional.of(NodeLocation.of(services.load(file).desired().settings()));
+        } catch (CommandFailure wrong) {
+            Optional<NodeLocation> found = services.locateDespiteErrors(file);
+            if (found.isEmpty() && !isNamed && Files.notExists(file)) {
+                throw wrong;
+            }
+            int more = wrong.problems().size() - 1;
+            note.accept("warning: "
+                    + ControlCharacters.replaceInLines(wrong.problems().getFirst())
+                    + (more > 0 ? " (and " + more + " more: see 'weir check')" : ""));
+            return found;
+        }
     }
 
     private static URI parse(String text) {

@@ -18,7 +18,7 @@ abstract class NodeCommand extends PrintingCommand {
     @Override
     public final Integer call() {
         validateOptions();
-        try (NodeClient client = new NodeClient(NodeAddress.of(node, services))) {
+        try (NodeClient client = new NodeClient(NodeAddress.of(node, services, this::note))) {
             return call(client);
         }
     }

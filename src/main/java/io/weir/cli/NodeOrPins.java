@@ -56,7 +56,7 @@ final class NodeOrPins {
     /**
      * @param ofNode reads from the node
      * @param ofPins reads from a pin path, if it is given or no node answers
-     * @param note gets the reason why the node was not used
+     * @param note gets the reason why the node was not used, and errors of its configuration file
      */
     <T> T read(
             CommandServices services, Function<NodeClient, T> ofNode, Function<Path, T> ofPins, Consumer<String> note) {
@@ -68,11 +68,11 @@ final class NodeOrPins {
                                 + " and --pin-path cannot go together: with --pin-path no node is asked");
             }
             if (!checksFile) {
-                PinOptions.requireSame(pins, node.givenConfig(), services);
+                PinOptions.requireSame(pins, node.givenConfig(), services, note);
             }
             return ofPins.apply(pins);
         }
-        NodeAddress address = NodeAddress.of(node, services);
+        NodeAddress address = NodeAddress.of(node, services, note);
         try (NodeClient client = new NodeClient(address)) {
             return ofNode.apply(client);
         } catch (CommandFailure failed) {

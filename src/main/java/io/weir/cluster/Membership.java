@@ -103,6 +103,16 @@ public final class Membership implements AutoCloseable {
                 self, boot, seeds, settings.gossip(), settings.detection(), transport, codec, new NetworkEvents());
     }
 
+    /**
+     * Checks that this host has a name and an address for a cluster.
+     *
+     * @throws IllegalStateException if it has not
+     */
+    public static void requireHost(Cluster settings) {
+        Swim.requireHostName();
+        AdvertisedAddress.of(settings);
+    }
+
     private List<PeerAddress> others(List<Seed> seeds) {
         return seeds.stream()
                 .map(PeerAddress::of)

@@ -5,22 +5,28 @@ import static io.weir.cli.Finding.problem;
 import static io.weir.cli.Finding.warning;
 
 import io.weir.cli.Finding;
+import io.weir.host.ListeningAddress;
+import io.weir.model.AccessLog;
 import io.weir.model.AdminApi;
 import io.weir.model.Cluster;
 import io.weir.model.ControlPlane;
+import io.weir.model.Settings;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Whether systemd's service can start with a configuration, now and at the next boot. It takes root to find that out. */
+/** Whether systemd's service can start with a configuration, now and at the next boot. It takes root to find out what its user may read. */
 public final class ServiceChecks {
 
     private final Commands commands;
+    private final Map<String, String> properties = new HashMap<>();
 
     interface Commands {
 
@@ -36,14 +42,64 @@ public final class ServiceChecks {
         this.commands = commands;
     }
 
-    /** Finds nothing if no service runs this file. */
-    public List<Finding> examine(Path file, ControlPlane control) {
-        String path = file.toAbsolutePath().normalize().toString();
-        if (!List.of(property("weir", "ExecStart").split(" ")).contains(path)) {
+    /** Whether the service is started with this file. */
+    public boolean runs(Path file) {
+        return List.of(property("weir", "ExecStart").split(" "))
+                .contains(file.toAbsolutePath().normalize().toString());
+    }
+
+    /** What the service's user and sandbox do not allow, so that a start with this file fails. One line each. */
+    public List<String> stoppers(Path file, Settings settings) {
+        Sandbox sandbox = sandbox();
+        return Stream.concat(
+                        sandbox.unreadable(file.toAbsolutePath().normalize()).stream(), stoppers(sandbox, settings))
+                .toList();
+    }
+
+    private static Stream<String> stoppers(Sandbox sandbox, Settings settings) {
+        // Before each start, the package makes the pin path, and gives the default one to the service.
+        Stream<Path> pins = Stream.of(settings.pinPath()).filter(path -> !path.equals(Settings.DEFAULT.pinPath()));
+        return Stream.of(
+                        keyFiles(settings.control()).map(sandbox::unreadable),
+                        pins.map(sandbox::denied),
+                        ListeningAddress.of(settings.control()).stream().map(sandbox::unavailable))
+                .flatMap(found -> found.flatMap(Optional::stream))
+                .distinct();
+    }
+
+    /** All that the service could not do with these settings, also what it would start without. Nothing if there is no service. */
+    public List<String> obstacles(Settings settings) {
+        if (property("weir", "ExecStart").isEmpty()) {
             return List.of();
         }
-        List<Finding> findings =
-                new ArrayList<>(unreadable(Stream.concat(Stream.of(Path.of(path)), keyFiles(control))));
+        Sandbox sandbox = sandbox();
+        return Stream.concat(stoppers(sandbox, settings), unwritable(sandbox, settings.control()))
+                .toList();
+    }
+
+    private static Stream<String> unwritable(Sandbox sandbox, ControlPlane control) {
+        return Stream.of(
+                        Optional.of(control.accessLog())
+                                .filter(AccessLog::enabled)
+                                .map(AccessLog::path),
+                        control.dnsCache(),
+                        control.vrrpNotifyFifo().filter(Files::notExists)) // keepalived may have made it
+                .flatMap(file -> file.flatMap(sandbox::unwritable).stream());
+    }
+
+    private Sandbox sandbox() {
+        return new Sandbox(name -> property("weir", name), commands);
+    }
+
+    /** Finds nothing if no service runs this file. */
+    public List<Finding> examine(Path file, Settings settings) {
+        if (!runs(file)) {
+            return List.of();
+        }
+        ControlPlane control = settings.control();
+        List<Finding> findings = new ArrayList<>();
+        stoppers(file, settings).forEach(line -> findings.add(problem(line)));
+        unwritable(sandbox(), control).forEach(line -> findings.add(warning(line)));
         notAtBoot("weir", "nothing is forwarded").ifPresent(findings::add);
         control.vrrpNotifyFifo()
                 .flatMap(_ -> notAtBoot("keepalived", "this host takes no VIP"))
@@ -58,25 +114,8 @@ public final class ServiceChecks {
                 : Optional.empty();
     }
 
-    /** The kernel is asked as that user, since directories, groups and access lists all have a say. */
-    private List<Finding> unreadable(Stream<Path> files) {
-        String user = property("weir", "User");
-        if (user.isEmpty() || !mayRead(user, Path.of("/"))) { // root; or there is no way to ask
-            return List.of();
-        }
-        return files.filter(file -> file.isAbsolute() && Files.exists(file) && !mayRead(user, file))
-                .map(file -> problem("the service's user " + user + " may not read " + file
-                        + ", so its next start or reload fails: chgrp " + user + " " + file + " && chmod g+r " + file
-                        + ", and let it enter the directories above"))
-                .toList();
-    }
-
-    private boolean mayRead(String user, Path file) {
-        return commands.run("setpriv", "--reuid", user, "--regid", user, "--init-groups", "test", "-r", file.toString())
-                .isPresent();
-    }
-
-    private static Stream<Path> keyFiles(ControlPlane control) {
+    /** The keys and certificates that a node reads. */
+    public static Stream<Path> keyFiles(ControlPlane control) {
         return Stream.of(
                         Stream.of(control.adminApi()).filter(AdminApi::enabled).flatMap(ServiceChecks::keyFiles),
                         Stream.of(control.cluster())
@@ -95,9 +134,11 @@ public final class ServiceChecks {
     }
 
     private String property(String service, String name) {
-        return commands.run("systemctl", "show", "--value", "--property", name, service + ".service")
-                .orElse("")
-                .strip();
+        return properties.computeIfAbsent(
+                service + " " + name,
+                _ -> commands.run("systemctl", "show", "--value", "--property", name, service + ".service")
+                        .orElse("")
+                        .strip());
     }
 
     private static Optional<String> run(String... words) {

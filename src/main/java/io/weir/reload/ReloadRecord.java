@@ -111,6 +111,7 @@ public final class ReloadRecord {
         try {
             OwnFiles.remove(file);
             OwnFiles.remove(configuration(file));
+            OwnFiles.remove(NodeRecord.beside(file));
         } catch (IOException e) {
             LOG.debug("{} stays", file, e);
         }

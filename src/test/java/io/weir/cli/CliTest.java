@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.config.ConfigFile;
 import io.weir.model.Flow;
+import io.weir.model.NodeLocation;
+import io.weir.model.Settings;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.io.Writer;
@@ -175,6 +177,30 @@ class CliTest {
         assertThat(run("check", "refused.edn")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).startsWith("refused.edn is valid: ");
         assertThat(run("check", "refused.edn", "-c", "refused.edn")).isEqualTo(ExitCode.DONE);
+    }
+
+    @Test
+    void what_would_stop_the_service_is_an_error_and_said_once() {
+        services.missing = List.of("no address", "no route");
+        services.stoppers = List.of("no address");
+        assertThat(run("check", "web.edn")).isEqualTo(ExitCode.USAGE);
+        assertThat(out.toString())
+                .startsWith("web.edn is valid")
+                .contains("no route")
+                .doesNotContain("no address");
+        assertThat(err).hasToString("weir: the service would not start: no address\n");
+    }
+
+    @Test
+    void detach_by_a_file_with_errors_takes_off_only_a_data_path_that_the_file_names() {
+        services.location = Optional.of(NodeLocation.of(Settings.DEFAULT));
+        assertThat(run("detach", "-c", "wrong.edn")).isEqualTo(ExitCode.USAGE);
+        assertThat(services.detached).isNull();
+
+        services.location = Optional.of(NodeLocation.of(Settings.DEFAULT.withPinPath(Path.of("/other"))));
+        assertThat(run("detach", "-c", "wrong.edn")).isEqualTo(ExitCode.DONE);
+        assertThat(services.detached).isEqualTo(Path.of("/other"));
+        assertThat(err.toString()).endsWith("weir: warning: wrong.edn:1: wrong\n");
     }
 
     @Test

@@ -7,6 +7,7 @@ import io.weir.model.Cidr;
 import io.weir.model.Desired;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
+import io.weir.model.NodeLocation;
 import io.weir.model.Protocol;
 import io.weir.model.Settings;
 import io.weir.setup.Network;
@@ -34,6 +35,8 @@ final class FakeCommandServices implements CommandServices {
     List<String> obstacles = List.of();
 
     List<String> missing = List.of();
+    List<String> stoppers = List.of();
+    Optional<NodeLocation> location = Optional.empty();
     List<Finding> findings = List.of();
     final Map<Path, String> written = new HashMap<>();
     List<String> warnings = List.of();
@@ -98,6 +101,16 @@ final class FakeCommandServices implements CommandServices {
     @Override
     public List<String> missingOnHost(Desired desired) {
         return missing;
+    }
+
+    @Override
+    public List<String> stopsService(Path file, Desired desired) {
+        return stoppers;
+    }
+
+    @Override
+    public Optional<NodeLocation> locateDespiteErrors(Path file) {
+        return location;
     }
 
     @Override

@@ -1,0 +1,124 @@
+package io.weir.config;
+
+import io.weir.model.NodeLocation;
+import io.weir.model.SavedText;
+import io.weir.model.Settings;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+
+/** Picks from a configuration file with errors, also of syntax, what the command line needs to find its node. */
+public final class DamagedFile {
+
+    /** A comment, a string, the sign that discards a form, a bracket, or a word. A string ends on its line. */
+    private static final Pattern TOKEN =
+            Pattern.compile(";.*|\"(?:[^\"\\\\\\n]++|\\\\.)*+\"|#_|[\\[\\]{}()]|[^\\s,\\[\\]{}()\";]+");
+
+    /** A key comes before the address that needs one. */
+    private static final List<String> ADMIN_KEYS =
+            List.of(":port", ":api-key", ":api-key-file", ":read-only-key-file", ":tls", ":bind");
+
+    private DamagedFile() {}
+
+    /** By those values of {@code :pin-path} and {@code :admin-api} that are valid. Empty if the file cannot be read. */
+    public static Optional<NodeLocation> location(Path file) {
+        if (!Files.isRegularFile(file)) {
+            return Optional.empty(); // a pipe can be read only once
+        }
+        try (InputStream stream = Files.newInputStream(file)) {
+            return Optional.of(location(text(stream.readNBytes(FileText.MAX_BYTES))));
+        } catch (IOException unreadable) {
+            return Optional.empty();
+        }
+    }
+
+    private static String text(byte[] bytes) {
+        try {
+            return SavedText.decode(bytes);
+        } catch (SavedText.NoTextException otherEncoding) {
+            return new String(bytes, StandardCharsets.UTF_8);
+        }
+    }
+
+    static NodeLocation location(String text) {
+        List<String> tokens = withoutDiscarded(TOKEN.matcher(text)
+                .results()
+                .map(MatchResult::group)
+                .filter(token -> !token.startsWith(";"))
+                .toList());
+        List<String> section = valueAfter(tokens, tokens.indexOf(":admin-api"));
+        boolean isOn = !section.isEmpty() && !entry(section, ":enabled").equals(":enabled false");
+        String admin = ":enabled " + isOn;
+        for (String key : ADMIN_KEYS) {
+            String more = admin + " " + entry(section, key);
+            admin = parse(":admin-api {" + more + "}").isPresent() ? more : admin;
+        }
+        String pins = ":pin-path " + String.join(" ", valueAfter(tokens, tokens.indexOf(":pin-path")));
+        return new NodeLocation(
+                parse(pins).orElse(Settings.DEFAULT).pinPath(),
+                parse(":admin-api {" + admin + "}").orElseThrow().control().adminApi());
+    }
+
+    private static Optional<Settings> parse(String settings) {
+        try {
+            return Optional.of(ConfigFile.parse("{:proxies [] :settings {" + settings + "}}", "")
+                    .settings());
+        } catch (ConfigException invalid) {
+            return Optional.empty();
+        }
+    }
+
+    private static List<String> withoutDiscarded(List<String> tokens) {
+        List<String> kept = new ArrayList<>();
+        int discards = 0;
+        for (int at = 0; at < tokens.size(); at++) {
+            if (tokens.get(at).equals("#_")) {
+                discards++;
+            } else if (discards > 0) {
+                discards--;
+                at = end(tokens, at) - 1;
+            } else {
+                kept.add(tokens.get(at));
+            }
+        }
+        return kept;
+    }
+
+    /** A key of a map with its value, and not one of a map inside it; empty if there is none. */
+    private static String entry(List<String> map, String key) {
+        for (int at = 1; at < map.size(); at = end(map, at)) {
+            if (map.get(at).equals(key)) {
+                return key + " " + String.join(" ", valueAfter(map, at));
+            }
+        }
+        return "";
+    }
+
+    /** @param key its index; negative if there is none */
+    private static List<String> valueAfter(List<String> tokens, int key) {
+        return key < 0 ? List.of() : tokens.subList(key + 1, end(tokens, key + 1));
+    }
+
+    /** The index after the form that begins at an index. One that is never closed takes the rest. */
+    private static int end(List<String> tokens, int begin) {
+        int depth = 0;
+        for (int at = begin; at < tokens.size(); at++) {
+            depth += switch (tokens.get(at)) {
+                case "{", "[", "(" -> 1;
+                case "}", "]", ")" -> -1;
+                default -> 0;
+            };
+            if (depth <= 0) {
+                return at + 1;
+            }
+        }
+        return tokens.size();
+    }
+}

@@ -1,0 +1,56 @@
+package io.weir.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.model.NodeLocation;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class DamagedFileTest {
+
+    private static final String FILE = """
+            ;; :pin-path "/sys/fs/bpf/comment"
+            {:proxies [{:name "web" :listen {:interfaces ["eth0"] :port 80} :default-target {:ip "10.0.0.1" :port 80}}]
+             :settings {#_#_:admin-api {:port 1}
+                        :admin-api {:tls {:cert "/etc/a;b.pem" :key "/etc/tls.key"} :enabled true #_:port #_2
+                                    :bind "192.0.2.1" :port 9000 :api-key "correct-{horse"}
+                        :metrics {:enabled false :port 9100}
+                        :pin-path "/sys/fs/bpf/other"}}
+            """;
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                ":name | :nmae",
+                "\"web\" | \"web",
+                "80}}] | 80}]",
+                "80}}] | 80}}}]",
+                "horse\"} | horse\"",
+                "other\"}} | other\"",
+                ":enabled true | :enalbed true",
+                ":settings | :setings",
+                "\"10.0.0.1\" | 10.0.0.1"
+            })
+    void an_error_leaves_the_location_of_the_node_known(String right, String wrong) {
+        assertThat(DamagedFile.location(FILE.replace(right, wrong)))
+                .isEqualTo(NodeLocation.of(ConfigFile.parse(FILE, "weir.edn").settings()));
+    }
+
+    @Test
+    void a_wrong_value_spoils_no_other() {
+        NodeLocation found = DamagedFile.location(FILE.replace("\"192.0.2.1\"", "true"));
+        assertThat(found.adminApi().port()).isEqualTo(9000);
+        assertThat(found.adminApi().apiKey()).contains("correct-{horse");
+    }
+
+    @Test
+    void no_admin_api_is_made_up() {
+        assertThat(DamagedFile.location("{:proxies [").adminApi().enabled()).isFalse();
+        assertThat(DamagedFile.location(FILE.replace(":enabled true", ":enabled false"))
+                        .adminApi()
+                        .enabled())
+                .isFalse();
+    }
+}
