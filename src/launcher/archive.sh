@@ -23,9 +23,10 @@ record_classes() {
     return "$status"
 }
 
-# A Java, a class path, a list of classes, the file to write, and more options of Java.
+# A Java, a class path, a list of classes, the file to write, and more options of Java. The heap is fixed, so that the bytes do
+# not depend on the memory of the host that builds.
 dump_archive() {
-    "$1/bin/java" "${JVM_OPTIONS[@]}" -Xshare:dump -XX:SharedClassListFile="$3" -XX:SharedArchiveFile="$4" \
+    "$1/bin/java" "${JVM_OPTIONS[@]}" -Xmx128m -Xshare:dump -XX:SharedClassListFile="$3" -XX:SharedArchiveFile="$4" \
         "${@:5}" -cp "$2" >"$TARGET/archive.log" 2>&1
 }
 

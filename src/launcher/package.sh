@@ -94,7 +94,7 @@ copy_program() {
     (IFS=:; jars=("${jars[@]/#*\///$JARS_OF_PACKAGE/}")
      printf '%s\n' "${JVM_OPTIONS[@]}" "-XX:SharedArchiveFile=/$HOME_OF_PACKAGE/weir.jsa" -Xlog:cds=off -Xlog:aot=off \
          "-Dweir.package.version=$2" -cp "/$JARS_OF_PACKAGE/weir.jar:${jars[*]}") >"$home/java.options"
-    install -m 755 "$ROOT/packaging/own-pins" "$home/"
+    install -m 755 "$ROOT/packaging/own-pins" "$ROOT/packaging/move-logs" "$home/"
 }
 
 copy_surroundings() {

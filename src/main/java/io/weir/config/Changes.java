@@ -2,6 +2,7 @@ package io.weir.config;
 
 import io.weir.model.Change;
 import io.weir.model.Desired;
+import io.weir.model.Proxy;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -11,7 +12,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,8 +54,32 @@ public final class Changes {
                         || after.settings().control().adminApi().enabled(),
                 before.settings().control().cluster().enabled()
                         || after.settings().control().cluster().enabled());
-        changes.compare("", ConfigTree.of(before), ConfigTree.of(after));
+        changes.compareProxies(byName(before), byName(after));
+        changes.compare(
+                "settings",
+                SettingsKeys.STRUCTURE.write(before.settings()),
+                SettingsKeys.STRUCTURE.write(after.settings()));
         return List.copyOf(changes.found);
+    }
+
+    private static Map<String, Proxy> byName(Desired desired) {
+        Map<String, Proxy> proxies = new LinkedHashMap<>();
+        desired.proxies().forEach(proxy -> proxies.putIfAbsent(proxy.name(), proxy));
+        return proxies;
+    }
+
+    /** Makes the trees of one proxy at a time, and only of those that differ. */
+    private void compareProxies(Map<String, Proxy> before, Map<String, Proxy> after) {
+        for (String name : both(before, after)) {
+            Proxy old = before.get(name);
+            Proxy young = after.get(name);
+            if (!Objects.equals(old, young)) {
+                compare(
+                        "proxies[" + name + "]",
+                        old == null ? null : ConfigTree.of(old),
+                        young == null ? null : ConfigTree.of(young));
+            }
+        }
     }
 
     private void compare(String path, @Nullable Object before, @Nullable Object after) {
@@ -69,9 +93,12 @@ public final class Changes {
             // first and
             // the last source routes are one change, because callers of the API know them by that path.
             compare(path, before == null ? List.of() : before, after == null ? List.of() : after);
-        } else if (named(before).isPresent() && named(after).isPresent()) {
-            Map<String, Object> old = named(before).get();
-            Map<String, Object> young = named(after).get();
+        } else if (before instanceof List<?> earlier
+                && after instanceof List<?> later
+                && areMaps(earlier)
+                && areMaps(later)) {
+            Map<String, Object> old = named(earlier);
+            Map<String, Object> young = named(later);
             both(old, young).forEach(name -> compare(path + "[" + name + "]", old.get(name), young.get(name)));
         } else {
             boolean needsRestart =
@@ -88,18 +115,19 @@ public final class Changes {
         return keys;
     }
 
-    /** The proxies, routes or targets of a list, by name; empty for any other value. */
-    private static Optional<Map<String, Object>> named(@Nullable Object value) {
-        if (!(value instanceof List<?> list) || !list.stream().allMatch(item -> item instanceof Map<?, ?>)) {
-            return Optional.empty();
-        }
-        return Optional.of(list.stream()
-                .collect(Collectors.toMap(
-                        item -> name((Map<?, ?>) item), item -> item, (one, other) -> one, LinkedHashMap::new)));
+    /** Whether the list holds routes or targets. All items of a list are of one kind. */
+    private static boolean areMaps(List<?> list) {
+        return list.isEmpty() || list.getFirst() instanceof Map<?, ?>;
+    }
+
+    private static Map<String, Object> named(List<?> maps) {
+        Map<String, Object> named = new LinkedHashMap<>();
+        maps.forEach(item -> named.putIfAbsent(name((Map<?, ?>) item), item));
+        return named;
     }
 
     private static String name(Map<?, ?> item) {
-        for (String key : List.of("name", "source", "sni-hostname")) {
+        for (String key : List.of("source", "sni-hostname")) {
             if (item.get(key) instanceof String name) {
                 return name;
             }

@@ -4,10 +4,13 @@ import io.weir.files.FileAccess;
 import io.weir.model.Desired;
 import io.weir.model.Destination;
 import io.weir.model.Group;
+import io.weir.model.Heap;
+import io.weir.model.HeapNeed;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import io.weir.model.SourceRoute;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -47,6 +50,18 @@ public final class ConfigFile {
     }
 
     /**
+     * Reads what {@link ConfigText} has written of a running configuration. That has all defaults, so it can be past the limits of
+     * a file.
+     *
+     * @throws ConfigException with all errors, also if the file cannot be read
+     */
+    public static Desired loadWritten(Path file) {
+        String text = FileText.of(file, (int) Math.min(Heap.LIMIT / 8, 1 << 30));
+        return read(document(text, file.toString(), Integer.MAX_VALUE), file.toString())
+                .desired();
+    }
+
+    /**
      * Reads the text of a configuration.
      *
      * @param fileName the file's name in errors
@@ -64,7 +79,7 @@ public final class ConfigFile {
 
     /** Like {@link #parse}, and keeps the line numbers. */
     public static ConfigFile read(String text, String fileName) {
-        Edn document = document(text, fileName);
+        Edn document = document(text, fileName, Heap.MAX_VALUES);
         try {
             return read(document, fileName);
         } catch (ConfigException wrong) { // {"a":null} is valid EDN, too: a string and a keyword
@@ -75,9 +90,9 @@ public final class ConfigFile {
         }
     }
 
-    private static Edn document(String text, String fileName) {
+    private static Edn document(String text, String fileName, int maxValues) {
         try {
-            return EdnReader.read(text);
+            return EdnReader.read(text, maxValues);
         } catch (EdnReader.SyntaxException wrong) {
             throw new ConfigException(
                     fileName,
@@ -109,7 +124,14 @@ public final class ConfigFile {
                         "proxies", value -> proxies(value, settings), "write a vector of proxies")
                 .orElseGet(TreeMap::new);
         section.close();
-        Contradictions.find(proxies, settings, lines, document.findings());
+        long listeners = proxies.values().stream()
+                .mapToLong(proxy -> proxy.listen().listeners())
+                .sum();
+        if (listeners > ListenKeys.MAX_LISTENERS) {
+            section.refuse("proxies", ListenKeys.tooMany(listeners));
+        } else {
+            Contradictions.find(proxies, settings, lines, document.findings());
+        }
         return new Desired(List.copyOf(proxies.values()), settings);
     }
 
@@ -189,10 +211,11 @@ public final class ConfigFile {
     /**
      * The configuration, if a node can run it.
      *
-     * @throws ConfigException with each setting that is not safe, or for which the data path has no room
+     * @throws ConfigException with each setting that is not safe, or for which the data path or the heap has no room
      */
     public Desired runnable() {
-        List<ConfigError> refusals = RunConditions.violated(desired, lines);
+        List<ConfigError> refusals = new ArrayList<>(RunConditions.violated(desired, lines));
+        HeapNeed.shortage(desired, 0, Heap.LIMIT).ifPresent(why -> refusals.add(new ConfigError("", 0, why)));
         if (!refusals.isEmpty()) {
             throw new ConfigException(name, refusals);
         }

@@ -1,74 +1,84 @@
 package io.weir.config;
 
 import io.weir.model.Desired;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.ObjIntConsumer;
 
 /** Writes a configuration as EDN. {@link ConfigFile} reads it back to an equal configuration. */
 public final class ConfigText {
 
     private static final int WIDTH = 100;
 
+    private final StringBuilder text = new StringBuilder();
+
     private ConfigText() {}
 
     /** The whole file, secrets included. */
     public static String of(Desired desired) {
-        return print(ConfigTree.of(desired), 0) + "\n";
+        ConfigText written = new ConfigText();
+        written.print(ConfigTree.of(desired), 0);
+        return written.text.append('\n').toString();
+    }
+
+    /** The same on one line. Indentation can make a text five times as long. */
+    public static String compact(Desired desired) {
+        return line(ConfigTree.of(desired));
     }
 
     /** A value of {@link ConfigTree}, on one line. */
     static String line(Object value) {
-        return flat(value);
+        ConfigText written = new ConfigText();
+        written.flat(value, Integer.MAX_VALUE);
+        return written.text.toString();
     }
 
     /** Prints on one line if that fits; otherwise one entry a line, aligned behind the bracket. */
-    private static String print(Object value, int column) {
-        String flat = flat(value);
-        if (column + flat.length() <= WIDTH) {
-            return flat;
+    private void print(Object value, int column) {
+        int start = text.length();
+        int end = start + WIDTH - column;
+        flat(value, end);
+        if (text.length() > end && (value instanceof Map<?, ?> || value instanceof List<?>)) {
+            text.setLength(start);
+            items(
+                    value,
+                    "\n" + " ".repeat(column + 1),
+                    Integer.MAX_VALUE,
+                    (item, indent) -> print(item, column + indent));
         }
-        String indent = "\n" + " ".repeat(column + 1);
-        return switch (value) {
-            case Map<?, ?> map ->
-                join(
-                        "{",
-                        map.entrySet().stream()
-                                .map(entry -> printEntry(entry, column + 1))
-                                .toList(),
-                        indent,
-                        "}");
-            case List<?> list ->
-                join("[", list.stream().map(item -> print(item, column + 1)).toList(), indent, "]");
-            default -> flat;
-        };
     }
 
-    private static String printEntry(Map.Entry<?, ?> entry, int column) {
-        String key = ":" + entry.getKey() + " ";
-        return key + print(entry.getValue(), column + key.length());
+    /** @param end gives up behind this length of the text, so that a trial costs a line and not the whole value */
+    private void flat(Object value, int end) {
+        switch (value) {
+            case Map<?, ?> _, List<?> _ -> items(value, " ", end, (item, _) -> flat(item, end));
+            case String string -> text.append(quoted(string));
+            case Optional<?> optional ->
+                text.append(optional.map(ConfigText::line).orElse("nil"));
+            case ConfigTree.Keyword keyword -> text.append(':').append(keyword.name());
+            default -> text.append(value);
+        }
     }
 
-    private static String flat(Object value) {
-        return switch (value) {
-            case Map<?, ?> map ->
-                join(
-                        "{",
-                        map.entrySet().stream()
-                                .map(entry -> ":" + entry.getKey() + " " + flat(entry.getValue()))
-                                .toList(),
-                        " ",
-                        "}");
-            case List<?> list -> join("[", list.stream().map(ConfigText::flat).toList(), " ", "]");
-            case String text -> quoted(text);
-            case Optional<?> optional -> optional.map(ConfigText::flat).orElse("nil");
-            case ConfigTree.Keyword keyword -> ":" + keyword.name();
-            default -> value.toString();
-        };
-    }
-
-    private static String join(String open, List<String> parts, String separator, String close) {
-        return open + String.join(separator, parts) + close;
+    /** @param printer gets each value of a map or list, and its distance from the bracket */
+    private void items(Object value, String separator, int end, ObjIntConsumer<Object> printer) {
+        boolean isMap = value instanceof Map<?, ?>;
+        text.append(isMap ? '{' : '[');
+        Iterator<?> items = (value instanceof Map<?, ?> map ? map.entrySet() : (List<?>) value).iterator();
+        while (items.hasNext() && text.length() <= end) {
+            Object item = items.next();
+            if (item instanceof Map.Entry<?, ?> entry) {
+                String key = ":" + entry.getKey() + " ";
+                text.append(key);
+                printer.accept(entry.getValue(), 1 + key.length());
+            } else {
+                printer.accept(item, 1);
+            }
+            text.append(items.hasNext() ? separator : "");
+        }
+        text.append(isMap ? '}' : ']');
     }
 
     private static String quoted(String text) {

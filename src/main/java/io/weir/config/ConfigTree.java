@@ -2,6 +2,7 @@ package io.weir.config;
 
 import io.weir.model.Desired;
 import io.weir.model.Group;
+import io.weir.model.MappedList;
 import io.weir.model.Proxy;
 import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
@@ -11,7 +12,8 @@ import java.util.Map;
 
 /**
  * A configuration as plain maps with the keys of the file. Values are maps, lists, strings, numbers, booleans and {@link
- * Keyword}s. Where nil differs from a missing key, the value is an {@code Optional}.
+ * Keyword}s. Where nil differs from a missing key, the value is an {@code Optional}. The items of lists are made
+ * when they are read, so a tree takes little memory.
  */
 public final class ConfigTree {
 
@@ -32,7 +34,7 @@ public final class ConfigTree {
     /** The whole file. */
     public static Map<String, Object> of(Desired desired) {
         Map<String, Object> tree = new LinkedHashMap<>();
-        tree.put("proxies", desired.proxies().stream().map(ConfigTree::of).toList());
+        tree.put("proxies", MappedList.of(desired.proxies(), ConfigTree::of));
         tree.put("settings", SettingsKeys.STRUCTURE.write(desired.settings()));
         return tree;
     }

@@ -1,5 +1,6 @@
 package io.weir.config;
 
+import io.weir.model.Heap;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,10 +23,8 @@ final class EdnReader {
     /** The deepest valid configuration has eight levels. */
     private static final int MAX_DEPTH = 32;
 
-    /** Twice what ten thousand proxies with one route each need. A value takes about fifty bytes. */
-    private static final int MAX_VALUES = 1_000_000;
-
     private final EdnText text;
+    private final int maxValues;
     private int values;
 
     /** The line of the first string that does not end on its line; 0: there is none. */
@@ -36,7 +35,8 @@ final class EdnReader {
 
     private final Scanner scanner = Scanners.newScanner();
 
-    private EdnReader(String text) {
+    private EdnReader(String text, int maxValues) {
+        this.maxValues = maxValues;
         this.text = new EdnText(text);
     }
 
@@ -46,7 +46,11 @@ final class EdnReader {
      * @throws SyntaxException at the first place that is not valid EDN
      */
     static Edn read(String text) {
-        EdnReader reader = new EdnReader(text);
+        return read(text, Heap.MAX_VALUES);
+    }
+
+    static Edn read(String text, int maxValues) {
+        EdnReader reader = new EdnReader(text, maxValues);
         try {
             return reader.document();
         } catch (SyntaxException wrong) {
@@ -103,8 +107,8 @@ final class EdnReader {
             if (depth > MAX_DEPTH) {
                 throw new SyntaxException(line, "nested deeper than " + MAX_DEPTH + " levels");
             }
-            if (++values > MAX_VALUES) {
-                throw new SyntaxException(line, "more than " + MAX_VALUES + " values");
+            if (++values > maxValues) {
+                throw new SyntaxException(line, Heap.TOO_MANY_VALUES);
             }
             Object token = scan(line);
             secret = Optional.of(token)

@@ -12,16 +12,20 @@ import java.util.List;
 /** Reads the text of a configuration file: of a limited size. */
 final class FileText {
 
-    /** Ten thousand proxies with ten targets each need half of it. The program's heap size allows for a file of this size. */
+    /** Ten thousand proxies with ten targets each need half of it.  */
     static final int MAX_BYTES = 8 << 20;
 
     private FileText() {}
 
     static String of(Path file) {
+        return of(file, MAX_BYTES);
+    }
+
+    static String of(Path file, int maxBytes) {
         try (InputStream stream = Files.newInputStream(file)) {
-            byte[] bytes = stream.readNBytes(MAX_BYTES + 1);
-            if (bytes.length > MAX_BYTES) {
-                throw failure(file, 0, "is larger than " + (MAX_BYTES >> 20) + " MiB");
+            byte[] bytes = stream.readNBytes(maxBytes + 1);
+            if (bytes.length > maxBytes) {
+                throw failure(file, 0, "is larger than " + (maxBytes >> 20) + " MiB");
             }
             return SavedText.decode(bytes);
         } catch (SavedText.NoTextException noText) {

@@ -26,6 +26,11 @@ final class Findings {
         }
     }
 
+    /** Whether further errors are only counted, so that their wording is wasted. */
+    boolean isFull() {
+        return errors.size() >= MAX_ERRORS;
+    }
+
     /** The errors in the order of the file. */
     List<ConfigError> errors() {
         List<ConfigError> sorted = new ArrayList<>(errors);

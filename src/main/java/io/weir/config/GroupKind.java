@@ -4,6 +4,7 @@ import io.weir.config.TargetKeys.Draft;
 import io.weir.model.Destination;
 import io.weir.model.Group;
 import io.weir.model.HealthCheck;
+import io.weir.model.MappedList;
 import io.weir.model.PortRange;
 import io.weir.model.Rules;
 import io.weir.model.Target;
@@ -48,7 +49,7 @@ final class GroupKind implements Kind<Group> {
 
     @Override
     public List<Map<String, Object>> write(Group group) {
-        return group.targets().stream().map(TargetKeys.STRUCTURE::write).toList();
+        return MappedList.of(group.targets(), TargetKeys.STRUCTURE::write);
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.weir.config;
 
 import io.weir.config.ConfigTree.Keyword;
 import io.weir.model.IpAddress;
+import io.weir.model.MappedList;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -221,7 +222,7 @@ interface Kind<T> extends Reader<T> {
     static <T> Kind<List<T>> vectorOf(Kind<T> kind, String allowed) {
         return of(
                 items(kind, allowed),
-                items -> items.stream().map(kind::write).toList(),
+                items -> MappedList.of(items, kind::write),
                 () -> JsonSchema.type("array", "items", kind.schema()));
     }
 

@@ -32,7 +32,19 @@ final class ListenKeys {
     static final Structure<Listen> STRUCTURE = Structure.of(ALLOWED, ListenKeys::read)
             .named("Listen", Map.of("oneOf", JsonSchema.either("port", "ports")));
 
+    /**
+     * The data path holds 65,536 listeners on single ports and as many on ranges. Interfaces and ports multiply, so a small
+     * file can name millions. They are refused before an object is made for each.
+     */
+    static final int MAX_LISTENERS = 2 * 65_536;
+
     private ListenKeys() {}
+
+    static String tooMany(long listeners) {
+        return listeners
+                + " listeners are too many: the data path holds 65536 on single ports and 65536 on ranges; each"
+                + " protocol counts, and without an :address each interface";
+    }
 
     private static Optional<Listen> read(Keys<Listen> keys) {
         Optional<List<String>> interfaces = keys.key("interfaces", "interfaces to attach to, at least one")
@@ -52,7 +64,11 @@ final class ListenKeys {
             return Optional.empty();
         }
         Set<Protocol> taken = Set.copyOf(protocols.orElse(List.of(Protocol.values())));
-        return interfaces.flatMap(names -> ports.map(some -> new Listen(names, some, address, taken)));
+        return interfaces
+                .flatMap(names -> ports.map(some -> new Listen(names, some, address, taken)))
+                .flatMap(listen -> listen.listeners() > MAX_LISTENERS
+                        ? keys.refuse(tooMany(listen.listeners()))
+                        : Optional.of(listen));
     }
 
     /** {@code :ports} is written only for several. */

@@ -1,7 +1,7 @@
 package io.weir.config;
 
+import io.weir.model.DisjointPorts;
 import io.weir.model.PortRange;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -46,7 +46,7 @@ final class PortKinds {
 
     private static Kind<List<PortRange>> distinct() {
         Reader<List<PortRange>> reader = value -> {
-            List<PortRange> seen = new ArrayList<>();
+            DisjointPorts<PortRange> seen = new DisjointPorts<>();
             return Kind.vectorOf(RANGE.checked((item, found) -> apart(item, found, seen)), RANGES)
                     .read(value);
         };
@@ -54,9 +54,8 @@ final class PortKinds {
         return Kind.of(reader, any::write, any::schema);
     }
 
-    private static Optional<PortRange> apart(Value item, PortRange found, List<PortRange> seen) {
-        Optional<PortRange> other = seen.stream().filter(found::overlaps).findFirst();
-        seen.add(found);
+    private static Optional<PortRange> apart(Value item, PortRange found, DisjointPorts<PortRange> seen) {
+        Optional<PortRange> other = seen.add(found, found);
         return other.isPresent()
                 ? item.refuse(found + " has ports that " + other.get() + " has already; once is enough")
                 : Optional.of(found);

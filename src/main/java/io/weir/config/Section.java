@@ -111,8 +111,8 @@ final class Section {
         closed = true;
         entries.forEach((key, value) -> {
             if (!known.contains(key)) {
-                value.refuse("unknown key :" + Excerpt.of(key) + "; the nearest known key is :"
-                        + Spelling.nearest(key, known));
+                String nearest = value.findings().isFull() ? "" : Spelling.nearest(key, known);
+                value.refuse("unknown key :" + Excerpt.of(key) + "; the nearest known key is :" + nearest);
             }
         });
     }

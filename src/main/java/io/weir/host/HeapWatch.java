@@ -16,7 +16,7 @@ public final class HeapWatch implements AutoCloseable {
     /** A heap with less old objects is never collected. */
     private static final long MIN_BYTES = 32L << 20;
 
-    private static final long POLL_SECONDS = 5;
+    private static final long POLL_SECONDS = 1;
 
     private final Thread thread;
 

@@ -46,6 +46,11 @@ public record Listen(
         return ports.size() > 1 || !ports.getFirst().isOnePort();
     }
 
+    /** How many listeners it stands for: one for each protocol and port or range, on the VIP or else on each interface. */
+    public long listeners() {
+        return (address.isPresent() ? 1L : interfaces.size()) * ports.size() * protocols.size();
+    }
+
     /** The ports as in {@code 80} or {@code 5060,10000-10100}. */
     public String portsText() {
         return ports.stream().map(PortRange::toString).collect(Collectors.joining(","));

@@ -24,7 +24,7 @@ public final class Rules {
     private final Consumer<Contradiction> found;
     private final Map<String, Integer> names = new HashMap<>();
     private final Map<Listener, Integer> listeners = new HashMap<>();
-    private final Map<Listener, List<Ranged>> ranges = new HashMap<>();
+    private final Map<Listener, DisjointPorts<Integer>> ranges = new HashMap<>();
 
     /** Whether the listener of the proxy that is being checked has several ports. */
     private boolean hasPorts;
@@ -66,9 +66,6 @@ public final class Rules {
         BoundTargets.check(proxies, settings, found);
         AnyPortTargets.checkHealthPorts(proxies, settings, found);
     }
-
-    /** The ports of a proxy's listener. */
-    private record Ranged(PortRange ports, int proxy) {}
 
     private static boolean hasSameClients(Proxy one, Proxy other) {
         return vip(one).equals(vip(other))
@@ -112,15 +109,12 @@ public final class Rules {
         }
     }
 
-    /** The first proxy with a range that overlaps this one; null if there is none. */
+    /** A proxy with a range that overlaps this one; null if there is none. */
     private @Nullable Integer ranged(int proxy, Listener listener) {
         Listener place = new Listener(listener.place(), 1, listener.protocol());
-        List<Ranged> standing = ranges.computeIfAbsent(place, absent -> new ArrayList<>());
-        Optional<Ranged> first = standing.stream()
-                .filter(other -> other.ports().overlaps(listener.ports()))
-                .findFirst();
-        standing.add(new Ranged(listener.ports(), proxy));
-        return first.map(Ranged::proxy).orElse(null);
+        return ranges.computeIfAbsent(place, _ -> new DisjointPorts<>())
+                .add(listener.ports(), proxy)
+                .orElse(null);
     }
 
     private static List<Listener> listenersOf(Listen listen) {

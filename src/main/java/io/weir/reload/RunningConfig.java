@@ -29,7 +29,7 @@ public record RunningConfig(Desired desired, boolean showsSecrets) {
 
     /** From the record that the node on a pin path keeps. */
     public static RunningConfig fromRecord(Path pinPath) {
-        return new RunningConfig(ConfigFile.load(ReloadRecord.configuration(ReloadRecord.of(pinPath))), true);
+        return new RunningConfig(ConfigFile.loadWritten(ReloadRecord.configuration(ReloadRecord.of(pinPath))), true);
     }
 
     public List<Change> changesTo(Desired wanted) {

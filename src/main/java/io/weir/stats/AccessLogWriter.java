@@ -2,6 +2,7 @@ package io.weir.stats;
 
 import io.weir.files.UntrustedFileException;
 import io.weir.model.AccessLog;
+import io.weir.model.Heap;
 import io.weir.model.Plural;
 import io.weir.model.Subscription;
 import io.weir.stats.FlowEvent.Closed;
@@ -31,6 +32,10 @@ final class AccessLogWriter implements AutoCloseable {
 
     private static final int MEGABYTE = 1 << 20;
     private static final int BATCH_LINES = 256;
+
+    /** A waiting line takes up to 400 bytes, and all of them a sixteenth of the heap. */
+    static final int MAX_WAITING = (int) Math.min(Integer.MAX_VALUE, Heap.LIMIT / 16 / 400);
+
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
@@ -63,8 +68,16 @@ final class AccessLogWriter implements AutoCloseable {
 
     /** Starts the writer, which runs until it is closed. */
     public static AccessLogWriter start(FlowStream stream, AccessLog settings) {
+        if (settings.bufferSize() > MAX_WAITING) {
+            LOG.warn(
+                    "access log {}: {} lines can wait for the disk, not the {} of :buffer-size; {}",
+                    settings.path(),
+                    MAX_WAITING,
+                    settings.bufferSize(),
+                    Heap.ADVICE);
+        }
         AccessLogWriter writer = new AccessLogWriter(
-                stream.subscribeToEnds(settings.bufferSize()),
+                stream.subscribeToEnds(Math.min(settings.bufferSize(), MAX_WAITING)),
                 new RotatingFile(settings.path(), (long) settings.maxFileSizeMb() * MEGABYTE, settings.maxFiles()),
                 LogFormat.of(settings.format(), ZoneId.systemDefault()),
                 POLL_INTERVAL);

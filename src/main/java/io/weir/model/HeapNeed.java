@@ -1,0 +1,82 @@
+package io.weir.model;
+
+import java.util.Optional;
+
+/**
+ * Estimates the heap that a node needs for a configuration: to run it, to reload one of the same size in which
+ * everything differs, and to serve the shares that requests may take meanwhile. The figures are measured, and rounded up.
+ */
+public final class HeapNeed {
+
+    private static final long NODE = 48 << 20;
+    private static final long LISTENER = 1_500;
+    private static final long GROUP = 2_500;
+    private static final long TARGET = 900;
+
+    /** An endpoint has counters, metrics and conditions once in each proxy, however many of its groups have it. */
+    private static final long PROXY_TARGET = 2_500;
+
+    private static final long CHECKED_PROXY_TARGET = 6_500;
+
+    /** A target's own check is written whole at each reload, with all that it inherits. */
+    private static final long OWN_CHECK = 2_500;
+
+    private HeapNeed() {}
+
+    /** In bytes. */
+    public static long of(Desired desired) {
+        return NODE
+                + desired.proxies().stream()
+                        .mapToLong(proxy -> of(proxy, desired.settings()))
+                        .sum();
+    }
+
+    /** What a proxy adds, in bytes. */
+    public static long of(Proxy proxy, Settings settings) {
+        long endpoints = proxy.groups()
+                .flatMap(group -> group.targets().stream())
+                .map(Target::destination)
+                .distinct()
+                .count();
+        return proxy.listen().listeners() * LISTENER
+                + proxy.groups().mapToLong(HeapNeed::written).sum()
+                + endpoints * proxyTarget(settings);
+    }
+
+    /** What a group adds at most, in bytes. */
+    public static long of(Group group, Settings settings) {
+        return written(group) + group.targets().size() * proxyTarget(settings);
+    }
+
+    /**
+     * Why the heap is too small; empty if it is not.
+     *
+     * @param more bytes for what is to be added
+     * @param limit of the heap, in bytes
+     */
+    public static Optional<String> shortage(Desired desired, long more, long limit) {
+        long need = of(desired) + more;
+        return need <= limit
+                ? Optional.empty()
+                : Optional.of("the configuration needs about " + Math.ceilDiv(need, 1 << 20) + " MiB of heap, and "
+                        + Heap.ADVICE);
+    }
+
+    private static long proxyTarget(Settings settings) {
+        return settings.control().health().enabled() ? CHECKED_PROXY_TARGET : PROXY_TARGET;
+    }
+
+    private static long written(Group group) {
+        long bytes = GROUP;
+        for (Target target : group.targets()) {
+            bytes += TARGET + target.healthCheck().map(HeapNeed::written).orElse(0L);
+        }
+        return bytes;
+    }
+
+    /** The text is copied several times on its way to a file, and a code has four characters. */
+    private static long written(HealthCheck check) {
+        return OWN_CHECK
+                + 10L * (check.path().length() + 4L * check.expectedCodes().size());
+    }
+}

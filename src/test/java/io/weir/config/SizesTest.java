@@ -1,0 +1,68 @@
+package io.weir.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.model.Desired;
+import io.weir.model.HeapNeed;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Small files that stand for large configurations. */
+class SizesTest {
+
+    private static final long MIB = 1 << 20;
+
+    private static String many(int count, IntFunction<String> item) {
+        return IntStream.rangeClosed(1, count).mapToObj(item).collect(Collectors.joining(" ", "[", "]"));
+    }
+
+    private static String proxy(int number, int interfaces, int ports) {
+        return "{:name \"p%d\" :listen {:interfaces %s :ports %s} :default-target {:ip \"10.0.0.1\" :port 80}}"
+                .formatted(
+                        number, many(interfaces, i -> "\"e" + number + "." + i + "\""), many(ports, String::valueOf));
+    }
+
+    /** Each of 200 targets inherits a check with this path. */
+    private static Desired inheriting(String path) {
+        return ConfigFile.parse(
+                """
+                {:proxies [{:name "web" :listen {:interfaces ["eth0"] :port 80} :default-target %s}]
+                 :settings {:health-check-defaults {:path "%s"}}}
+                """.formatted(many(200, i -> "{:ip \"10.0.0." + i + "\" :port 80 :weight 1 :health-check {}}"), path),
+                "weir.edn");
+    }
+
+    @Test
+    void interfaces_times_ports_are_refused_before_they_are_multiplied_out() {
+        assertThatThrownBy(() -> ConfigFile.parse("{:proxies [" + proxy(1, 5000, 5000) + "]}", "weir.edn"))
+                .hasMessageStartingWith(
+                        "weir.edn:1: proxies[0].listen: 50000000 listeners are too many: the data path holds 65536");
+        assertThatThrownBy(() -> ConfigFile.parse("{:proxies " + many(50, i -> proxy(i, 200, 200)) + "}", "weir.edn"))
+                .hasMessageStartingWith("weir.edn:1: proxies: 4000000 listeners are too many");
+    }
+
+    @Test
+    void what_targets_inherit_counts_for_the_heap() {
+        assertThat(HeapNeed.shortage(inheriting("/"), 0, 64 * MIB)).isEmpty();
+        assertThat(HeapNeed.shortage(inheriting("/"), 64 * MIB, 64 * MIB)).isPresent();
+        assertThat(HeapNeed.shortage(inheriting("/".repeat(60_000)), 0, 64 * MIB)
+                        .orElseThrow())
+                .matches("the configuration needs about 1.. MiB of heap, and the heap is limited to .*");
+    }
+
+    @Test
+    void a_running_configuration_is_read_back_although_its_text_is_larger_than_a_file_may_be(@TempDir Path directory)
+            throws IOException {
+        Desired desired = inheriting("/".repeat(45_000));
+        Path file = Files.writeString(directory.resolve("running.edn"), ConfigText.compact(desired));
+        assertThatThrownBy(() -> ConfigFile.load(file)).hasMessageEndingWith("is larger than 8 MiB");
+        assertThat(ConfigFile.loadWritten(file)).isEqualTo(desired);
+    }
+}

@@ -1,0 +1,31 @@
+package io.weir.model;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+class HeapShareTest {
+
+    private static final int MIB = 1 << 20;
+
+    private final HeapShare share = new HeapShare(8 * MIB);
+
+    @Test
+    void requests_run_side_by_side_until_the_share_is_taken() {
+        HeapShare.Lease first = share.take(5 * MIB, Duration.ZERO).orElseThrow();
+        assertThat(share.take(3 * MIB, Duration.ZERO)).isPresent();
+        assertThat(share.take(MIB, Duration.ZERO)).isEmpty();
+        first.close();
+        assertThat(share.take(5 * MIB, Duration.ZERO)).isPresent();
+    }
+
+    @Test
+    void one_that_needs_more_than_all_runs_alone() {
+        HeapShare.Lease small = share.take(1, Duration.ZERO).orElseThrow();
+        assertThat(share.take(Long.MAX_VALUE, Duration.ZERO)).isEmpty();
+        small.close();
+        assertThat(share.take(Long.MAX_VALUE, Duration.ZERO)).isPresent();
+        assertThat(share.take(1, Duration.ZERO)).isEmpty();
+    }
+}
