@@ -36,7 +36,12 @@ public final class AdminServer implements AutoCloseable {
         Gate gate = new Gate(table, dashboard, callers, node.refused());
         this.server = Javalin.create(config -> {
             listener.configure(config);
-            addRoutes(config, table, gate, new KnownNames(node.operations()::status));
+            addRoutes(
+                    config,
+                    table,
+                    gate,
+                    new KnownNames(node.operations()::status),
+                    new Admission(node.operations()::status));
             dashboard.addRoutes(config);
         });
     }
@@ -102,7 +107,8 @@ public final class AdminServer implements AutoCloseable {
                 Stream.concat(table.routes().stream(), Stream.of(document)).toList());
     }
 
-    private static void addRoutes(JavalinConfig config, RouteTable table, Gate gate, KnownNames names) {
+    private static void addRoutes(
+            JavalinConfig config, RouteTable table, Gate gate, KnownNames names, Admission admission) {
         config.routes.before(gate::pass);
         config.routes.exception(Exception.class, (failed, context) -> refuse(context, names.hint(Refusals.of(failed))));
         config.routes.exception(HttpResponseException.class, (failed, context) -> refuse(context, Refusals.of(failed)));
@@ -110,18 +116,24 @@ public final class AdminServer implements AutoCloseable {
             config.routes.addHttpHandler(
                     HandlerType.findOrCreate(route.method().name()),
                     route.pattern(),
-                    context -> answer(context, route));
+                    context -> answer(context, route, admission));
             if (route.method() == Method.GET) {
-                config.routes.addHttpHandler(HandlerType.HEAD, route.pattern(), context -> answer(context, route));
+                config.routes.addHttpHandler(
+                        HandlerType.HEAD, route.pattern(), context -> answer(context, route, admission));
             }
         }
     }
 
-    private static void answer(Context context, Route route) {
+    private static void answer(Context context, Route route, Admission admission) {
         if (!Gate.hasAdmitted(context, route)) {
             throw new IllegalStateException(route.method() + " " + route.pattern() + " was reached past the gate");
         }
-        Request request = new Request(context);
+        try (Request request = new Request(context, admission)) {
+            answer(context, route, request);
+        }
+    }
+
+    private static void answer(Context context, Route route, Request request) {
         KnownParameters.require(route, request.query());
         if (route.request().isEmpty()) {
             request.refuseBody();
@@ -137,7 +149,7 @@ public final class AdminServer implements AutoCloseable {
         }
         answer.headers().forEach(context::header);
         if (!(answer.body() instanceof Answer.Stream stream)) {
-            write(context, answer.status(), answer.body());
+            AnswerBody.send(context.status(answer.status()), answer.body());
         } else if (context.method() != HandlerType.HEAD) {
             stream.write(context.res());
         }
@@ -145,17 +157,7 @@ public final class AdminServer implements AutoCloseable {
 
     private static void refuse(Context context, Refusal refusal) {
         refusal.headers().forEach(context::header);
-        write(context, refusal.status(), refusal.view());
-    }
-
-    private static void write(Context context, int status, Object view) {
-        byte[] body = Json.bytes(view);
-        context.status(status).contentType("application/json");
-        if (Gzip.suits(body, Optional.ofNullable(context.header("Accept-Encoding")))) {
-            context.header("Content-Encoding", "gzip").result(Gzip.of(body));
-        } else {
-            context.result(body);
-        }
+        AnswerBody.send(context.status(refusal.status()), refusal.view());
     }
 
     /** The URL it listens on. */

@@ -2,6 +2,7 @@ package io.weir.admin;
 
 import io.weir.model.Change;
 import io.weir.model.Desired;
+import io.weir.model.MappedList;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -37,7 +38,7 @@ final class ConfigRoutes {
         List<Route> routes = new ArrayList<>();
         routes.add(Route.get("config", "What is configured now, under the keys of the file; without secrets")
                 .answers(Shape.config("Configuration"))
-                .by(request -> Answer.ok(Json.node(node.config().tree(desired())))));
+                .by(request -> Answer.ok(new Json.Tree(node.config().tree(desired())))));
         node.reload().ifPresent(reload -> routes.addAll(of(reload)));
         return routes;
     }
@@ -47,12 +48,19 @@ final class ConfigRoutes {
                 Route.post("reload", "Read the configuration file again and apply it, whole or not at all")
                         .query(DRY_RUN, "only say what would change", Shape.of(boolean.class))
                         .answers(Shape.of(ReloadView.class))
-                        .by(request -> answer(reload.file(isDry(request)))),
+                        .by(request -> {
+                            request.admitReload();
+                            return answer(reload.file(isDry(request)));
+                        }),
                 Route.post("config", "Apply a whole configuration, as GET prints it, until the file is read again")
                         .query(DRY_RUN, "only say what would change", Shape.of(boolean.class))
                         .takes(Shape.config("Configuration"))
                         .answers(Shape.of(ReloadView.class))
-                        .by(request -> answer(reload.sent(request.body(), isDry(request)))));
+                        .by(request -> {
+                            Object body = request.body();
+                            request.admitReload();
+                            return answer(reload.sent(body, isDry(request)));
+                        }));
     }
 
     private static boolean isDry(Request request) {
@@ -64,10 +72,7 @@ final class ConfigRoutes {
     }
 
     private static Answer answer(ManagedNode.Outcome outcome) {
-        return Answer.ok(new ReloadView(
-                true,
-                outcome.message(),
-                outcome.changes().stream().map(ChangeView::of).toList()));
+        return Answer.ok(new ReloadView(true, outcome.message(), MappedList.of(outcome.changes(), ChangeView::of)));
     }
 
     private Desired desired() {

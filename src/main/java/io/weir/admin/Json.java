@@ -2,21 +2,25 @@ package io.weir.admin;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParseException;
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
-import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.core.StreamWriteFeature;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.JsonSerializable;
 import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.jsontype.TypeSerializer;
 import com.fasterxml.jackson.databind.module.SimpleModule;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.weir.model.Heap;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -41,6 +45,7 @@ final class Json {
         JsonFactory factory = JsonFactory.builder()
                 .streamReadConstraints(StreamReadConstraints.builder()
                         .maxNestingDepth(MAX_DEPTH)
+                        .maxTokenCount(Heap.MAX_VALUES)
                         .build())
                 .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
                 .build();
@@ -49,7 +54,7 @@ final class Json {
         ours.addSerializer(Enum.class, new Constant());
         return JsonMapper.builder(factory)
                 .propertyNamingStrategy(PropertyNamingStrategies.KEBAB_CASE)
-                .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+                .disable(StreamWriteFeature.AUTO_CLOSE_TARGET)
                 .addModule(ours)
                 .build();
     }
@@ -85,15 +90,26 @@ final class Json {
         }
     }
 
-    /** @throws Refusal if the body is not JSON */
+    static void write(Object view, OutputStream out) throws IOException {
+        MAPPER.writeValue(out, view);
+    }
+
+    /** @throws Refusal if the body is not JSON, or has too many values */
     static Object plain(byte[] body) {
-        try {
-            JsonNode read = MAPPER.readTree(body);
-            if (read == null || read.isMissingNode()) {
+        try (JsonParser parser = MAPPER.createParser(body)) {
+            if (parser.nextToken() == null) {
                 throw new Refusal(400, "malformed-json", "the body is empty; send JSON");
             }
-            return plain(read);
+            Object read = plain(parser);
+            if (parser.nextToken() != null) {
+                throw new JsonParseException(
+                        parser, "more follows its end; send one value", parser.currentTokenLocation());
+            }
+            return read;
         } catch (JsonProcessingException refused) {
+            if (String.valueOf(refused.getOriginalMessage()).startsWith("Token count")) {
+                throw new Refusal(413, "body-too-large", "the body has " + Heap.TOO_MANY_VALUES);
+            }
             throw new Refusal(400, "malformed-json", "the body is no JSON: " + reason(refused) + place(refused));
         } catch (IOException refused) {
             throw new Refusal(400, "malformed-json", "the body could not be read");
@@ -112,9 +128,7 @@ final class Json {
         if (message.startsWith("Unexpected end-of-input")) {
             return "it ends too early; close each string and bracket";
         }
-        if (message.startsWith("Trailing token")) {
-            return "more follows its end; send one value";
-        }
+
         if (message.contains("ALLOW_COMMENTS")) {
             return "JSON has no comments";
         }
@@ -128,45 +142,75 @@ final class Json {
                         + refused.getLocation().getColumnNr() + ")";
     }
 
-    private static Object plain(JsonNode node) {
-        return switch (node.getNodeType()) {
-            case OBJECT -> {
-                Map<String, Object> map = new LinkedHashMap<>();
-                node.properties().forEach(field -> map.put(field.getKey(), plain(field.getValue())));
+    /** The value that begins with the present token. */
+    private static Object plain(JsonParser parser) throws IOException {
+        return switch (parser.currentToken()) {
+            case START_OBJECT -> {
+                Map<String, Object> map = LinkedHashMap.newLinkedHashMap(2);
+                for (String name = parser.nextFieldName(); name != null; name = parser.nextFieldName()) {
+                    parser.nextToken();
+                    map.put(name, plain(parser));
+                }
                 yield map;
             }
-            case ARRAY -> {
-                List<Object> list = new ArrayList<>();
-                node.forEach(item -> list.add(plain(item)));
+            case START_ARRAY -> {
+                List<Object> list = new ArrayList<>(1);
+                while (parser.nextToken() != JsonToken.END_ARRAY) {
+                    list.add(plain(parser));
+                }
                 yield list;
             }
-            case STRING -> node.textValue();
-            case BOOLEAN -> node.booleanValue();
-            case NUMBER -> node.numberValue();
+            case VALUE_STRING -> parser.getText();
+            case VALUE_TRUE, VALUE_FALSE -> parser.getBooleanValue();
+            case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> parser.getNumberValue();
             default -> Optional.empty();
         };
     }
 
+    /** A tree of {@link ConfigCodec} in a view. It is written without a copy. */
+    record Tree(Object root) implements JsonSerializable {
+
+        @Override
+        public void serialize(JsonGenerator out, SerializerProvider provider) throws IOException {
+            write(root, out);
+        }
+
+        @Override
+        public void serializeWithType(JsonGenerator out, SerializerProvider provider, TypeSerializer type)
+                throws IOException {
+            write(root, out);
+        }
+
+        private static void write(Object tree, JsonGenerator out) throws IOException {
+            switch (tree) {
+                case Map<?, ?> map -> {
+                    out.writeStartObject();
+                    for (Map.Entry<?, ?> entry : map.entrySet()) {
+                        out.writeFieldName(String.valueOf(entry.getKey()));
+                        write(entry.getValue(), out);
+                    }
+                    out.writeEndObject();
+                }
+                case List<?> list -> {
+                    out.writeStartArray();
+                    for (Object item : list) {
+                        write(item, out);
+                    }
+                    out.writeEndArray();
+                }
+                case Optional<?> optional when optional.isPresent() -> write(optional.get(), out);
+                case Optional<?> _ -> out.writeNull();
+                case Integer number -> out.writeNumber(number);
+                case Long number -> out.writeNumber(number);
+                case Double number -> out.writeNumber(number);
+                case Boolean flag -> out.writeBoolean(flag);
+                default -> out.writeString(tree.toString());
+            }
+        }
+    }
+
     /** A tree of {@link ConfigCodec} as JSON. */
     static JsonNode node(Object tree) {
-        JsonNodeFactory nodes = JsonNodeFactory.instance;
-        return switch (tree) {
-            case Map<?, ?> map -> {
-                ObjectNode object = nodes.objectNode();
-                map.forEach((key, value) -> object.set(String.valueOf(key), node(value)));
-                yield object;
-            }
-            case List<?> list -> {
-                ArrayNode array = nodes.arrayNode();
-                list.forEach(item -> array.add(node(item)));
-                yield array;
-            }
-            case Optional<?> optional -> optional.map(Json::node).orElseGet(nodes::nullNode);
-            case Integer number -> nodes.numberNode(number);
-            case Long number -> nodes.numberNode(number);
-            case Double number -> nodes.numberNode(number);
-            case Boolean flag -> nodes.booleanNode(flag);
-            default -> nodes.textNode(tree.toString());
-        };
+        return MAPPER.valueToTree(new Tree(tree));
     }
 }

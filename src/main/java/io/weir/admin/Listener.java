@@ -27,7 +27,7 @@ import org.eclipse.jetty.util.thread.QueuedThreadPool;
 /** The Jetty server of the API: connector, threads and limits. */
 final class Listener {
 
-    /** Threads for sockets. Requests run on virtual threads. */
+    /** Threads for sockets. Each request has a thread of its own. */
     private static final int THREADS = 6;
 
     private static final int CONNECTIONS = 256;
@@ -66,8 +66,10 @@ final class Listener {
         QueuedThreadPool threads = new QueuedThreadPool(THREADS, 1, (int) IDLE.toMillis());
         threads.setName("weir-admin");
         threads.setDaemon(true);
-        threads.setVirtualThreadsExecutor(Executors.newThreadPerTaskExecutor(
-                Thread.ofVirtual().name("weir-admin-request").factory()));
+        // Not virtual threads: health checks run on those, and a long answer and thousands of checks would wait for
+        // each other.
+        threads.setVirtualThreadsExecutor(Executors.newCachedThreadPool(
+                Thread.ofPlatform().daemon().name("weir-admin-request").factory()));
         config.jetty.threadPool = threads;
         config.jetty.addConnector(this::connector);
         config.jetty.modifyServletContextHandler(

@@ -49,7 +49,7 @@ final class ProbeRoutes {
                         .by(this::check),
                 Route.get("dns", "The host names of targets, with their addresses")
                         .answers(Shape.listOf(NameView.class))
-                        .by(request -> Answer.ok(node.operations().dns().list().stream()
+                        .byListing(request -> Answer.ok(node.operations().dns().list().stream()
                                 .map(ProbeRoutes::view)
                                 .toList())),
                 Route.post("dns/{hostname}/resolve", "Resolve a host name now")

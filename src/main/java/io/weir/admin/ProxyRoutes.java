@@ -2,7 +2,11 @@ package io.weir.admin;
 
 import io.weir.admin.Views.ProxyView;
 import io.weir.engine.Snapshot;
+import io.weir.model.Group;
+import io.weir.model.Heap;
+import io.weir.model.HeapNeed;
 import io.weir.model.Listen;
+import io.weir.model.MappedList;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import java.util.List;
@@ -22,9 +26,8 @@ final class ProxyRoutes {
         return List.of(
                 Route.get("proxies", "All proxies, in the order of the configuration")
                         .answers(Shape.listOf(ProxyView.class))
-                        .by(request -> Answer.ok(node.operations().proxies().list().stream()
-                                .map(views::of)
-                                .toList())),
+                        .by(request -> Answer.ok(
+                                MappedList.of(node.operations().proxies().list(), views::of))),
                 Route.post("proxies", "Add a proxy")
                         .takes(Shape.config("Proxy"))
                         .creates(Shape.of(ProxyView.class))
@@ -58,6 +61,7 @@ final class ProxyRoutes {
 
     private Answer add(Request request) {
         Proxy proxy = node.config().proxy(request.body(), settings(node));
+        requireHeap(node, HeapNeed.of(proxy, settings(node)));
         node.operations().proxies().add(proxy);
         return Answer.created(find(proxy.name()), Route.API + "proxies/" + proxy.name());
     }
@@ -71,8 +75,49 @@ final class ProxyRoutes {
     private Answer replaceTargets(Request request) {
         String name = request.path("name");
         Listen listen = require(node, name).proxy().listen();
-        node.operations().proxies().replaceTargets(name, node.config().group(request.body(), settings(node), listen));
+        node.operations()
+                .proxies()
+                .replaceTargets(
+                        name,
+                        group(
+                                node,
+                                request,
+                                listen,
+                                require(node, name)
+                                        .proxy()
+                                        .defaultGroup()
+                                        .targets()
+                                        .size()));
         return Answer.ok(find(name));
+    }
+
+    /**
+     * The targets in the body.
+     *
+     * @param replaced how many targets they replace
+     * @throws Refusal if they are invalid, or the heap has no room for them
+     */
+    static Group group(ManagedNode node, Request request, Listen listen, int replaced) {
+        Group group = node.config().group(request.body(), settings(node), listen);
+        if (group.targets().size() > replaced) {
+            requireHeap(node, HeapNeed.of(group, settings(node)));
+        }
+        return group;
+    }
+
+    /**
+     * The size of a file is limited, but nothing else limits what is added piece by piece.
+     *
+     * @param more bytes, by {@link HeapNeed}
+     */
+    static void requireHeap(ManagedNode node, long more) {
+        node.operations()
+                .status()
+                .desired()
+                .flatMap(desired -> HeapNeed.shortage(desired, more, Heap.LIMIT))
+                .ifPresent(why -> {
+                    throw new Refusal(409, "no-room", why);
+                });
     }
 
     /** Called first, so that a missing proxy is reported before errors in the body. */

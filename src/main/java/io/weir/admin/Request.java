@@ -1,7 +1,9 @@
 package io.weir.admin;
 
 import io.javalin.http.Context;
+import io.javalin.http.HandlerType;
 import io.weir.admin.Route.Access;
+import io.weir.model.HeapShare;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -14,19 +16,48 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** A request, as handlers see it. */
-final class Request {
+/** A request, as handlers see it. Until it is closed, it holds the shares of the heap that it has taken. */
+final class Request implements AutoCloseable {
 
     /** Enough for ten thousand proxies with a route each. */
     static final int MAX_BODY = 4 << 20;
+
+    /** A smaller body never waits for the heap, so that a drain does not queue behind whole configurations. */
+    private static final int SMALL_BODY = 4 << 10;
 
     private static final String RIGHTS = "rights";
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
     private final Context context;
+    private final Admission admission;
+    private final List<HeapShare.Lease> leases = new ArrayList<>();
 
-    Request(Context context) {
+    Request(Context context, Admission admission) {
         this.context = context;
+        this.admission = admission;
+    }
+
+    /**
+     * Waits until no other request reloads.
+     *
+     * @throws Refusal if that takes too long
+     */
+    void admitReload() {
+        leases.add(admission.reload());
+    }
+
+    /**
+     * Waits until the heap has room for a row of each target.
+     *
+     * @throws Refusal if that takes too long
+     */
+    void admitRows() {
+        leases.add(admission.rows(context.method() != HandlerType.GET && context.method() != HandlerType.HEAD));
+    }
+
+    @Override
+    public void close() {
+        leases.forEach(HeapShare.Lease::close);
     }
 
     /** Records what the caller may do, for handlers. */
@@ -133,11 +164,17 @@ final class Request {
     /**
      * Reads the body within a total time. The idle timeout is not enough: a caller who sends single bytes would never reach it.
      */
-    private static byte[] whole(InputStream in) throws IOException {
+    private byte[] whole(InputStream in) throws IOException {
         long start = System.nanoTime();
         ByteArrayOutputStream body = new ByteArrayOutputStream();
         byte[] part = new byte[8192];
         for (int read = in.read(part); read >= 0; read = in.read(part)) {
+            if (body.size() <= SMALL_BODY && body.size() + read > SMALL_BODY) {
+                long waitingSince = System.nanoTime();
+                long length = context.req().getContentLengthLong();
+                leases.add(admission.body(length < 0 ? MAX_BODY : Math.min(length, MAX_BODY)));
+                start += System.nanoTime() - waitingSince;
+            }
             body.write(part, 0, read);
             if (body.size() > MAX_BODY) {
                 throw new Refusal(413, "body-too-large", "a body has at most " + MAX_BODY + " bytes");

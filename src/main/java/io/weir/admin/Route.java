@@ -118,6 +118,14 @@ record Route(
         return new Route(method, path, summary, access, parameters, request, status, shape, handler);
     }
 
+    /** As {@link #by}, for a handler that makes a row for each target of the node. */
+    Route byListing(Handler other) {
+        return by(request -> {
+            request.admitRows();
+            return other.answer(request);
+        });
+    }
+
     Route by(Handler other) {
         return new Route(method, path, summary, access, parameters, request, status, response, other);
     }

@@ -2,7 +2,9 @@ package io.weir.admin;
 
 import io.weir.admin.Views.SniRouteView;
 import io.weir.model.Group;
+import io.weir.model.HeapNeed;
 import io.weir.model.Listen;
+import io.weir.model.MappedList;
 import io.weir.model.SniRoute;
 import java.util.List;
 
@@ -56,14 +58,14 @@ final class SniRoutes {
     }
 
     private Answer list(Request request) {
-        return Answer.ok(ProxyRoutes.require(node, request.path("name")).sniRoutes().stream()
-                .map(views::of)
-                .toList());
+        return Answer.ok(
+                MappedList.of(ProxyRoutes.require(node, request.path("name")).sniRoutes(), views::of));
     }
 
     private Answer add(Request request) {
         String proxy = request.path("name");
         SniRoute route = sent(request);
+        ProxyRoutes.requireHeap(node, HeapNeed.of(route.group(), ProxyRoutes.settings(node)));
         node.operations().sniRoutes(proxy).add(route);
         return Answer.created(
                 find(proxy, route.hostname()), Route.API + "proxies/" + proxy + "/sni-routes/" + route.hostname());
@@ -76,14 +78,18 @@ final class SniRoutes {
             throw Refusal.invalid(
                     "sni-hostname", "the path names " + hostname + "; write that, or add a route for the other name");
         }
+        if (route.group().targets().size() > addressed(request).targets().size()) {
+            ProxyRoutes.requireHeap(node, HeapNeed.of(route.group(), ProxyRoutes.settings(node)));
+        }
         node.operations().sniRoutes(request.path("name")).replace(route);
         return Answer.ok(addressed(request));
     }
 
     private Answer replaceTargets(Request request) {
-        String hostname = addressed(request).sniHostname();
-        Group group = node.config().group(request.body(), ProxyRoutes.settings(node), listen(request));
-        node.operations().sniRoutes(request.path("name")).replaceTargets(hostname, group);
+        SniRouteView route = addressed(request);
+        Group group = ProxyRoutes.group(
+                node, request, listen(request), route.targets().size());
+        node.operations().sniRoutes(request.path("name")).replaceTargets(route.sniHostname(), group);
         return Answer.ok(addressed(request));
     }
 

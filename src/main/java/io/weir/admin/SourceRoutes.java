@@ -2,7 +2,9 @@ package io.weir.admin;
 
 import io.weir.admin.Views.SourceRouteView;
 import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.model.HeapNeed;
 import io.weir.model.Listen;
+import io.weir.model.MappedList;
 import io.weir.model.SourceRoute;
 import io.weir.model.SourceRoute.Source;
 import java.net.URLEncoder;
@@ -44,7 +46,7 @@ final class SourceRoutes {
     }
 
     private List<SourceRouteView> routes(String proxy) {
-        return ProxyRoutes.require(node, proxy).routes().stream().map(views::of).toList();
+        return MappedList.of(ProxyRoutes.require(node, proxy).routes(), views::of);
     }
 
     private SourceRouteView find(String proxy, Source source) {
@@ -61,6 +63,7 @@ final class SourceRoutes {
         String proxy = request.path("name");
         Listen listen = ProxyRoutes.require(node, proxy).proxy().listen();
         SourceRoute route = node.config().sourceRoute(request.body(), ProxyRoutes.settings(node), listen);
+        ProxyRoutes.requireHeap(node, HeapNeed.of(route.group(), ProxyRoutes.settings(node)));
         node.operations().routes(proxy).add(route);
         String path = Route.API + "proxies/" + proxy + "/routes/"
                 + encoded(route.source().text());
@@ -83,11 +86,9 @@ final class SourceRoutes {
     private Answer replaceTargets(Request request) {
         String proxy = request.path("name");
         Source source = node.config().source(request.path("source"));
-        find(proxy, source);
+        int replaced = find(proxy, source).targets().size();
         Listen listen = ProxyRoutes.require(node, proxy).proxy().listen();
-        node.operations()
-                .routes(proxy)
-                .replaceTargets(source, node.config().group(request.body(), ProxyRoutes.settings(node), listen));
+        node.operations().routes(proxy).replaceTargets(source, ProxyRoutes.group(node, request, listen, replaced));
         return Answer.ok(find(proxy, source));
     }
 }

@@ -7,6 +7,7 @@ import io.weir.api.Circuits;
 import io.weir.api.TargetHealth;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.Endpoint;
+import io.weir.model.MappedList;
 import io.weir.model.ProxyTarget;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -52,11 +53,12 @@ final class TargetRoutes {
         List<Route> routes = new ArrayList<>();
         routes.add(Route.get("health", "Health and weights of the targets of all proxies")
                 .answers(Shape.listOf(HealthView.class))
-                .by(request -> Answer.ok(health(node.operations().proxies().list()))));
+                .byListing(
+                        request -> Answer.ok(health(node.operations().proxies().list()))));
         routes.add(Route.get("health/{proxy}", "Health and weights of a proxy's targets")
                 .with("proxy", "name of the proxy")
                 .answers(Shape.of(HealthView.class))
-                .by(request -> Answer.ok(health(ProxyRoutes.require(node, request.path("proxy"))))));
+                .byListing(request -> Answer.ok(health(ProxyRoutes.require(node, request.path("proxy"))))));
         routes.add(Route.put("health/{proxy}/{target}", "Declare a target healthy or down, whatever its checks say")
                 .with("proxy", "name of the proxy")
                 .with("target", TARGET)
@@ -65,7 +67,7 @@ final class TargetRoutes {
                 .by(this::force));
         routes.add(Route.get("drains", "All drains, also those that are over until their target serves again")
                 .answers(Shape.listOf(DrainView.class))
-                .by(request -> Answer.ok(node.operations().drains().list().stream()
+                .byListing(request -> Answer.ok(node.operations().drains().list().stream()
                         .map(TargetViews::of)
                         .toList())));
         routes.add(Route.post("drains", "Drain a target: no new connections, the existing ones go on")
@@ -82,7 +84,7 @@ final class TargetRoutes {
                 .by(this::undrain));
         routes.add(Route.get("circuits", "The circuits of all targets")
                 .answers(Shape.listOf(CircuitView.class))
-                .by(request -> Answer.ok(node.operations().circuits().list().stream()
+                .byListing(request -> Answer.ok(node.operations().circuits().list().stream()
                         .map(TargetViews::of)
                         .toList())));
         for (CircuitAction action : CircuitAction.values()) {
@@ -110,7 +112,7 @@ final class TargetRoutes {
     private List<HealthView> health(List<ProxyStatus> proxies) {
         Map<ProxyTarget, TargetHealth> known = node.operations().health().list().stream()
                 .collect(Collectors.toMap(TargetHealth::target, health -> health, (one, _) -> one));
-        return proxies.stream().map(proxy -> TargetViews.health(proxy, known)).toList();
+        return MappedList.of(proxies, proxy -> TargetViews.health(proxy, known));
     }
 
     /** @throws Refusal if the text is not a target */
@@ -129,6 +131,7 @@ final class TargetRoutes {
         Fields fields = request.fields();
         String status = fields.oneOf("status", List.of("healthy", "unhealthy", "auto"));
         fields.close();
+        request.admitRows();
         if (status.equals("auto")) {
             node.operations().health().release(proxy, target);
         } else {

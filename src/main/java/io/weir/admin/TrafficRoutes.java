@@ -52,7 +52,7 @@ final class TrafficRoutes {
     List<Route> routes() {
         return List.of(Route.get("traffic", "Connections, packets and bytes of targets, as the data path counts them")
                 .answers(Shape.of(TrafficView.class))
-                .by(request -> Answer.ok(traffic())));
+                .byListing(request -> Answer.ok(traffic())));
     }
 
     private TrafficView traffic() {

@@ -1,12 +1,12 @@
 package io.weir.admin;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.engine.Snapshot.HookStatus;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.Snapshot.Purpose;
 import io.weir.engine.Snapshot.RouteStatus;
 import io.weir.engine.Snapshot.SniRouteStatus;
 import io.weir.engine.Snapshot.TargetStatus;
+import io.weir.model.MappedList;
 import io.weir.model.Settings.XdpMode;
 import java.util.List;
 import java.util.Optional;
@@ -35,7 +35,7 @@ final class Views {
      */
     record SourceRouteView(
             String source,
-            @ConfigShape("SourceRoute") JsonNode config,
+            @ConfigShape("SourceRoute") Json.Tree config,
             List<String> prefixes,
             List<TargetView> targets) {}
 
@@ -44,7 +44,7 @@ final class Views {
      * @param config in the form that POST takes
      */
     record SniRouteView(
-            String sniHostname, @ConfigShape("SniRoute") JsonNode config, List<TargetView> targets) {}
+            String sniHostname, @ConfigShape("SniRoute") Json.Tree config, List<TargetView> targets) {}
 
     /**
      * @param config in the form that POST takes
@@ -52,7 +52,7 @@ final class Views {
      */
     record ProxyView(
             String name,
-            @ConfigShape("Proxy") JsonNode config,
+            @ConfigShape("Proxy") Json.Tree config,
             List<TargetView> targets,
             List<SourceRouteView> sourceRoutes,
             List<SniRouteView> sniRoutes) {}
@@ -66,21 +66,21 @@ final class Views {
     ProxyView of(ProxyStatus status) {
         return new ProxyView(
                 status.proxy().name(),
-                Json.node(codec.tree(status.proxy())),
+                new Json.Tree(codec.tree(status.proxy())),
                 targets(status.targets()),
-                status.routes().stream().map(this::of).toList(),
-                status.sniRoutes().stream().map(this::of).toList());
+                MappedList.of(status.routes(), this::of),
+                MappedList.of(status.sniRoutes(), this::of));
     }
 
     SniRouteView of(SniRouteStatus status) {
         return new SniRouteView(
-                status.route().hostname(), Json.node(codec.tree(status.route())), targets(status.targets()));
+                status.route().hostname(), new Json.Tree(codec.tree(status.route())), targets(status.targets()));
     }
 
     SourceRouteView of(RouteStatus status) {
         return new SourceRouteView(
                 status.route().source().text(),
-                Json.node(codec.tree(status.route())),
+                new Json.Tree(codec.tree(status.route())),
                 status.prefixes().stream().map(Object::toString).toList(),
                 targets(status.targets()));
     }
