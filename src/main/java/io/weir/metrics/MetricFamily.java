@@ -94,6 +94,11 @@ final class MetricFamily {
         return labels;
     }
 
+    /** About what its samples take of the heap. */
+    long bytes() {
+        return samples.size() * (type == Type.HISTOGRAM ? 600L : 150L);
+    }
+
     List<Sample> samples() {
         return samples;
     }

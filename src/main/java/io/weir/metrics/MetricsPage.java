@@ -1,11 +1,20 @@
 package io.weir.metrics;
 
 import io.weir.metrics.Metrics.Format;
+import io.weir.model.Heap;
+import io.weir.model.HeapShare;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.http.HttpVersion;
+import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
@@ -19,8 +28,15 @@ final class MetricsPage extends Handler.Abstract {
     private static final Logger LOG = LoggerFactory.getLogger(MetricsPage.class);
     private static final String PLAIN = "text/plain; charset=utf-8";
 
+    /** As long as Prometheus waits by default. */
+    private static final Duration PATIENCE = Duration.ofSeconds(10);
+
     private final String path;
     private final Metrics metrics;
+    private final HeapShare readings = new HeapShare(Heap.LIMIT / 16);
+
+    /** Metrics that stay in the heap until they are sent. */
+    private record Reading(List<MetricFamily> families, HeapShare.Lease lease) {}
 
     MetricsPage(String path, Metrics metrics) {
         this.path = path;
@@ -38,14 +54,61 @@ final class MetricsPage extends Handler.Abstract {
         } else {
             Format format = Format.of(request.getHeaders().get(HttpHeader.ACCEPT));
             try {
-                String text = metrics.text(format);
-                write(response, HttpStatus.OK_200, format.contentType(), text, head, callback);
+                Reading reading = read(System.nanoTime() + PATIENCE.toNanos());
+                try (HeapShare.Lease _ = reading.lease()) {
+                    send(reading.families(), format, response, head, callback);
+                }
             } catch (RuntimeException failed) {
                 LOG.warn("the metrics cannot be read: {}", failed.toString());
                 write(response, HttpStatus.SERVICE_UNAVAILABLE_503, PLAIN, failed.getMessage() + "\n", head, callback);
             }
         }
         return true;
+    }
+
+    /** Waits for room under the lock, so that only one reading is ever outside the share. */
+    private synchronized Reading read(long deadlineNanos) {
+        if (deadlineNanos - System.nanoTime() > 0) {
+            List<MetricFamily> families = metrics.families();
+            Optional<HeapShare.Lease> lease = readings.take(
+                    families.stream().mapToLong(MetricFamily::bytes).sum(),
+                    Duration.ofNanos(deadlineNanos - System.nanoTime()));
+            if (lease.isPresent()) {
+                return new Reading(families, lease.get());
+            }
+        }
+        throw new IllegalStateException(
+                "other scrapes have taken their share of the heap for " + PATIENCE.toSeconds() + " s; " + Heap.ADVICE);
+    }
+
+    private static void send(
+            List<MetricFamily> families, Format format, Response response, boolean head, Callback callback) {
+        try {
+            String last = MetricsText.write(families, format, part -> sendPart(part, format, response));
+            if (response.isCommitted()) {
+                Content.Sink.write(response, true, last, callback);
+            } else {
+                write(response, HttpStatus.OK_200, format.contentType(), last, head, callback);
+            }
+        } catch (UncheckedIOException gone) {
+            callback.failed(gone.getCause());
+        }
+    }
+
+    private static void sendPart(String part, Format format, Response response) {
+        if (!response.isCommitted()) {
+            response.getHeaders().put(HttpHeader.CONTENT_TYPE, format.contentType());
+            response.getHeaders().put(HttpHeader.CONNECTION, "close");
+            if (response.getRequest().getConnectionMetaData().getHttpVersion() == HttpVersion.HTTP_1_1) {
+                // Without chunks, a page that was cut off would look like a whole one with fewer targets.
+                response.getHeaders().put(HttpHeader.TRANSFER_ENCODING, "chunked");
+            }
+        }
+        try {
+            Content.Sink.write(response, false, ByteBuffer.wrap(part.getBytes(StandardCharsets.UTF_8)));
+        } catch (IOException gone) {
+            throw new UncheckedIOException(gone);
+        }
     }
 
     /** Answers requests that Jetty refuses as malformed. Jetty's own error page would name Jetty. */

@@ -2,7 +2,6 @@ package io.weir.metrics;
 
 import io.weir.model.ControlPlane;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
@@ -22,8 +21,14 @@ public final class MetricsServer implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(MetricsServer.class);
 
-    private static final int THREADS = 4;
     private static final int CONNECTIONS = 32;
+
+    /** One for each scrape that is being sent, and two for the sockets. Idle threads end. */
+    private static final int THREADS = CONNECTIONS + 2;
+
+    /** A connection that is sent this much within its time gets the time again. */
+    private static final long PROGRESS_BYTES = 8 << 20;
+
     private static final int HEADER_BYTES = 8 << 10;
     private static final Duration STOP = Duration.ofMillis(500);
 
@@ -60,14 +65,27 @@ public final class MetricsServer implements AutoCloseable {
     }
 
     /**
-     * Closes each connection after a fixed time. Otherwise clients that send or read very slowly could occupy all connections.
+     * Closes each connection after a fixed time, unless a large page is well on its way. Otherwise clients that send or read very
+     * slowly could occupy all connections.
      */
     private record Lifetime(Server server, Duration patience) implements Connection.Listener {
 
         @Override
         public void onOpened(Connection connection) {
-            server.getScheduler()
-                    .schedule(() -> connection.getEndPoint().close(), patience.toMillis(), TimeUnit.MILLISECONDS);
+            watch(connection, 0);
+        }
+
+        private void watch(Connection connection, long sentBefore) {
+            server.getScheduler().schedule(() -> closeIfSlow(connection, sentBefore), patience);
+        }
+
+        private void closeIfSlow(Connection connection, long sentBefore) {
+            long sent = connection.getBytesOut();
+            if (sent - sentBefore >= PROGRESS_BYTES) {
+                watch(connection, sent);
+            } else {
+                connection.getEndPoint().close();
+            }
         }
     }
 

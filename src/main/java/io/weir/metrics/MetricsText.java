@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /**
  * Writes metrics in the text formats of Prometheus and OpenMetrics. The library's own writer takes five times as long for the
@@ -22,17 +23,33 @@ final class MetricsText {
 
     private static final String TOTAL = "_total";
 
+    private static final int PART_CHARACTERS = 32 << 10;
+
     private final Format format;
+    private final Consumer<String> parts;
     private final StringBuilder text = new StringBuilder();
     private final Map<Duration, String> bounds = new HashMap<>();
 
-    private MetricsText(Format format) {
+    private MetricsText(Format format, Consumer<String> parts) {
         this.format = format;
+        this.parts = parts;
     }
 
-    /** Writes the families that have a sample. */
+    /** The families that have a sample, as one text. */
     static String of(List<MetricFamily> families, Format format) {
-        MetricsText written = new MetricsText(format);
+        StringBuilder whole = new StringBuilder();
+        String end = write(families, format, whole::append);
+        return whole.append(end).toString();
+    }
+
+    /**
+     * Writes the families that have a sample in parts, because a text can have hundreds of megabytes.
+     *
+     * @param parts receives all parts but the last
+     * @return the last part
+     */
+    static String write(List<MetricFamily> families, Format format, Consumer<String> parts) {
+        MetricsText written = new MetricsText(format, parts);
         families.stream().filter(family -> !family.samples().isEmpty()).forEach(written::add);
         return written.text
                 .append(format == Format.OPEN_METRICS ? "# EOF\n" : "")
@@ -57,6 +74,10 @@ final class MetricsText {
             switch (sample) {
                 case Sample.Value one -> add(name, labels, one.value());
                 case Sample.Times times -> add(name, labels, times.distribution());
+            }
+            if (text.length() >= PART_CHARACTERS) {
+                parts.accept(text.toString());
+                text.setLength(0);
             }
         }
     }
