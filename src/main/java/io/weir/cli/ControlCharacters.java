@@ -12,7 +12,12 @@ final class ControlCharacters {
     private ControlCharacters() {}
 
     static String replaceAll(String text) {
-        return CONTROL.matcher(text).replaceAll(REPLACEMENT);
+        for (int i = 0; i < text.length(); i++) { // the pattern is slow, and tables have millions of cells
+            if (Character.isISOControl(text.charAt(i))) {
+                return CONTROL.matcher(text).replaceAll(REPLACEMENT);
+            }
+        }
+        return text;
     }
 
     static String replaceInLines(String text) {
