@@ -44,15 +44,18 @@ public final class Bench {
                 new Probes(),
                 new Api(),
                 new Scrape(),
+                new ManyTargets(),
                 new Memory(),
                 new Sync(),
+                new ManyConnections(),
                 new ClusterNodes(),
                 failover,
                 new Cards());
         List<String> known = parts.stream().map(Part::name).toList();
         List<String> words = options.rest();
         if (!known.containsAll(words)) {
-            throw new Options.Usage("PART is one of " + String.join(", ", known) + "; failover alone takes " + FailoverOptions.USAGE);
+            throw new Options.Usage(
+                    "PART is one of " + String.join(", ", known) + "; failover alone takes " + FailoverOptions.USAGE);
         }
         List<Part> wanted = parts.stream()
                 .filter(part -> words.isEmpty() ? !part.byHand() : words.contains(part.name()))
