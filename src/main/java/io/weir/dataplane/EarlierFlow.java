@@ -1,7 +1,6 @@
 package io.weir.dataplane;
 
 import io.weir.model.Flow;
-import java.lang.foreign.MemorySegment;
 
 /**
  * A flow of an earlier data path. Numbers of states and flags mean the same in all versions.
@@ -40,7 +39,7 @@ record EarlierFlow(
      * @param as the state that it gets
      * @param now jiffies
      */
-    void write(MemorySegment order, FlowState as, long now) {
+    void write(byte[] order, FlowState as, long now) {
         OrderCodec.writeEnds(order, client, vip, target, protocol);
         OrderAbi.FlowOrder.WORK.set(order, OrderAbi.ORDER_ADOPT);
         OrderAbi.FlowOrder.AGE.set(order, Jiffies.elapsed(created, now));

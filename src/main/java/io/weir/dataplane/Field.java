@@ -48,6 +48,37 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
         };
     }
 
+    /**
+     * Reads from a copy, which is several times as fast without the second compiler.
+     *
+     * @param struct where the struct starts in the bytes
+     */
+    long get(byte[] bytes, int struct, int index) {
+        int first = struct + (int) place(index);
+        long value = 0;
+        for (int i = 0; i < width; i++) {
+            value = value << Byte.SIZE | (bytes[first + position(i)] & 0xff);
+        }
+        return value;
+    }
+
+    /** Writes to a struct that will be copied, for the same reason. */
+    void set(byte[] struct, long value) {
+        set(struct, 0, value);
+    }
+
+    void set(byte[] struct, int index, long value) {
+        int first = (int) place(index);
+        for (int i = 0; i < width; i++) {
+            struct[first + position(i)] = (byte) (value >>> Byte.SIZE * (width - 1 - i));
+        }
+    }
+
+    /** Where a byte of a number stands; byte 0 is the most significant. */
+    private int position(int significance) {
+        return bigEndian || !LITTLE_ENDIAN ? significance : width - 1 - significance;
+    }
+
     public void set(MemorySegment struct, long value) {
         set(struct, 0, value);
     }

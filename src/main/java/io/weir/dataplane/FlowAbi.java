@@ -51,7 +51,7 @@ public final class FlowAbi {
         public static final Field ASKED = LAYOUT.field("asked");
         public static final Field ANSWERED = LAYOUT.field("answered");
         public static final Field SCALES = LAYOUT.field("scales");
-        private static final Field PROXY = LAYOUT.field("proxy");
+        static final Field PROXY = LAYOUT.field("proxy");
 
         private Flow() {}
 

@@ -49,7 +49,7 @@ final class FlowEvents implements EventSource {
                 new Flow.Peer(Addresses.read(record, NodeAbi.Event.VIP, family), NodeAbi.Event.VIP_PORT.getInt(record)),
                 NodeAbi.Event.PROXY.getInt(record),
                 NodeAbi.Event.TARGET.getInt(record),
-                StoredFlow.splice(record, NodeAbi.Event.OFFSET, NodeAbi.Event.SCALES),
+                StoredFlow.splice(NodeAbi.Event.OFFSET.getInt(record), NodeAbi.Event.SCALES.getInt(record)),
                 NodeAbi.Event.TYPE.get(record) == NodeAbi.EVENT_OPENED ? opening(record) : end(record));
     }
 

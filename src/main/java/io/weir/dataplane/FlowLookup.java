@@ -34,7 +34,7 @@ final class FlowLookup {
         // The port comes first, because it rules out the bucket's other records without making an object.
         Predicate<StoredFlow> matches = stored -> stored.clientPort() == client.port()
                 && stored.protocol() == protocol.number()
-                && stored.client().equals(client)
+                && stored.client().address().equals(client.address())
                 && stored.vip().equals(vip)
                 && wanted.test(stored);
         int first = places.bucket(client, protocol.number());

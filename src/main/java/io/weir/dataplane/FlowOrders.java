@@ -5,7 +5,9 @@ import io.weir.libbpf.BpfProgram;
 import io.weir.libbpf.MappedArray;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
@@ -45,11 +47,12 @@ final class FlowOrders implements AutoCloseable {
         }
     }
 
-    private synchronized void run(List<Consumer<MemorySegment>> pending, int[] results) {
+    private synchronized void run(List<Consumer<byte[]>> pending, int[] results) {
+        byte[] order = new byte[orders.stride()];
         for (int i = 0; i < pending.size(); i++) {
-            MemorySegment order = orders.value(i);
-            order.fill((byte) 0);
+            Arrays.fill(order, (byte) 0);
             pending.get(i).accept(order);
+            MemorySegment.copy(order, 0, orders.value(i), ValueLayout.JAVA_BYTE, 0, order.length);
         }
         if (pending.size() < orders.entries()) {
             OrderAbi.FlowOrder.WORK.set(orders.value(pending.size()), OrderAbi.ORDER_NOTHING);
@@ -64,14 +67,14 @@ final class FlowOrders implements AutoCloseable {
     final class Batch<T> {
         private final ObjIntConsumer<T> results;
         private final List<T> subjects = new ArrayList<>();
-        private final List<Consumer<MemorySegment>> pending = new ArrayList<>();
+        private final List<Consumer<byte[]>> pending = new ArrayList<>();
 
         private Batch(ObjIntConsumer<T> results) {
             this.results = results;
         }
 
         /** @param fill writes the order, which is zero; may be called later, but before {@link #run} returns */
-        void add(T about, Consumer<MemorySegment> fill) {
+        void add(T about, Consumer<byte[]> fill) {
             subjects.add(about);
             pending.add(fill);
             if (pending.size() == orders.entries()) {

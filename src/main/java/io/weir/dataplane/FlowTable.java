@@ -7,7 +7,6 @@ import io.weir.model.Protocol;
 import io.weir.stats.Cursor;
 import io.weir.stats.TrackedFlows.TrackedFlow;
 import java.lang.foreign.Arena;
-import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
 import java.util.List;
@@ -136,20 +135,19 @@ final class FlowTable {
             if (!state.isConfirmed()) {
                 return Optional.empty();
             }
-            MemorySegment memory = stored.memory();
             Flow flow = new Flow(
                     stored.client(),
                     stored.vip(),
                     stored.target(),
                     Protocol.ofNumber(stored.protocol()),
                     state == FlowState.CLOSING ? Flow.State.CLOSING : Flow.State.ESTABLISHED,
-                    jiffies.since(FlowAbi.Flow.SEEN.get(memory), now),
-                    jiffies.since(FlowAbi.Flow.CREATED.get(memory), now),
+                    jiffies.since(stored.get(FlowAbi.Flow.SEEN), now),
+                    jiffies.since(stored.get(FlowAbi.Flow.CREATED), now),
                     totals.flatMap(kept -> kept.of(stored)),
                     stored.splice(),
                     routes.flatMap(known -> known.of(stored)));
             return Optional.of(new TrackedFlow(
-                    flow, stored.proxy(), FlowAbi.Flow.TARGET.getInt(memory), state == FlowState.SILENT));
+                    flow, stored.proxy(), stored.getInt(FlowAbi.Flow.TARGET), state == FlowState.SILENT));
         }
 
         @Override

@@ -48,7 +48,7 @@ final class HalfOpenTargets {
         Map<Place, Long> found = new HashMap<>();
         FlowTable.walkRecords(table, stored -> {
             if (stored.state().isHalfOpen()) {
-                int target = FlowAbi.Flow.TARGET.getInt(stored.memory());
+                int target = stored.getInt(FlowAbi.Flow.TARGET);
                 found.merge(new Place(stored.proxy(), target), 1L, Long::sum);
             }
             return true;

@@ -187,8 +187,8 @@ final class Migration {
         FlowOrders.Batch<EarlierFlow> batch = orders.batch((flow, result) -> {});
         LongSupplier clock = clock();
         FlowTable.walkRecords(table, stored -> {
-            long seen = FlowAbi.Flow.SEEN.get(stored.memory());
-            long created = FlowAbi.Flow.CREATED.get(stored.memory());
+            long seen = stored.get(FlowAbi.Flow.SEEN);
+            long created = stored.get(FlowAbi.Flow.CREATED);
             if (stored.state() == FlowState.ESTABLISHED
                     && !isYounger(created, switched)
                     && !isYounger(seen, switched)

@@ -1,6 +1,5 @@
 package io.weir.dataplane;
 
-import java.lang.foreign.MemorySegment;
 
 /** The structs of {@code bpf/abi.h} for orders of the node, and for flows that peers carry. */
 public final class OrderAbi {
@@ -68,11 +67,11 @@ public final class OrderAbi {
         public static final Field ACKNOWLEDGMENT = LAYOUT.field("acknowledgment");
         public static final Field PACKETS = LAYOUT.field("packets");
         public static final Field BYTES = LAYOUT.field("bytes");
-        private static final Field PROXY = LAYOUT.field("proxy");
+        public static final Field PROXY = LAYOUT.field("proxy");
 
         private FlowOrder() {}
 
-        public static void proxy(MemorySegment order, int number) {
+        static void proxy(byte[] order, int number) {
             PROXY.set(order, 0, number);
             PROXY.set(order, 1, number >>> 8);
             PROXY.set(order, 2, number >>> 16);

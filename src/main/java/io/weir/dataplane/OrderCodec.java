@@ -3,8 +3,8 @@ package io.weir.dataplane;
 import io.weir.flow.FlowRecord;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
+import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
-import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -23,10 +23,10 @@ final class OrderCodec {
     }
 
     /** The ends of a flow, by which the data path finds it. */
-    static void writeEnds(MemorySegment order, Flow.Peer client, Flow.Peer vip, Flow.Peer target, int protocol) {
-        Addresses.write(order, OrderAbi.FlowOrder.CLIENT, client.address());
-        Addresses.write(order, OrderAbi.FlowOrder.VIP, vip.address());
-        Addresses.write(order, OrderAbi.FlowOrder.TARGET, target.address());
+    static void writeEnds(byte[] order, Flow.Peer client, Flow.Peer vip, Flow.Peer target, int protocol) {
+        writeAddress(order, OrderAbi.FlowOrder.CLIENT, client.address());
+        writeAddress(order, OrderAbi.FlowOrder.VIP, vip.address());
+        writeAddress(order, OrderAbi.FlowOrder.TARGET, target.address());
         OrderAbi.FlowOrder.CLIENT_PORT.set(order, client.port());
         OrderAbi.FlowOrder.VIP_PORT.set(order, vip.port());
         OrderAbi.FlowOrder.TARGET_PORT.set(order, target.port());
@@ -34,7 +34,16 @@ final class OrderCodec {
         OrderAbi.FlowOrder.FAMILY.set(order, Addresses.number(client.address().family()));
     }
 
-    void write(MemorySegment order, int work, int owner, FlowRecord flow) {
+    /** An order is zero at first, so an IPv4 address needs one word of the four. */
+    private static void writeAddress(byte[] order, Field field, IpAddress address) {
+        if (address.family() == IpAddress.Family.V4) {
+            field.set(order, address.low());
+        } else {
+            System.arraycopy(address.bytes(), 0, order, field.offset(), field.size());
+        }
+    }
+
+    void write(byte[] order, int work, int owner, FlowRecord flow) {
         Flow.Peer target = new Flow.Peer(flow.target().address(), flow.target().port());
         writeEnds(order, flow.client(), flow.vip(), target, flow.protocol().number());
         OrderAbi.FlowOrder.AGE.set(order, ticks(flow.age()));
@@ -64,15 +73,14 @@ final class OrderCodec {
      */
     FlowRecord flow(StoredFlow stored, long now) {
         Flow.Peer target = stored.target();
-        MemorySegment memory = stored.memory();
         return new FlowRecord(
                 Protocol.ofNumber(stored.protocol()),
                 stored.client(),
                 stored.vip(),
                 new Endpoint(target.address(), Optional.empty(), target.port()),
                 proxies.name(stored.proxy()),
-                jiffies.since(FlowAbi.Flow.CREATED.get(memory), now),
-                jiffies.since(FlowAbi.Flow.SEEN.get(memory), now),
+                jiffies.since(stored.get(FlowAbi.Flow.CREATED), now),
+                jiffies.since(stored.get(FlowAbi.Flow.SEEN), now),
                 stored.splice());
     }
 }

@@ -5,7 +5,6 @@ import io.weir.libbpf.BpfMap;
 import io.weir.model.Flow;
 import io.weir.model.Protocol;
 import java.lang.foreign.Arena;
-import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -60,21 +59,20 @@ final class RecordedFlows implements EarlierFlows {
     }
 
     static EarlierFlow flow(StoredFlow stored, Flow.Totals totals) {
-        MemorySegment memory = stored.memory();
         return new EarlierFlow(
                 stored.client(),
                 stored.vip(),
                 stored.target(),
                 stored.protocol(),
                 stored.state(),
-                FlowAbi.Flow.FLAGS.getInt(memory),
-                FlowAbi.Flow.ANSWERED.getInt(memory),
+                stored.getInt(FlowAbi.Flow.FLAGS),
+                stored.getInt(FlowAbi.Flow.ANSWERED),
                 stored.proxy(),
-                FlowAbi.Flow.TARGET.getInt(memory),
-                FlowAbi.Flow.ACKNOWLEDGMENT.get(memory),
-                FlowAbi.Flow.SCALES.getInt(memory),
-                FlowAbi.Flow.SEEN.get(memory),
-                FlowAbi.Flow.CREATED.get(memory),
+                stored.getInt(FlowAbi.Flow.TARGET),
+                stored.get(FlowAbi.Flow.ACKNOWLEDGMENT),
+                stored.getInt(FlowAbi.Flow.SCALES),
+                stored.get(FlowAbi.Flow.SEEN),
+                stored.get(FlowAbi.Flow.CREATED),
                 totals);
     }
 

@@ -7,14 +7,19 @@ import java.lang.foreign.ValueLayout;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/** A record of the flow table, read in place. One object serves all records of a walk, and each only during the call. */
+/** A record of the flow table, read from a copy of its bucket. One object serves all records of a walk, and each only during the call. */
 final class StoredFlow {
 
     /** The way's bits in the number of a place, see {@code table.h}. */
     static final int WAY_BITS = 5;
 
-    private MemorySegment flow = MemorySegment.NULL;
-    private MemorySegment bucket = MemorySegment.NULL;
+    private static final Field WAYS = FlowAbi.FlowBucket.FLOWS;
+
+    private final byte[] bucket = new byte[WAYS.size()];
+
+    /** Where the record starts in the bucket. */
+    private int start;
+
     private int place;
 
     /**
@@ -24,13 +29,11 @@ final class StoredFlow {
      * @return whether to go on
      */
     boolean each(int bucketIndex, MemorySegment bucket, Predicate<StoredFlow> visitor) {
-        Field ways = FlowAbi.FlowBucket.FLOWS;
-        this.bucket = bucket;
-        // Most ways are free, so their state is read without a slice.
-        long state = (long) ways.offset() + FlowAbi.Flow.STATE.offset();
-        for (int way = 0; way < ways.count(); way++, state += ways.width()) {
-            if (bucket.get(ValueLayout.JAVA_BYTE, state) != 0) { // nobody's, or the second line of an IPv6 flow
-                flow = ways.slice(bucket, way);
+        MemorySegment.copy(bucket, ValueLayout.JAVA_BYTE, WAYS.offset(), this.bucket, 0, this.bucket.length);
+        int state = FlowAbi.Flow.STATE.offset();
+        for (int way = 0; way < WAYS.count(); way++) {
+            start = way * WAYS.width();
+            if (this.bucket[start + state] != 0) { // nobody's, or the second line of an IPv6 flow
                 place = bucketIndex << WAY_BITS | way;
                 if (!visitor.test(this)) {
                     return false;
@@ -41,7 +44,7 @@ final class StoredFlow {
     }
 
     IpAddress.Family family() {
-        return Addresses.family(FlowAbi.Flow.FAMILY.getInt(flow));
+        return Addresses.family(getInt(FlowAbi.Flow.FAMILY));
     }
 
     Flow.Peer client() {
@@ -49,57 +52,64 @@ final class StoredFlow {
     }
 
     int clientPort() {
-        return FlowAbi.Flow.CLIENT_PORT.getInt(flow);
+        return getInt(FlowAbi.Flow.CLIENT_PORT);
     }
 
     Flow.Peer vip() {
-        return new Flow.Peer(address(FlowAbi.Flow.VIP, FlowAbi.FlowAddresses.VIP), FlowAbi.Flow.VIP_PORT.getInt(flow));
+        return new Flow.Peer(address(FlowAbi.Flow.VIP, FlowAbi.FlowAddresses.VIP), getInt(FlowAbi.Flow.VIP_PORT));
     }
 
     Flow.Peer target() {
-        return new Flow.Peer(
-                address(FlowAbi.Flow.ADDRESS, FlowAbi.FlowAddresses.TARGET), FlowAbi.Flow.PORT.getInt(flow));
+        return new Flow.Peer(address(FlowAbi.Flow.ADDRESS, FlowAbi.FlowAddresses.TARGET), getInt(FlowAbi.Flow.PORT));
     }
 
     private IpAddress address(Field word, Field whole) {
         if (family() == IpAddress.Family.V4) {
-            return new IpAddress(IpAddress.Family.V4, 0, word.get(flow));
+            return new IpAddress(IpAddress.Family.V4, 0, get(word));
         }
-        int way = place & ((1 << WAY_BITS) - 1);
-        return Addresses.read(FlowAbi.FlowBucket.FLOWS.slice(bucket, way | 1), whole, IpAddress.Family.V6);
+        int line = start | WAYS.width(); // the second of a pair
+        return new IpAddress(
+                IpAddress.Family.V6,
+                whole.get(bucket, line, 0) << 32 | whole.get(bucket, line, 1),
+                whole.get(bucket, line, 2) << 32 | whole.get(bucket, line, 3));
     }
 
     /** The number of its protocol. */
     int protocol() {
-        return FlowAbi.Flow.PROTOCOL.getInt(flow);
+        return getInt(FlowAbi.Flow.PROTOCOL);
     }
 
     FlowState state() {
-        return FlowState.of(FlowAbi.Flow.STATE.getInt(flow));
+        return FlowState.of(getInt(FlowAbi.Flow.STATE));
     }
 
     /** The number of the peer that carries it; 0 for this node. */
     int owner() {
-        return FlowAbi.Flow.OWNER.getInt(flow);
+        return getInt(FlowAbi.Flow.OWNER);
     }
 
     int proxy() {
-        return FlowAbi.Flow.proxy(flow);
+        Field bytes = FlowAbi.Flow.PROXY;
+        return (int)
+                (bytes.get(bucket, start, 0) | bytes.get(bucket, start, 1) << 8 | bytes.get(bucket, start, 2) << 16);
     }
 
     Optional<Flow.Splice> splice() {
-        return splice(flow, FlowAbi.Flow.ACKNOWLEDGMENT, FlowAbi.Flow.SCALES);
+        return splice(getInt(FlowAbi.Flow.ACKNOWLEDGMENT), getInt(FlowAbi.Flow.SCALES));
     }
 
-    /** The splice in two fields of a struct. Without scales there is none, whatever the other field holds. */
-    static Optional<Flow.Splice> splice(MemorySegment struct, Field offset, Field scales) {
-        int bits = scales.getInt(struct);
-        return bits == 0 ? Optional.empty() : Optional.of(new Flow.Splice((int) offset.get(struct), bits));
+    /** Without scales there is no splice, whatever the offset is. */
+    static Optional<Flow.Splice> splice(int offset, int scales) {
+        return scales == 0 ? Optional.empty() : Optional.of(new Flow.Splice(offset, scales));
     }
 
-    /** The record itself. */
-    MemorySegment memory() {
-        return flow;
+    /** A field of the record. */
+    long get(Field field) {
+        return field.get(bucket, start, 0);
+    }
+
+    int getInt(Field field) {
+        return (int) get(field);
     }
 
     /** The number of its place, by which its totals and its mark are found. */

@@ -43,7 +43,23 @@ final class ChangesWriter {
     private boolean hasSplices;
 
     /** The fields that all flows of a listener share. */
-    record Listener(Protocol protocol, Flow.Peer vip, String proxy) {}
+    record Listener(Protocol protocol, Flow.Peer vip, String proxy) {
+
+        // Written out, because a record's own are slow without the second compiler, and every flow needs them.
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof Listener that
+                    && protocol == that.protocol
+                    && vip.port() == that.vip.port()
+                    && vip.address().equals(that.vip.address())
+                    && proxy.equals(that.proxy);
+        }
+
+        @Override
+        public int hashCode() {
+            return 31 * vip.address().hashCode() + vip.port();
+        }
+    }
 
     boolean isEmpty() {
         return flows == 0;

@@ -1,9 +1,8 @@
 package io.weir.flow;
 
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
-
 import java.lang.foreign.Arena;
-import java.lang.foreign.MemorySegment;
+import java.nio.ByteOrder;
+import java.nio.LongBuffer;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Optional;
@@ -200,21 +199,24 @@ final class Fingerprints {
 
         final int length;
         private final Optional<Arena> arena;
-        private final MemorySegment memory;
+        private final LongBuffer memory; // several times as fast as a segment without the second compiler
 
         Slots(int length) {
             this.length = length;
             this.arena = length > MOST_ON_HEAP ? Optional.of(Arena.ofShared()) : Optional.empty();
-            this.memory = arena.map(outside -> outside.allocate(JAVA_LONG, length))
-                    .orElseGet(() -> MemorySegment.ofArray(new long[length]));
+            this.memory = arena.map(outside -> outside.allocate((long) length * Long.BYTES, Long.BYTES)
+                            .asByteBuffer()
+                            .order(ByteOrder.nativeOrder())
+                            .asLongBuffer())
+                    .orElseGet(() -> LongBuffer.allocate(length));
         }
 
         long get(int slot) {
-            return memory.getAtIndex(JAVA_LONG, slot);
+            return memory.get(slot);
         }
 
         void set(int slot, long entry) {
-            memory.setAtIndex(JAVA_LONG, slot, entry);
+            memory.put(slot, entry);
         }
 
         void free() {

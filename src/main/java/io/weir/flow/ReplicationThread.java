@@ -202,7 +202,7 @@ public final class ReplicationThread implements Replication, AutoCloseable {
         }
         long now = System.nanoTime();
         exchange.tick(now);
-        if (changed || now - published >= PUBLISH_NANOS) {
+        if (changed || exchange.isInSync() != status.inSync() || now - published >= PUBLISH_NANOS) {
             published = now;
             progress = exchange.progress();
             status = exchange.status(now);

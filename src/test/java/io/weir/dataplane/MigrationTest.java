@@ -81,8 +81,7 @@ class MigrationTest {
             migration.copyFlows();
             migration.complete(0);
             List<Long> seen = new ArrayList<>();
-            FlowTable.walkRecords(
-                    objects.map(MapShape.FLOWS), stored -> seen.add(FlowAbi.Flow.SEEN.get(stored.memory())));
+            FlowTable.walkRecords(objects.map(MapShape.FLOWS), stored -> seen.add(stored.get(FlowAbi.Flow.SEEN)));
             assertThat(seen).hasSize(1);
             assertThat((int) (orders.now() - seen.getFirst())).isGreaterThanOrEqualTo((int) idle);
         }

@@ -115,7 +115,9 @@ class AdoptionTest extends SurroundedTest {
             Addresses.put(OrderAbi.FlowOrder.TARGET, order, TARGET.address(story.family()));
             OrderAbi.FlowOrder.TARGET_PORT.set(order, TARGET.port());
             OrderAbi.FlowOrder.INDEX.set(order, Setup.index(TARGET, story.family()));
-            OrderAbi.FlowOrder.proxy(order, Setup.PROXY);
+            for (int i = 0; i < OrderAbi.FlowOrder.PROXY.count(); i++) {
+                OrderAbi.FlowOrder.PROXY.set(order, i, Setup.PROXY >>> 8 * i);
+            }
             OrderAbi.FlowOrder.STATE.set(order, state.ordinal());
             OrderAbi.FlowOrder.WORK.set(order, OrderAbi.ORDER_ADOPT);
             more.accept(order);
