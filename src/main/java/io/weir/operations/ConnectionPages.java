@@ -26,7 +26,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class ConnectionPages {
 
-    /** Positions that a listing's first walk keeps, in 42 MB at most. Its further walks keep four times as many. */
+    /** Positions that a listing's first walk keeps, in 41 MB. Its further walks keep four times as many. */
     private static final int READ_AHEAD = 1 << 20;
 
     private static final int FURTHER = 4;
@@ -105,12 +105,11 @@ final class ConnectionPages {
         private final ConnectionFilter filter;
         private int capacity;
         private Optional<SortedCursors> ahead = Optional.empty();
-        private int index;
 
         /** The last position that was looked up. */
         private Optional<Cursor> reached;
 
-        /** The positions from the walk that were found beyond the last page: they show that there is a next one. */
+        /** The position beyond the last page, which showed that there is a next one. */
         private final List<Cursor> beyond = new ArrayList<>();
 
         Listing(ConnectionFilter filter, Optional<Cursor> after, int capacity) {
@@ -139,10 +138,10 @@ final class ConnectionPages {
         private List<Cursor> positions(long wanted) {
             List<Cursor> positions = new ArrayList<>(beyond);
             beyond.clear();
-            SortedCursors sorted = ahead.filter(kept -> index < kept.size() || kept.isComplete())
-                    .orElseGet(this::walk);
-            while (positions.size() < wanted && index < sorted.size()) {
-                Optional<Cursor> position = Optional.of(sorted.get(index++));
+            SortedCursors sorted =
+                    ahead.filter(kept -> !kept.isEmpty() || kept.isComplete()).orElseGet(this::walk);
+            while (positions.size() < wanted && !sorted.isEmpty()) {
+                Optional<Cursor> position = Optional.of(sorted.take());
                 if (!position.equals(reached)) { // a walk may see a flow twice
                     positions.add(position.get());
                 }
@@ -155,17 +154,16 @@ final class ConnectionPages {
             close();
             SortedCursors sorted = new SortedCursors(capacity);
             ahead = Optional.of(sorted);
-            index = 0;
             capacity = FURTHER * readAhead;
             flows.walk(tracked -> {
                 Cursor position = Cursor.of(tracked.flow());
                 if ((reached.isEmpty() || position.compareTo(reached.get()) > 0)
+                        && sorted.mayKeep(position)
                         && shown(tracked).isPresent()) {
                     sorted.add(position);
                 }
                 return true;
             });
-            sorted.sort();
             return sorted;
         }
 

@@ -1,76 +1,132 @@
 package io.weir.operations;
 
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
-
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
 import io.weir.stats.Cursor;
 import java.lang.foreign.Arena;
-import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Queue;
 
 /**
- * Finds the smallest of many cursors and sorts them, in 40 bytes each outside the Java heap. It keeps all that fit its
- * capacity, and at least half as many if more are added. For one thread at a time.
+ * Sorts cursors outside the Java heap, by merging short runs that are sorted on it. First add, then take. It keeps all
+ * that fit its capacity, and else the smallest, at least half as many. For one thread at a time.
  */
 final class SortedCursors implements AutoCloseable {
 
-    /** A cursor is a key of unsigned words, which compare as the cursors do. */
-    private static final int WORDS = 5;
+    private static final int RUN = 8192;
 
-    /** Memory is allocated for so many keys at a time. */
-    private static final int CHUNK_BITS = 12;
+    /** Two ends, each of family, address and port, and the protocol. */
+    private static final int BYTES = 2 * (1 + 16 + 2) + 1;
 
-    private static final int CHUNK = 1 << CHUNK_BITS;
     private static final IpAddress.Family[] FAMILIES = IpAddress.Family.values();
     private static final Protocol[] PROTOCOLS = Protocol.values();
 
     private final int capacity;
-    private final Arena arena = Arena.ofShared();
-    private final List<MemorySegment> chunks = new ArrayList<>();
-    private final ByteBuffer bytes = ByteBuffer.allocate(WORDS * Long.BYTES);
-    private final long[] key = new long[WORDS];
-    private final long[] other = new long[WORDS];
-    private final long[] pivot = new long[WORDS];
-
-    /** Unless complete: the largest key that is kept. */
-    private final long[] bound = new long[WORDS];
-
+    private final List<Cursor> unsorted = new ArrayList<>();
+    private Arena arena = Arena.ofShared();
+    private Queue<Run> runs = new PriorityQueue<>();
     private int size;
-    private boolean complete = true;
+
+    /** The largest cursor that is kept, once some were dropped. */
+    private Optional<Cursor> bound = Optional.empty();
+
+    /** The smallest cursor that is left of a run, and the bytes of the others. */
+    private record Run(Cursor head, ByteBuffer rest) implements Comparable<Run> {
+        @Override
+        public int compareTo(Run other) {
+            return head.compareTo(other.head);
+        }
+    }
 
     /** @param capacity at least 2 */
     SortedCursors(int capacity) {
         this.capacity = capacity;
     }
 
+    /** False if {@link #add} would drop it. */
+    boolean mayKeep(Cursor cursor) {
+        return bound.isEmpty() || cursor.compareTo(bound.get()) < 0;
+    }
+
     void add(Cursor cursor) {
         if (size == capacity) {
-            sort();
-            size = capacity / 2;
-            read(size - 1, bound);
-            complete = false;
+            dropLargerHalf();
         }
-        bytes.clear();
-        put(cursor.client());
-        put(cursor.vip());
-        bytes.put((byte) cursor.protocol().ordinal());
-        for (int word = 0; word < WORDS; word++) {
-            key[word] = bytes.getLong(word * Long.BYTES);
-        }
-        if (complete || Arrays.compareUnsigned(key, bound) < 0) {
-            if (size == chunks.size() * CHUNK) {
-                chunks.add(arena.allocate(JAVA_LONG, CHUNK * WORDS));
-            }
-            write(size++, key);
+        if (mayKeep(cursor)) {
+            append(cursor);
         }
     }
 
-    private void put(Flow.Peer peer) {
+    private void append(Cursor cursor) {
+        unsorted.add(cursor);
+        size++;
+        if (unsorted.size() == RUN) {
+            endRun();
+        }
+    }
+
+    private void dropLargerHalf() {
+        endRun();
+        Queue<Run> all = runs;
+        try (Arena _ = arena) {
+            arena = Arena.ofShared();
+            runs = new PriorityQueue<>();
+            size = 0;
+            while (size < capacity / 2) {
+                bound = Optional.of(takeFrom(all));
+                append(bound.get());
+            }
+        }
+    }
+
+    private void endRun() {
+        if (!unsorted.isEmpty()) {
+            unsorted.sort(null);
+            ByteBuffer bytes = arena.allocate((long) unsorted.size() * BYTES).asByteBuffer();
+            for (Cursor cursor : unsorted) {
+                write(bytes, cursor.client());
+                write(bytes, cursor.vip());
+                bytes.put((byte) cursor.protocol().ordinal());
+            }
+            unsorted.clear();
+            runs.add(run(bytes.flip()));
+        }
+    }
+
+    boolean isEmpty() {
+        return size == 0;
+    }
+
+    /** Whether none was dropped. */
+    boolean isComplete() {
+        return bound.isEmpty();
+    }
+
+    /** Removes the smallest cursor. */
+    Cursor take() {
+        endRun();
+        size--;
+        return takeFrom(runs);
+    }
+
+    private static Cursor takeFrom(Queue<Run> runs) {
+        Run first = runs.remove();
+        if (first.rest().hasRemaining()) {
+            runs.add(run(first.rest()));
+        }
+        return first.head();
+    }
+
+    private static Run run(ByteBuffer bytes) {
+        return new Run(new Cursor(peer(bytes), peer(bytes), PROTOCOLS[bytes.get()]), bytes);
+    }
+
+    private static void write(ByteBuffer bytes, Flow.Peer peer) {
         IpAddress address = peer.address();
         bytes.put((byte) address.family().ordinal())
                 .putLong(address.high())
@@ -78,87 +134,9 @@ final class SortedCursors implements AutoCloseable {
                 .putShort((short) peer.port());
     }
 
-    int size() {
-        return size;
-    }
-
-    /** Whether all that were added are kept. */
-    boolean isComplete() {
-        return complete;
-    }
-
-    Cursor get(int index) {
-        read(index, key);
-        bytes.clear();
-        for (long word : key) {
-            bytes.putLong(word);
-        }
-        bytes.flip();
-        return new Cursor(peer(), peer(), PROTOCOLS[bytes.get()]);
-    }
-
-    private Flow.Peer peer() {
+    private static Flow.Peer peer(ByteBuffer bytes) {
         IpAddress address = new IpAddress(FAMILIES[bytes.get()], bytes.getLong(), bytes.getLong());
         return new Flow.Peer(address, Short.toUnsignedInt(bytes.getShort()));
-    }
-
-    void sort() {
-        sort(0, size - 1);
-    }
-
-    /** Quicksort, because the JDK sorts only on the heap. No client can choose bad pivots: the table's order is a secret. */
-    private void sort(int first, int last) {
-        if (first >= last) {
-            return;
-        }
-        read((first + last) >>> 1, pivot);
-        int left = first;
-        int right = last;
-        while (left <= right) {
-            while (compareWithPivot(left) < 0) {
-                left++;
-            }
-            while (compareWithPivot(right) > 0) {
-                right--;
-            }
-            if (left <= right) {
-                read(left, key);
-                read(right, other);
-                write(left++, other);
-                write(right--, key);
-            }
-        }
-        sort(first, right);
-        sort(left, last);
-    }
-
-    private int compareWithPivot(int index) {
-        MemorySegment chunk = chunks.get(index >>> CHUNK_BITS);
-        for (int word = 0; word < WORDS; word++) {
-            long stored = chunk.getAtIndex(JAVA_LONG, start(index) + word);
-            if (stored != pivot[word]) {
-                return Long.compareUnsigned(stored, pivot[word]);
-            }
-        }
-        return 0;
-    }
-
-    private void read(int index, long[] to) {
-        MemorySegment chunk = chunks.get(index >>> CHUNK_BITS);
-        for (int word = 0; word < WORDS; word++) {
-            to[word] = chunk.getAtIndex(JAVA_LONG, start(index) + word);
-        }
-    }
-
-    private void write(int index, long[] from) {
-        MemorySegment chunk = chunks.get(index >>> CHUNK_BITS);
-        for (int word = 0; word < WORDS; word++) {
-            chunk.setAtIndex(JAVA_LONG, start(index) + word, from[word]);
-        }
-    }
-
-    private static long start(int index) {
-        return (long) (index & (CHUNK - 1)) * WORDS;
     }
 
     @Override
