@@ -23,6 +23,9 @@ final class ManyConnections implements Part {
     /** The goals are for this many connections, and grow with more. */
     private static final int MILLION = 1_000_000;
 
+    private static final Addresses OTHER_CLIENTS = new Addresses(
+            Addresses.V4.family(), Addresses.bytes("10.128.0.0"), Addresses.V4.vip(), Addresses.V4.target());
+
     private static final double JOIN_SECONDS = 5;
     private static final double LIST_SECONDS = 10;
 
@@ -33,8 +36,8 @@ final class ManyConnections implements Part {
 
     @Override
     public String method() {
-        return "Two processes with the program's own JVM options, a keyring, and a router between them. One carries the"
-                + " connections, and 'weir connections --limit' lists half of them into a pipe. Then the other is started; the time"
+        return "Two processes with the program's own JVM options, a keyring, and a router between them. One gets half of the"
+                + " connections, 'weir connections --limit' lists them into a pipe, and it gets the rest. Then the other is started; the time"
                 + " runs from its command until it says that it is ready. With --long, also ten million connections.";
     }
 
@@ -50,9 +53,10 @@ final class ManyConnections implements Part {
                     ? List.of(MILLION / 10, MILLION, 10 * MILLION)
                     : List.of(MILLION / 10, MILLION)) {
                 try (WeirProcess carrier = node(site, first, second, keyring, connections)) {
-                    fill(carrier, connections);
+                    fill(carrier, Addresses.V4, connections / 2);
                     list(site, first, "by the API", "--url http://127.0.0.1:8081", connections, rows);
                     list(site, first, "from the pins", "--pin-path " + carrier.pins(), connections, rows);
+                    fill(carrier, OTHER_CLIENTS, connections / 2);
                     long start = System.nanoTime();
                     try (WeirProcess joiner = node(site, second, first, keyring, connections)) {
                         joiner.awaitReady();
@@ -89,11 +93,11 @@ final class ManyConnections implements Part {
                         connections + connections / 4, lane.role(), lane.number(), peer.number(), keyring));
     }
 
-    private static void fill(WeirProcess weir, int connections) throws IOException {
+    private static void fill(WeirProcess weir, Addresses net, int connections) throws IOException {
         Map<String, BpfMap> maps = new PinnedMaps(weir.pins()).openAll();
         try (Driver driver = new Driver();
                 FlowTable table = new FlowTable(maps::get, Optional.empty())) {
-            table.add(Addresses.V4, WeirTables.TCP, connections, 0, 0, driver.jiffies(), _ -> {});
+            table.add(net, WeirTables.TCP, connections, 0, 0, driver.jiffies(), _ -> {});
         } finally {
             maps.values().forEach(BpfMap::close);
         }
