@@ -50,14 +50,6 @@ public final class InitialSync {
         this.progressAt = nanos.getAsLong();
     }
 
-    InitialSync(
-            boolean resumed,
-            LongSupplier nanos,
-            Supplier<Optional<String>> exclusion,
-            Supplier<Optional<String>> missing) {
-        this(resumed, nanos, exclusion, missing, () -> 0);
-    }
-
     /** What the node is still waiting for; empty once it is ready. */
     synchronized Optional<String> behind() {
         if (done) {

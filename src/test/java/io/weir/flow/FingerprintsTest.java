@@ -2,7 +2,9 @@ package io.weir.flow;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.management.ThreadMXBean;
 import io.weir.testing.Seed;
+import java.lang.management.ManagementFactory;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -183,5 +185,21 @@ class FingerprintsTest {
             members[Long.numberOfTrailingZeros(sum)] = of;
         }
         throw new AssertionError("64 of them are one too many to be independent");
+    }
+
+    @Test
+    void a_million_flows_take_no_heap_to_speak_of() {
+        ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+        Fingerprints flows = new Fingerprints(SECRET);
+        long before = threads.getCurrentThreadAllocatedBytes();
+        for (int i = 1; i <= 1_000_000; i++) {
+            flows.put(Fingerprint.mix(i) & ~1);
+        }
+        assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(4_000_000);
+        assertThat(flows.size()).isEqualTo(1_000_000);
+
+        assertThat(IntStream.rangeClosed(1, 1_000_000).allMatch(i -> flows.remove(Fingerprint.mix(i))))
+                .isTrue();
+        assertThat(flows.digest()).isEqualTo(new Fingerprints(SECRET).digest());
     }
 }

@@ -278,4 +278,40 @@ class FlowExchangeTest {
                 .collect(Collectors.toMap(
                         Map.Entry::getKey, entry -> entry.getValue().way()));
     }
+
+    @Test
+    void a_node_that_was_alone_for_long_serves_a_joining_peer_as_soon_as_one_that_was_not() {
+        assertThat(stepsToJoinAfter(Duration.ofHours(1))).isEqualTo(stepsToJoinAfter(Duration.ofSeconds(1)));
+    }
+
+    private static int stepsToJoinAfter(Duration alone) {
+        SideBySide cluster = new SideBySide();
+        SideBySide.Node first = cluster.add("lb-1");
+        IntStream.range(0, 5_000).forEach(first::open);
+        cluster.skip(alone);
+        SideBySide.Node late = cluster.add("lb-2");
+        int steps = 0;
+        while (!late.exchange.isInSync() && steps < 1_000) {
+            cluster.step();
+            steps++;
+        }
+        assertThat(late.tables.shadows).hasSize(5_000);
+        assertThat(late.exchange.progress()).isPositive();
+        return steps;
+    }
+
+    @Test
+    void thousands_of_shadows_go_to_the_peer_that_carries_their_flows_when_their_owner_stops_sharing() {
+        SideBySide.Node third = nodes.add("lb-3");
+        nodes.carry(one, 3_000);
+        IntStream.range(0, 3_000).forEach(two::packet);
+        nodes.run(Duration.ofMillis(100));
+        nodes.leave(two);
+        assertThat(third.tables.count(two.id)).isEqualTo(3_000);
+
+        nodes.startUnshared(two);
+        nodes.run(Duration.ofMillis(100));
+
+        assertThat(third.tables.count(one.id)).isEqualTo(3_000);
+    }
 }

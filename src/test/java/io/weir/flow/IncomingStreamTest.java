@@ -3,6 +3,7 @@ package io.weir.flow;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.model.NodeId;
+import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -16,14 +17,31 @@ class IncomingStreamTest {
     private static final int STREAM = 1;
 
     private final ModelTables tables = new ModelTables(() -> 0, 1, 500);
+    private final List<String> calls = new ArrayList<>();
     private final List<FlowFrame.Answer> answers = new ArrayList<>();
     private final IncomingStream stream = new IncomingStream(
             new NodeId("lb-1"),
-            tables,
+            counting(tables),
             new FlowOwners(tables, new OwnFlowIndex(SECRET), Map.of(), Map.of(), _ -> {}, (_, _) -> {}),
             answers::add,
             0);
     private int number;
+
+    private Shadows counting(Shadows shadows) {
+        return (Shadows) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {Shadows.class}, (_, method, arguments) -> {
+                    calls.add(method.getName());
+                    return method.invoke(shadows, arguments);
+                });
+    }
+
+    private void open(int flows) {
+        told(new FlowFrame.Changes(
+                head(),
+                IntStream.range(0, flows)
+                        .mapToObj(i -> new FlowFrame.Change(true, Flows.numbered(i)))
+                        .toList()));
+    }
 
     private FlowFrame.Head head() {
         return new FlowFrame.Head(STREAM, ++number, 0);
@@ -79,14 +97,46 @@ class IncomingStreamTest {
     void of_flows_that_find_no_room_no_more_are_remembered_than_a_node_of_this_size_can_carry() {
         tables.capacity = 100;
         begin();
-        told(new FlowFrame.Changes(
-                head(),
-                IntStream.range(0, 1_000)
-                        .mapToObj(i -> new FlowFrame.Change(true, Flows.numbered(i)))
-                        .toList()));
+        open(1_000);
 
         assertThat(tables.shadows).hasSize(100);
         assertThat(stream.flows().size()).isEqualTo(200);
         assertThat(stream.flows().counts().refused).isEqualTo(900);
+    }
+
+    @Test
+    void a_first_sync_asks_the_table_a_few_times_for_a_frame_and_does_not_walk_over_it() {
+        begin();
+        open(1_000);
+        told(new FlowFrame.End(head(), stream.flows().digest()));
+        stream.drop(true, 0);
+
+        assertThat(tables.shadows).hasSize(1_000);
+        assertThat(calls).hasSizeLessThan(10).doesNotContain("removeIf", "claim");
+    }
+
+    @Test
+    void only_the_frames_of_a_first_sync_are_progress() {
+        begin();
+        open(1);
+        open(1);
+        assertThat(stream.counts().progress).isEqualTo(2);
+        told(new FlowFrame.End(head(), stream.flows().digest()));
+        long complete = stream.counts().progress;
+
+        open(2);
+        told(new FlowFrame.Sum(head(), nothing()));
+        told(new FlowFrame.Begin(head(), OwnFlowIndex.ALL));
+        open(2);
+        assertThat(stream.counts().progress).isEqualTo(complete);
+    }
+
+    @Test
+    void a_peer_that_keeps_starting_over_makes_no_progress_in_the_end() {
+        for (int attempt = 0; attempt < 2 * IncomingStream.ATTEMPTS; attempt++) {
+            begin();
+            open(1);
+        }
+        assertThat(stream.counts().progress).isEqualTo(IncomingStream.ATTEMPTS);
     }
 }

@@ -197,6 +197,11 @@ final class SideBySide {
         living.values().forEach(node -> node.exchange.tick(now));
     }
 
+    /** Lets time pass in which no node does anything. */
+    void skip(Duration time) {
+        now += time.toNanos();
+    }
+
     void run(Duration time) {
         for (long end = now + time.toNanos(); now < end; ) {
             step();

@@ -8,11 +8,12 @@ import org.junit.jupiter.api.Test;
 class InitialSyncTest {
 
     private long now = 7;
+    private long progress;
     private Optional<String> outside = Optional.empty();
     private Optional<String> missing = Optional.of("the connections of lb-2 are not drawn yet");
 
     private InitialSync started(boolean resumed) {
-        return new InitialSync(resumed, () -> now, () -> outside, () -> missing);
+        return new InitialSync(resumed, () -> now, () -> outside, () -> missing, () -> progress);
     }
 
     @Test
@@ -26,7 +27,7 @@ class InitialSyncTest {
     }
 
     @Test
-    void a_peer_that_never_comes_to_an_end_does_not_keep_a_node_from_being_ready() {
+    void a_silent_peer_does_not_keep_a_node_from_being_ready() {
         InitialSync young = started(false);
         now += InitialSync.PATIENCE.toNanos() - 1;
         assertThat(young.behind()).isPresent();
@@ -51,5 +52,19 @@ class InitialSyncTest {
     @Test
     void a_node_that_goes_on_over_a_data_path_that_was_in_sync_waits_for_nobody() {
         assertThat(started(true).behind()).isEmpty();
+    }
+
+    @Test
+    void a_node_is_not_ready_while_connections_arrive_and_its_patience_begins_with_the_last() {
+        InitialSync young = started(false);
+        for (int i = 0; i < 100; i++) {
+            now += InitialSync.PATIENCE.toNanos() - 1;
+            progress++;
+            assertThat(young.behind()).isPresent();
+        }
+        now += InitialSync.PATIENCE.toNanos() - 1;
+        assertThat(young.behind()).isPresent();
+        now++;
+        assertThat(young.behind()).isEmpty();
     }
 }
