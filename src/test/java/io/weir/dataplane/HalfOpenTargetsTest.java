@@ -3,13 +3,17 @@ package io.weir.dataplane;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.engine.image.Write;
+import io.weir.libbpf.BpfMap;
 import io.weir.model.Endpoint;
 import io.weir.model.Protocol;
 import io.weir.model.Settings;
 import io.weir.testing.KernelTest;
 import java.nio.file.Path;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -37,6 +41,21 @@ class HalfOpenTargetsTest {
             assertThat(dataplane.flowsOn(8)).isZero();
             assertThat(dataplane.flowsOn(3, 7)).isEqualTo(1);
             assertThat(dataplane.flowsOn(4, 7)).isZero();
+            assertSlowWalksAreFarApart();
+        }
+    }
+
+    private void assertSlowWalksAreFarApart() {
+        Map<String, BpfMap> maps = MapSets.open(pins.resolve(AbiCheck.hash()));
+        try {
+            // The clock is read at the start, at each question, and after each walk.
+            Iterator<Long> seconds = List.of(0L, 0L, 2L, 2L, 21L, 22L, 24L).iterator();
+            HalfOpenTargets slow = new HalfOpenTargets(
+                    maps.get(MapShape.FLOWS), new Counters(maps::get), () -> seconds.next() * 1_000_000_000L);
+            assertThat(LongStream.generate(() -> slow.on(4, 7)).limit(4)).containsExactly(0L, 0L, 1L, 0L);
+            assertThat(seconds).isExhausted();
+        } finally {
+            maps.values().forEach(BpfMap::close);
         }
     }
 
