@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.weir.admin.Rig;
 import io.weir.model.Flow;
 import io.weir.model.Protocol;
 import io.weir.stats.Events;
@@ -62,6 +63,28 @@ class ConnectionPrinterTest {
             printer.finish();
 
             assertThat(text).hasToString(Json.write(rows.subList(0, count)) + "\n");
+        }
+    }
+
+    @Test
+    void a_list_that_breaks_off_says_so_and_fails() {
+        try (Rig rig = new Rig()) {
+            rig.flows.add(1_200);
+            PrintWriter stopsNode = new PrintWriter(text) {
+                @Override
+                public void print(Object page) {
+                    super.print(page);
+                    rig.admin.close();
+                }
+            };
+            StringWriter err = new StringWriter();
+
+            int exitCode = new Cli(new FakeCommandServices(), stopsNode, new PrintWriter(err, true))
+                    .run("connections", "--limit", "2000", "--url", rig.admin.url());
+
+            assertThat(exitCode).isEqualTo(ExitCode.FAILED);
+            assertThat(text.toString().lines()).hasSize(1 + 1_000);
+            assertThat(err.toString()).startsWith("weir: the list broke off after 1000 connections: cannot reach");
         }
     }
 
