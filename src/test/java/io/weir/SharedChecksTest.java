@@ -147,18 +147,22 @@ class SharedChecksTest {
     }
 
     @Test
-    void each_target_is_checked_by_two_whose_word_the_third_takes_until_one_of_them_dies() throws Exception {
+    void a_target_is_checked_by_two_while_it_is_well_and_by_all_while_it_fails_or_when_one_has_died() throws Exception {
+        Await.until("all know that all are well", () -> all(HealthTrack.Status.HEALTHY));
         Await.until(
                 "each target is checked by two of three",
                 () -> isCheckedByTwo()
                         && nodes.stream().allMatch(node -> node.checked().size() < TARGETS));
-        Await.until("all know that all are well", () -> all(HealthTrack.Status.HEALTHY));
+        whoDoesNotCheckATargetSaysWhoDoesAndChecksItWhenAsked();
         int port = servers.listener.getLocalPort();
         servers.close();
         Await.until("all know that none answers", () -> all(HealthTrack.Status.UNHEALTHY));
-        whoDoesNotCheckATargetSaysWhoDoesAndChecksItWhenAsked();
+        Await.until(
+                "all check all",
+                () -> nodes.stream().allMatch(node -> node.checked().size() == TARGETS));
         servers = new TargetServers(port);
         Await.until("all know that all are well again", () -> all(HealthTrack.Status.HEALTHY));
+        Await.until("each is checked by two again", this::isCheckedByTwo);
 
         fabric.kill(3);
         Node dead = nodes.removeLast();
@@ -191,7 +195,7 @@ class SharedChecksTest {
                         .checkNow("web", elsewhere.target().endpoint())
                         .toCompletableFuture()
                         .get())
-                .isInstanceOf(CheckResult.Failed.class);
+                .isInstanceOf(CheckResult.Passed.class);
         assertThat(nodes.getFirst().checked()).doesNotContain(elsewhere.target());
     }
 }

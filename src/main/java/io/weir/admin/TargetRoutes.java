@@ -4,6 +4,8 @@ import io.weir.admin.TargetViews.CircuitView;
 import io.weir.admin.TargetViews.DrainView;
 import io.weir.admin.TargetViews.HealthView;
 import io.weir.api.Circuits;
+import io.weir.api.ClusterStatus;
+import io.weir.api.DrainReport;
 import io.weir.api.TargetHealth;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.Endpoint;
@@ -67,9 +69,7 @@ final class TargetRoutes {
                 .by(this::force));
         routes.add(Route.get("drains", "All drains, also those that are over until their target serves again")
                 .answers(Shape.listOf(DrainView.class))
-                .byListing(request -> Answer.ok(node.operations().drains().list().stream()
-                        .map(TargetViews::of)
-                        .toList())));
+                .byListing(request -> Answer.ok(views(node.operations().drains().list()))));
         routes.add(Route.post("drains", "Drain a target: no new connections, the existing ones go on")
                 .takes(Shape.config("DrainRequest"))
                 .creates(Shape.listOf(DrainView.class))
@@ -112,7 +112,10 @@ final class TargetRoutes {
     private List<HealthView> health(List<ProxyStatus> proxies) {
         Map<ProxyTarget, TargetHealth> known = node.operations().health().list().stream()
                 .collect(Collectors.toMap(TargetHealth::target, health -> health, (one, _) -> one));
-        return MappedList.of(proxies, proxy -> TargetViews.health(proxy, known));
+        ClusterStatus cluster = node.cluster().status();
+        return proxies.stream()
+                .map(proxy -> TargetViews.health(proxy, known, cluster::nameOf))
+                .toList();
     }
 
     /** @throws Refusal if the text is not a target */
@@ -140,10 +143,15 @@ final class TargetRoutes {
         return Answer.ok(health(ProxyRoutes.require(node, proxy)));
     }
 
-    private List<DrainView> drains(Endpoint target) {
-        List<DrainView> drains = node.operations().drains().find(target).stream()
-                .map(TargetViews::of)
+    private List<DrainView> views(List<DrainReport> drains) {
+        ClusterStatus cluster = node.cluster().status();
+        return drains.stream()
+                .map(drain -> TargetViews.of(drain, cluster::nameOf))
                 .toList();
+    }
+
+    private List<DrainView> drains(Endpoint target) {
+        List<DrainView> drains = views(node.operations().drains().find(target));
         if (drains.isEmpty()) {
             throw new Refusal(404, "unknown-drain", target + " is not drained");
         }

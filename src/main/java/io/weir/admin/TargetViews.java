@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 
 /** Health, drains and circuits of targets as JSON. */
 final class TargetViews {
@@ -33,12 +34,13 @@ final class TargetViews {
      * @param destination as configured
      * @param source of its source route, else null
      * @param sniHostname of its SNI route, else null
-     * @param status result of the checks; unknown counts as healthy
+     * @param status result of the checks; unknown without checks, and before the first result
      * @param forced the operator's override; null: none
      * @param lastError of the last failed check
      * @param sinceMs time since the last change; null before the first result
      * @param checkedHere whether this node checks it
      * @param checkedBy nodes that check it instead of this one
+     * @param checkedByNames what people call them
      */
     record TargetHealthView(
             String targetId,
@@ -51,6 +53,7 @@ final class TargetViews {
             Optional<Long> sinceMs,
             boolean checkedHere,
             List<String> checkedBy,
+            List<String> checkedByNames,
             int originalWeight,
             int effectiveWeight,
             String reason) {}
@@ -69,6 +72,7 @@ final class TargetViews {
     /**
      * @param elapsedMs time from its start to its end, or to now
      * @param uncountedPeers nodes that have not reported their connections yet
+     * @param uncountedPeerNames what people call them
      */
     record DrainView(
             String targetId,
@@ -78,7 +82,8 @@ final class TargetViews {
             long timeoutMs,
             long currentConnections,
             long initialConnections,
-            List<String> uncountedPeers) {}
+            List<String> uncountedPeers,
+            List<String> uncountedPeerNames) {}
 
     /**
      * @param errorRate 0 to 1, in the window while closed, in the trial while half-open
@@ -96,33 +101,41 @@ final class TargetViews {
             boolean held) {}
 
     /** @param health of all targets */
-    static HealthView health(ProxyStatus proxy, Map<ProxyTarget, TargetHealth> health) {
+    static HealthView health(
+            ProxyStatus proxy, Map<ProxyTarget, TargetHealth> health, Function<NodeId, String> nameOf) {
         List<TargetStatus> targets = proxy.allTargets().toList();
         return new HealthView(
                 proxy.proxy().name(),
-                views(proxy, health),
+                views(proxy, health, nameOf),
                 targets.stream().map(target -> target.target().weight()).toList(),
                 targets.stream().map(TargetStatus::weight).toList());
     }
 
-    private static List<TargetHealthView> views(ProxyStatus proxy, Map<ProxyTarget, TargetHealth> health) {
+    private static List<TargetHealthView> views(
+            ProxyStatus proxy, Map<ProxyTarget, TargetHealth> health, Function<NodeId, String> nameOf) {
         String name = proxy.proxy().name();
         List<TargetHealthView> views = new ArrayList<>();
-        proxy.targets().forEach(target -> views.add(view(new GroupName(name, Optional.empty()), target, health)));
+        proxy.targets()
+                .forEach(target -> views.add(view(new GroupName(name, Optional.empty()), target, health, nameOf)));
         for (RouteStatus route : proxy.routes()) {
             GroupName group = new GroupName(name, Optional.of(route.route().source()));
-            route.targets().forEach(target -> views.add(view(group, target, health)));
+            route.targets().forEach(target -> views.add(view(group, target, health, nameOf)));
         }
         for (SniRouteStatus route : proxy.sniRoutes()) {
             GroupName group = GroupName.of(name, route.route());
-            route.targets().forEach(target -> views.add(view(group, target, health)));
+            route.targets().forEach(target -> views.add(view(group, target, health, nameOf)));
         }
         return views;
     }
 
-    private static TargetHealthView view(GroupName group, TargetStatus status, Map<ProxyTarget, TargetHealth> health) {
+    private static TargetHealthView view(
+            GroupName group,
+            TargetStatus status,
+            Map<ProxyTarget, TargetHealth> health,
+            Function<NodeId, String> nameOf) {
         Optional<TargetHealth> known =
                 status.endpoint().map(endpoint -> health.get(new ProxyTarget(group.proxy(), endpoint)));
+        Set<NodeId> checkers = known.map(TargetHealth::checkedBy).orElse(Set.of());
         return new TargetHealthView(
                 status.endpoint()
                         .map(Endpoint::toString)
@@ -135,7 +148,8 @@ final class TargetViews {
                 known.map(TargetHealth::error).orElse(""),
                 known.flatMap(TargetHealth::since).map(TargetViews::millisSince),
                 known.flatMap(TargetHealth::checks).isPresent(),
-                names(known.map(TargetHealth::checkedBy).orElse(Set.of())),
+                names(checkers, NodeId::name),
+                names(checkers, nameOf),
                 status.target().weight(),
                 status.weight(),
                 status.reason().text());
@@ -145,11 +159,11 @@ final class TargetViews {
         return Math.max(0, Duration.between(moment, Instant.now()).toMillis());
     }
 
-    private static List<String> names(Set<NodeId> nodes) {
-        return nodes.stream().map(NodeId::name).sorted().toList();
+    private static List<String> names(Set<NodeId> nodes, Function<NodeId, String> nameOf) {
+        return nodes.stream().sorted().map(nameOf).toList();
     }
 
-    static DrainView of(DrainReport drain) {
+    static DrainView of(DrainReport drain, Function<NodeId, String> nameOf) {
         return new DrainView(
                 drain.target().endpoint().toString(),
                 drain.target().proxy(),
@@ -158,7 +172,8 @@ final class TargetViews {
                 drain.timeout().toMillis(),
                 drain.current(),
                 drain.initial(),
-                names(drain.uncounted()));
+                names(drain.uncounted(), NodeId::name),
+                names(drain.uncounted(), nameOf));
     }
 
     static CircuitView of(CircuitReport circuit) {

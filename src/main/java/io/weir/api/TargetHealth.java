@@ -31,8 +31,9 @@ public record TargetHealth(
         checkedBy = Set.copyOf(checkedBy);
     }
 
-    /** Whether its health allows new connections. UNKNOWN does. */
+    /** Whether its health allows new connections. UNKNOWN does only if the target is not checked. */
     public boolean isHealthy() {
-        return forced.orElse(status != HealthTrack.Status.UNHEALTHY);
+        return forced.orElse(
+                status == HealthTrack.Status.HEALTHY || status == HealthTrack.Status.UNKNOWN && checks.isEmpty());
     }
 }

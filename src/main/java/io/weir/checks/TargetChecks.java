@@ -2,6 +2,7 @@ package io.weir.checks;
 
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.engine.facts.CheckResults;
 import io.weir.engine.facts.Event;
 import io.weir.engine.loop.Engine;
 import io.weir.metrics.CheckLatencies;
@@ -10,14 +11,18 @@ import io.weir.model.HealthCheck;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.HealthTrack;
+import io.weir.policy.LocalFault;
+import io.weir.policy.SharedFact;
 import io.weir.probe.CheckResult;
 import io.weir.probe.HealthChecks;
 import io.weir.probe.HealthProber;
 import io.weir.probe.Probe;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -51,6 +56,9 @@ final class TargetChecks implements AutoCloseable {
     /** The checks that this node makes. Guarded by this. */
     private Map<ProxyTarget, Probe> local = Map.of();
 
+    /** The failures that peers have reported, and whose checks have begun. Guarded by this. */
+    private Map<ProxyTarget, SharedFact.Health> reported = Map.of();
+
     /** Guarded by this. */
     private Consumer<Map<ProxyTarget, HealthCheck>> listener = _ -> {};
 
@@ -72,16 +80,19 @@ final class TargetChecks implements AutoCloseable {
         Map<ProxyTarget, Probe> probes = probes(snapshot.proxies(), settings);
         Set<ProxyTarget> absent = new HashSet<>(settings.enabled() ? remembered : Set.of());
         absent.removeAll(probes.keySet());
-        updateLocal(probes, absent);
+        CheckResults results = engine.state().checks();
+        updateLocal(probes, absent, results);
         if (!probes.equals(configured) || !absent.equals(former)) {
             updateConfigured(probes, absent, snapshot.proxies());
         }
-        reportForgotten(snapshot);
+        reportForgotten(results);
+        checkReported(results);
     }
 
     /** A target that is in several groups of a proxy is checked as the first of them says. */
     private static Map<ProxyTarget, Probe> probes(List<ProxyStatus> proxies, ControlPlane.HealthChecks settings) {
-        Map<ProxyTarget, Probe> probes = new HashMap<>();
+        Map<ProxyTarget, Probe> probes =
+                new LinkedHashMap<>(); // in order, so that a group gets its first results together
         if (settings.enabled()) {
             for (ProxyStatus proxy : proxies) {
                 proxy.allTargets()
@@ -94,12 +105,13 @@ final class TargetChecks implements AutoCloseable {
         return probes;
     }
 
-    private void updateLocal(Map<ProxyTarget, Probe> probes, Set<ProxyTarget> absent) {
-        Map<ProxyTarget, Probe> remaining = new HashMap<>(probes);
-        remaining.keySet().removeAll(checkedByPeers.keySet());
+    /** A target that is new, or that any node sees fail, is checked here even if it is the share of peers. */
+    private void updateLocal(Map<ProxyTarget, Probe> probes, Set<ProxyTarget> absent, CheckResults results) {
+        Map<ProxyTarget, Probe> remaining = new LinkedHashMap<>(probes);
+        checkedByPeers.keySet().stream().filter(results::isUndisputed).forEach(remaining::remove);
         if (!remaining.equals(local) || !absent.equals(former)) {
             local = remaining;
-            prober.setTargets(remaining, absent); // reports nothing more about the targets that are left out
+            prober.setTargets(remaining, absent, results::status); // reports nothing more about the others
         }
     }
 
@@ -127,10 +139,19 @@ final class TargetChecks implements AutoCloseable {
      * Reports the status of targets again that the engine has forgotten. This happens when a target leaves the
      * configuration and returns before the next update.
      */
-    private void reportForgotten(Snapshot snapshot) {
-        Set<ProxyTarget> forgotten = new HashSet<>(local.keySet());
-        forgotten.removeAll(snapshot.conditions().health().keySet());
-        prober.reportAgain(forgotten);
+    private void reportForgotten(CheckResults results) {
+        prober.reportAgain(local.keySet().stream()
+                .filter(target -> results.status(target) == HealthTrack.Status.UNKNOWN)
+                .collect(Collectors.toSet()));
+    }
+
+    /** Checks at once the targets that a peer has newly seen fail. */
+    private void checkReported(CheckResults results) {
+        Map<ProxyTarget, SharedFact.Health> failures = results.awaitingCheck();
+        Set<ProxyTarget> fresh = new HashSet<>(failures.keySet());
+        fresh.removeIf(target -> Objects.equals(failures.get(target), reported.get(target)));
+        reported = failures;
+        prober.checkAnew(fresh);
     }
 
     private static Map<ProxyTarget, HealthCheck> enabledChecks(Map<ProxyTarget, Probe> probes) {
@@ -206,17 +227,30 @@ final class TargetChecks implements AutoCloseable {
                 case CheckResult.Failed failed -> {
                     latencies.add(target, failed.latency());
                     errors.put(target, failed.message());
-                    engine.tell(new Event.ChecksFailed(Map.of(target, 1L)));
+                    if (!LocalFault.is(failed.message())) {
+                        engine.tell(new Event.ChecksFailed(Map.of(target, 1L)));
+                    }
                 }
-                case CheckResult.NotMade _ -> {} // says nothing about the target
+                case CheckResult.NotMade notMade -> {
+                    if (engine.state().checks().awaitsFirstCheck(target)) { // a starting node waits no longer for it
+                        report(target, HealthTrack.Status.UNKNOWN, notMade.message());
+                    }
+                }
             }
         }
 
         @Override
         public void changed(ProxyTarget target, HealthTrack track) {
-            String error = track.mayServe() ? "" : errors.getOrDefault(target, "");
+            if (track.status() != HealthTrack.Status.UNKNOWN) {
+                // A target can be unhealthy by the checks of an earlier process alone.
+                String earlier = engine.state().checks().error(target);
+                report(target, track.status(), track.mayServe() ? "" : errors.getOrDefault(target, earlier));
+            }
+        }
+
+        private void report(ProxyTarget target, HealthTrack.Status status, String error) {
             engine.tell(new Event.HealthChanged(
-                    Map.of(target, Optional.of(new Event.HealthChanged.Checked(track.status(), error)))));
+                    Map.of(target, Optional.of(new Event.HealthChanged.Checked(status, error)))));
         }
     }
 }

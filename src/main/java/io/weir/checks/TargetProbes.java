@@ -3,6 +3,7 @@ package io.weir.checks;
 import io.weir.cluster.facts.LocalChecks;
 import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot;
+import io.weir.engine.facts.CheckResults;
 import io.weir.engine.loop.Engine;
 import io.weir.metrics.CheckLatencies;
 import io.weir.model.ControlPlane;
@@ -46,6 +47,8 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     private final Thread follower =
             Thread.ofPlatform().name("weir-probing").daemon().unstarted(this::followConfiguration);
 
+    private volatile boolean hasFirstResults;
+
     /** @param dnsCache the cache file for the last addresses of names, if there is one */
     public TargetProbes(Engine engine, NameResolver resolver, Optional<Path> dnsCache) {
         this.engine = engine;
@@ -71,11 +74,16 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
 
     private void followConfiguration() {
         Snapshot seen = engine.snapshot();
+        CheckResults results = engine.state().checks();
         update();
         try {
             while (!engine.isClosed()) {
                 Snapshot next = engine.awaitAfter(seen.generation(), MAX_WAIT);
-                if (!next.hasProxiesOf(seen.proxies()) || !next.settings().equals(seen.settings())) {
+                CheckResults before = results;
+                results = engine.state().checks();
+                if (!next.hasProxiesOf(seen.proxies())
+                        || !next.settings().equals(seen.settings())
+                        || results != before) {
                     update();
                 }
                 names.followFiles();
@@ -97,6 +105,31 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
             checks.update(snapshot, snapshot.settings().get().control().health(), names.remembered(snapshot.proxies()));
         } catch (RuntimeException broken) {
             LOG.error("checks and names stay as they were", broken);
+        }
+    }
+
+    /** What a starting node still waits for; empty for good once each of its targets has had its first check. */
+    public Optional<String> firstChecks() {
+        if (hasFirstResults) {
+            return Optional.empty();
+        }
+        CheckResults results = engine.state().checks();
+        hasFirstResults = engine.snapshot().proxies().stream()
+                .flatMap(status -> status.endpoints()
+                        .map(endpoint -> new ProxyTarget(status.proxy().name(), endpoint)))
+                .noneMatch(results::awaitsFirstCheck);
+        return hasFirstResults ? Optional.empty() : Optional.of("the first health checks have no results yet");
+    }
+
+    /** Waits until {@link #firstChecks} is empty, which the timeouts of the checks bound. */
+    public void awaitFirstChecks() {
+        try {
+            Snapshot seen = engine.snapshot();
+            while (firstChecks().isPresent() && !engine.isClosed()) {
+                seen = engine.awaitAfter(seen.generation(), MAX_WAIT);
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
         }
     }
 

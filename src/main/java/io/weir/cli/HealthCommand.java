@@ -163,7 +163,8 @@ final class HealthCommand extends NodeCommand {
 
     private static String checkers(JsonNode row) {
         List<String> nodes = new ArrayList<>();
-        row.path("checked-by").forEach(node -> nodes.add(node.asText()));
+        row.path(row.has("checked-by-names") ? "checked-by-names" : "checked-by")
+                .forEach(node -> nodes.add(node.asText()));
         return nodes.isEmpty() ? row.path("checked-here").asBoolean() ? "this node" : "-" : String.join(", ", nodes);
     }
 }

@@ -1,7 +1,6 @@
 package io.weir.cluster;
 
 import io.weir.cluster.facts.ClockReading;
-import io.weir.cluster.facts.CurrentDecisions;
 import io.weir.cluster.facts.EngineFactListener;
 import io.weir.cluster.facts.FactExchange;
 import io.weir.cluster.facts.FactKey;
@@ -17,6 +16,7 @@ import io.weir.model.Cluster;
 import io.weir.model.Cluster.Sync;
 import io.weir.model.HealthCheck;
 import io.weir.model.NodeId;
+import io.weir.model.Outage;
 import io.weir.model.Plural;
 import io.weir.model.ProxyTarget;
 import io.weir.model.Subscription;
@@ -60,7 +60,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
                 settings.sync(),
                 settings.gossip().pushPull(),
                 new MembershipNetwork(),
-                new EngineFactListener(self, news -> engine.accept(news), new ChecksProxy()),
+                new EngineFactListener(self, this::nameOf, news -> engine.accept(news), new ChecksProxy()),
                 new Random(),
                 readClock());
     }
@@ -91,6 +91,30 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         }
     }
 
+    private String nameOf(NodeId node) {
+        return membership.map(peers -> peers.nameOf(node)).orElse(node.name());
+    }
+
+    /** See {@link FactExchange#restore}. */
+    public void restore(Map<FactKey, SharedFact> stored, Conditions restored, Set<NodeId> draining) {
+        runLocked(() -> exchange.restore(stored, restored, draining, readClock()));
+    }
+
+    /** The facts that must outlive this process. */
+    public Map<FactKey, SharedFact> lasting() {
+        return locked(exchange::lasting);
+    }
+
+    /** The targets whose checks have other results on peers than here. */
+    public List<Outage> disagreements() {
+        return locked(exchange::disagreements).stream()
+                .map(found -> new Outage(
+                        Outage.Kind.HEALTH_DISPUTED,
+                        found.here().target().toString(),
+                        found.text(nameOf(found.peer()))))
+                .toList();
+    }
+
     /** Reads the clocks of this host. */
     private static ClockReading readClock() {
         return new ClockReading(System.nanoTime() / 1_000_000, System.currentTimeMillis());
@@ -107,6 +131,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         checks = own;
         membership = Optional.of(peers);
         runLocked(() -> exchange.start(readClock()));
+        configure(node.snapshot());
         Subscription<MembershipEvent> events = peers.subscribe(EVENTS_WAITING);
         peers.onGossip(frame -> locked(() -> exchange.gossiped(frame, readClock())));
         peers.onFacts((peer, frame) -> {
@@ -200,6 +225,11 @@ public final class SharedFacts implements Outbox, AutoCloseable {
     }
 
     @Override
+    public void forced(Map<ProxyTarget, Optional<Boolean>> overrides) {
+        runLocked(() -> exchange.forced(overrides, readClock()));
+    }
+
+    @Override
     public void counted(Map<ProxyTarget, Long> remaining) {
         runLocked(() -> exchange.counted(remaining));
     }
@@ -226,7 +256,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
 
     /** Changes what is shared, see {@link FactExchange#share}. */
     public void share(Sync sync) {
-        runLocked(() -> exchange.share(sync, () -> CurrentDecisions.of(conditions.get()), readClock()));
+        runLocked(() -> exchange.share(sync, conditions, readClock()));
     }
 
     /**

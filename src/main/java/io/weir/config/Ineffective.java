@@ -1,18 +1,14 @@
 package io.weir.config;
 
-import io.weir.model.CircuitBreaker;
-import io.weir.model.Cluster;
 import io.weir.model.Desired;
 import io.weir.model.Group;
 import io.weir.model.HealthCheck;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.WebOrigin;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /** Finds what a valid configuration says and what has no effect, or probably another one than was meant. */
@@ -42,7 +38,6 @@ final class Ineffective {
         Ineffective found = new Ineffective(desired, lines);
         found.sections();
         found.checks();
-        found.breakers();
         found.origins();
         found.metricsPath();
         hosts.forEach(found::name);
@@ -145,28 +140,6 @@ final class Ineffective {
                 tell(Paths.key(check, key), "a check of :type :tcp has none: write :type :http");
             }
         }
-    }
-
-    /** A failed check only counts for the circuit breaker of the node that made it. */
-    private void breakers() {
-        Cluster cluster = desired.settings().control().cluster();
-        if (!cluster.enabled()
-                || cluster.sync().checkers().isEmpty()
-                || cluster.sync().circuitBreaker()) {
-            return;
-        }
-        Set<String> breakers = new LinkedHashSet<>();
-        for (int i = 0; i < desired.proxies().size(); i++) {
-            Optional<CircuitBreaker> own = desired.proxies().get(i).circuitBreaker();
-            String path = own.isPresent() ? Paths.item("proxies", i) : "settings";
-            own.or(() -> desired.settings().control().circuitBreaker())
-                    .filter(CircuitBreaker::enabled)
-                    .ifPresent(_ -> breakers.add(Paths.key(path, "circuit-breaker")));
-        }
-        breakers.forEach(path -> tell(
-                path,
-                "does not see checks fail that other nodes make for this one (:health-check-share), and is not told of"
-                        + " their circuits; write :sync-circuit-breaker true, or leave the share out"));
     }
 
     private void name(String path, String host) {

@@ -3,7 +3,6 @@ package io.weir.metrics;
 import io.weir.engine.CircuitStatus;
 import io.weir.engine.CircuitStatus.State;
 import io.weir.engine.Conditions;
-import io.weir.engine.HealthStatus;
 import io.weir.engine.Snapshot;
 import io.weir.model.CircuitBreaker;
 import io.weir.model.ProxyTarget;
@@ -25,7 +24,7 @@ final class HealthMetrics {
     List<MetricFamily> of(Snapshot snapshot, Backends backends) {
         MetricFamily health = MetricFamily.gauge(
                 "lb_backend_health",
-                "Backend health status (1=healthy or not known to be otherwise, 0=unhealthy).",
+                "Backend health status (1=healthy or without checks, 0=unhealthy or not checked yet).",
                 LABELS);
         MetricFamily state = MetricFamily.gauge(
                 "lb_circuit_breaker_state", "Circuit breaker state (0=closed, 1=half-open, 2=open).", LABELS);
@@ -35,7 +34,7 @@ final class HealthMetrics {
                 LABELS);
         backends.all().forEach((target, backend) -> {
             String[] labels = Backends.labels(target);
-            health.add(isHealthy(snapshot.conditions(), target), labels);
+            health.add(isHealthy(snapshot, target), labels);
             if (hasCircuit(snapshot, target, backend)) {
                 CircuitStatus circuit = snapshot.conditions().circuit(target);
                 state.add(number(circuit.state()), labels);
@@ -46,12 +45,15 @@ final class HealthMetrics {
     }
 
     /** A health status that the operator has forced overrides the result of the checks. */
-    private static boolean isHealthy(Conditions conditions, ProxyTarget target) {
-        Optional<HealthStatus> checked = Optional.ofNullable(conditions.health().get(target));
+    private static boolean isHealthy(Snapshot snapshot, ProxyTarget target) {
+        Conditions conditions = snapshot.conditions();
+        boolean isChecked = snapshot.settings()
+                .filter(settings -> settings.control().health().enabled())
+                .isPresent();
         return Optional.ofNullable(conditions.forced().get(target))
-                .orElse(checked.map(HealthStatus::status)
-                        .filter(Status.UNHEALTHY::equals)
-                        .isEmpty());
+                .or(() -> Optional.ofNullable(conditions.health().get(target))
+                        .map(health -> health.status() != Status.UNHEALTHY))
+                .orElse(!isChecked);
     }
 
     private static boolean hasCircuit(Snapshot snapshot, ProxyTarget target, Backends.Backend backend) {

@@ -59,6 +59,13 @@ public record Candidate(
         return new Candidate(weight, among, all, halfOpenShare, recoveryPercent, connectionsFactor);
     }
 
+    Candidate without(Cause cause) {
+        List<Exclusion> rest = exclusions.stream()
+                .filter(exclusion -> exclusion.cause() != cause)
+                .toList();
+        return new Candidate(weight, among, rest, halfOpenShare, recoveryPercent, connectionsFactor);
+    }
+
     public Candidate halfOpen(double share) {
         return new Candidate(weight, among, exclusions, OptionalDouble.of(share), recoveryPercent, connectionsFactor);
     }

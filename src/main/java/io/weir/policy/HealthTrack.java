@@ -8,7 +8,7 @@ import java.util.OptionalLong;
  *
  * <pre>
  * from       success                          failure
- * UNKNOWN    HEALTHY at healthy-threshold     UNHEALTHY at unhealthy-threshold
+ * UNKNOWN    HEALTHY                          UNHEALTHY
  * HEALTHY    HEALTHY                          UNHEALTHY at unhealthy-threshold
  * UNHEALTHY  HEALTHY at healthy-threshold     UNHEALTHY
  * </pre>
@@ -24,7 +24,7 @@ import java.util.OptionalLong;
 public record HealthTrack(HealthCheck check, Status status, int successes, int failures, OptionalLong since) {
 
     public enum Status {
-        /** There were not enough checks yet. Counts as healthy, so that traffic has targets after a start. */
+        /** There is no result yet. The first one decides. */
         UNKNOWN,
         HEALTHY,
         UNHEALTHY
@@ -43,10 +43,11 @@ public record HealthTrack(HealthCheck check, Status status, int successes, int f
         }
         int good = success ? Math.addExact(successes, 1) : 0;
         int bad = success ? 0 : Math.addExact(failures, 1);
-        if (status != Status.HEALTHY && good >= check.healthyThreshold()) {
+        boolean isFirst = status == Status.UNKNOWN;
+        if (status != Status.HEALTHY && good >= (isFirst ? 1 : check.healthyThreshold())) {
             return new HealthTrack(check, Status.HEALTHY, good, bad, OptionalLong.of(now));
         }
-        if (status != Status.UNHEALTHY && bad >= check.unhealthyThreshold()) {
+        if (status != Status.UNHEALTHY && bad >= (isFirst ? 1 : check.unhealthyThreshold())) {
             return new HealthTrack(check, Status.UNHEALTHY, good, bad, OptionalLong.of(now));
         }
         return new HealthTrack(check, status, good, bad, since);
@@ -58,7 +59,7 @@ public record HealthTrack(HealthCheck check, Status status, int successes, int f
         return checkedBoth ? new HealthTrack(other, status, successes, failures, since) : of(other);
     }
 
-    /** Whether the target may get connections. */
+    /** Whether the checks have not found the target unhealthy. */
     public boolean mayServe() {
         return status != Status.UNHEALTHY;
     }

@@ -15,7 +15,8 @@ public sealed interface SharedFact {
     enum Kind {
         HEALTH,
         CIRCUIT,
-        DRAIN
+        DRAIN,
+        FORCED
     }
 
     Kind kind();
@@ -129,6 +130,23 @@ public sealed interface SharedFact {
     }
 
     /**
+     * The operator's override of the checks. The latest one counts.
+     *
+     * @param healthy empty after a release: the checks count again
+     */
+    record Forced(Optional<Boolean> healthy, HybridTime at) implements SharedFact {
+
+        private static final Comparator<Forced> ORDER = Comparator.comparing(Forced::at)
+                .thenComparing(forced -> forced.healthy().isPresent())
+                .thenComparing(forced -> forced.healthy().orElse(false));
+
+        @Override
+        public Kind kind() {
+            return Kind.FORCED;
+        }
+    }
+
+    /**
      * @param other a fact about the same target
      * @throws IllegalArgumentException if it is of another kind
      */
@@ -137,6 +155,7 @@ public sealed interface SharedFact {
             case Health health when other instanceof Health that -> later(health, that, Health.ORDER);
             case Circuit circuit when other instanceof Circuit that -> later(circuit, that, Circuit.ORDER);
             case Drain drain when other instanceof Drain that -> drain.merged(that);
+            case Forced forced when other instanceof Forced that -> later(forced, that, Forced.ORDER);
             default -> throw new IllegalArgumentException(one.kind() + " is not merged with " + other.kind());
         };
     }

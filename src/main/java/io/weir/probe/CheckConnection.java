@@ -1,6 +1,7 @@
 package io.weir.probe;
 
 import io.weir.model.Endpoint;
+import io.weir.policy.LocalFault;
 import java.io.IOException;
 import java.net.Inet6Address;
 import java.net.InetSocketAddress;
@@ -39,6 +40,7 @@ final class CheckConnection implements AutoCloseable {
     private volatile boolean expired;
     private volatile boolean abandoned;
     private Phase phase = Phase.CONNECT;
+    private Optional<InetSocketAddress> destination = Optional.empty();
 
     CheckConnection(Duration timeout, ScheduledExecutorService deadlines) {
         this.timeout = timeout;
@@ -59,7 +61,8 @@ final class CheckConnection implements AutoCloseable {
     /** @throws NoInterfaceException if the target has a link-local address and its interface does not exist */
     Socket connect(Endpoint place) throws IOException {
         socket.setTcpNoDelay(true);
-        socket.connect(address(place));
+        destination = Optional.of(address(place));
+        socket.connect(destination.get());
         return socket;
     }
 
@@ -70,7 +73,7 @@ final class CheckConnection implements AutoCloseable {
         }
         NetworkInterface link = NetworkInterface.getByName(zone.get());
         if (link == null) {
-            throw new NoInterfaceException("this host has no interface " + zone.get());
+            throw new NoInterfaceException(LocalFault.error("interface " + zone.get()));
         }
         return new InetSocketAddress(
                 Inet6Address.getByAddress(null, place.address().bytes(), link.getIndex()), place.port());
@@ -92,10 +95,13 @@ final class CheckConnection implements AutoCloseable {
         if (abandoned) {
             return new CheckResult.NotMade("health checks have ended");
         }
-        return expired
+        CheckResult result = expired
                 ? new CheckResult.Failed(
                         CheckError.TIMEOUT, elapsed(), phase.missed + " within " + timeout.toMillis() + " ms")
                 : FailureClassifier.classify(failure, phase, elapsed());
+        return result instanceof CheckResult.Failed failed && phase == Phase.CONNECT && destination.isPresent()
+                ? FailureClassifier.blame(failed, destination.get())
+                : result;
     }
 
     @Override

@@ -14,7 +14,7 @@ public enum CheckError {
     TIMEOUT,
     /** No route: no router is reachable, or the neighbour does not answer. */
     NO_ROUTE,
-    /** This host has no route to the network. */
+    /** This host has no route to the target, or the link of that route is down. */
     NETWORK_UNREACHABLE,
     /** The interface of a link-local target does not exist. */
     NO_INTERFACE,

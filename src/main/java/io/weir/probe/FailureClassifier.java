@@ -1,5 +1,6 @@
 package io.weir.probe;
 
+import io.weir.policy.LocalFault;
 import io.weir.probe.CheckConnection.NoInterfaceException;
 import io.weir.probe.CheckConnection.Phase;
 import io.weir.probe.HttpHead.MalformedException;
@@ -7,11 +8,15 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.ConnectException;
+import java.net.DatagramSocket;
+import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
 import java.net.NoRouteToHostException;
 import java.net.SocketException;
 import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import javax.net.ssl.SSLException;
 
 /**
@@ -27,6 +32,8 @@ final class FailureClassifier {
     private static final List<String> LOCAL_PROBLEMS =
             List.of("No buffer space", "Cannot allocate memory", "Too many open files", "Operation not permitted");
 
+    private static final String NO_ROUTE = LocalFault.error("route to it");
+
     private FailureClassifier() {}
 
     static CheckResult classify(IOException failure, Phase phase, Duration elapsed) {
@@ -36,6 +43,38 @@ final class FailureClassifier {
         }
         CheckError error = error(failure, text, phase);
         return new CheckResult.Failed(error, elapsed, message(error, text, phase));
+    }
+
+    /**
+     * Makes a {@link LocalFault} of a failed connection if this host has no way to the destination. The error alone does not tell:
+     * a link without carrier gives the same timeout as a dead target.
+     */
+    static CheckResult blame(CheckResult.Failed failed, InetSocketAddress destination) {
+        if (failed.error() == CheckError.CONNECTION_REFUSED) {
+            return failed;
+        }
+        try (DatagramSocket socket = new DatagramSocket()) {
+            return missingWay(socket, destination)
+                    .<CheckResult>map(
+                            error -> new CheckResult.Failed(CheckError.NETWORK_UNREACHABLE, failed.latency(), error))
+                    .orElse(failed);
+        } catch (SocketException noDescriptor) {
+            return failed;
+        }
+    }
+
+    /** Connecting a datagram socket looks the route up and sends nothing. */
+    private static Optional<String> missingWay(DatagramSocket socket, InetSocketAddress destination)
+            throws SocketException {
+        try {
+            socket.connect(destination);
+        } catch (SocketException noRoute) {
+            return Optional.of(NO_ROUTE);
+        }
+        NetworkInterface link = NetworkInterface.getByInetAddress(socket.getLocalAddress());
+        return link == null || link.isUp()
+                ? Optional.empty()
+                : Optional.of(LocalFault.error("link on " + link.getName()));
     }
 
     private static CheckError error(IOException failure, String text, Phase phase) {
@@ -76,7 +115,7 @@ final class FailureClassifier {
             case CONNECTION_RESET -> "connected, but the connection was reset" + before(phase);
             case CONNECTION_CLOSED -> "connected, but the connection was closed" + before(phase);
             case NO_ROUTE -> "no route to the host";
-            case NETWORK_UNREACHABLE -> "the network is unreachable";
+            case NETWORK_UNREACHABLE -> NO_ROUTE;
             default -> text;
         };
     }

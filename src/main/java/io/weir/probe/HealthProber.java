@@ -6,6 +6,7 @@ import io.weir.policy.HealthTrack;
 import io.weir.policy.HealthTrack.Status;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -39,7 +40,7 @@ public final class HealthProber implements AutoCloseable {
          */
         void result(ProxyTarget target, CheckResult result);
 
-        /** Called when the status differs from the one that was reported last. The first status is UNKNOWN. */
+        /** Called with the first result, and when the status differs from the one that was reported last. */
         void changed(ProxyTarget target, HealthTrack track);
     }
 
@@ -91,9 +92,14 @@ public final class HealthProber implements AutoCloseable {
         private Optional<CheckResult> last = Optional.empty();
         private CompletableFuture<CheckResult> running = new CompletableFuture<>();
 
-        WatchedTarget(Probe probe) {
+        /** Whether the running check began before a new result was asked for. */
+        private boolean isOvertaken;
+
+        WatchedTarget(Probe probe, Status known) {
             this.probe = probe;
-            this.track = HealthTrack.of(probe.check());
+            this.track = probe.check().type() == Type.NONE
+                    ? HealthTrack.of(probe.check())
+                    : new HealthTrack(probe.check(), known, 0, 0, OptionalLong.empty());
         }
 
         void follow(Probe other) {
@@ -115,21 +121,28 @@ public final class HealthProber implements AutoCloseable {
      * interval is the same.
      */
     public void setTargets(Map<ProxyTarget, Probe> probes) {
-        setTargets(probes, Set.of());
+        setTargets(probes, Set.of(), _ -> Status.UNKNOWN);
     }
 
-    /** @param remembered targets that are not checked now, but keep their status until they are checked again */
-    public void setTargets(Map<ProxyTarget, Probe> probes, Set<ProxyTarget> remembered) {
+    /**
+     * @param remembered targets that are not checked now, but keep their status until they are checked again
+     * @param known the status that a target has from earlier checks, as before a restart; the thresholds apply to it
+     */
+    public void setTargets(
+            Map<ProxyTarget, Probe> probes, Set<ProxyTarget> remembered, Function<ProxyTarget, Status> known) {
         runner.locked(() -> {
             paused.putAll(watched);
             watched.keySet().retainAll(probes.keySet());
-            Map<ProxyTarget, Duration> intervals = new HashMap<>();
+            Map<ProxyTarget, Duration> intervals = new LinkedHashMap<>();
             probes.forEach((target, probe) -> {
                 WatchedTarget entry = watched.computeIfAbsent(
-                        target, _ -> Objects.requireNonNullElseGet(paused.get(target), () -> new WatchedTarget(probe)));
+                        target,
+                        _ -> Objects.requireNonNullElseGet(
+                                paused.get(target), () -> new WatchedTarget(probe, known.apply(target))));
                 entry.follow(probe);
-                reportChange(target, entry);
-                if (probe.check().type() != Type.NONE) {
+                if (probe.check().type() == Type.NONE) {
+                    reportChange(target, entry);
+                } else {
                     intervals.put(target, probe.check().interval());
                 }
             });
@@ -161,14 +174,14 @@ public final class HealthProber implements AutoCloseable {
     }
 
     /**
-     * Resets the status of these targets to UNKNOWN and checks them at once. The next status is reported like the first
-     * one.
+     * Resets the status of these targets to UNKNOWN and checks them at once. The result decides and is reported like the first one.
      */
     public void checkAnew(Set<ProxyTarget> targets) {
         runner.locked(() -> targets.forEach(target -> Optional.ofNullable(watched.get(target))
                 .ifPresent(entry -> {
                     entry.track = HealthTrack.of(entry.probe.check());
                     entry.reported = Status.UNKNOWN;
+                    entry.isOvertaken = true;
                     reportChange(target, entry);
                     runner.beginNow(target);
                 })));
@@ -203,6 +216,7 @@ public final class HealthProber implements AutoCloseable {
         Probe probe = entry.probe;
         CompletableFuture<CheckResult> answer = new CompletableFuture<>();
         entry.running = answer;
+        entry.isOvertaken = false;
         checker.apply(probe).thenAccept(result -> {
             runner.locked(() -> ended(target, entry, probe, result));
             answer.complete(result);
@@ -214,7 +228,9 @@ public final class HealthProber implements AutoCloseable {
             return;
         }
         runner.done(target);
-        if (entry.probe.equals(probe)) { // otherwise the check has changed since, and the result is out of date
+        if (!entry.probe.equals(probe) || entry.isOvertaken && result instanceof CheckResult.Passed) {
+            runner.beginNow(target); // the result is out of date
+        } else {
             entry.last = Optional.of(result);
             entry.track = afterResult(entry.track, result);
             callSink(() -> sink.result(target, result));

@@ -13,20 +13,14 @@ import java.util.random.RandomGenerator;
  * Computes when periodic tasks are due. A task is due at {@code start + phase + k × interval}, however long it takes,
  * so its times do not drift. The phases are spread evenly over the interval from a random start, so that neither the
  * tasks nor the nodes of a cluster run at the same time. Jitter can move each time by a random part of the interval.
- * The first run comes earlier than the phase says, because a new target or name should be known soon. A task is not due
+ * New tasks have their first run at once, in their order, because a new target or name should be known soon. A task is not due
  * while it is running, and missed times are not made up for.
  *
  * <p>For one thread. Times are nanoseconds of any clock that does not jump.
  */
 final class Schedule<K> {
 
-    /** The first runs of all tasks are spread over at least this time. */
-    private static final Duration FIRST_ROUND = Duration.ofSeconds(1);
-
-    /**
-     * The shortest average time between two first runs: at most 2,000 start each second. With many tasks, the first
-     * runs take longer than {@link #FIRST_ROUND}.
-     */
+    /** The time between two first runs: at most 2,000 start each second. */
     private static final Duration MIN_SPACING = Duration.ofNanos(500_000);
 
     /** The multiples of the golden ratio, modulo 1, are spread evenly for any number of tasks. */
@@ -37,6 +31,7 @@ final class Schedule<K> {
     private final RandomGenerator random;
     private final double jitter;
     private double phase;
+    private long nextFirstRun = Long.MIN_VALUE;
 
     /** @param jitter the largest shift in both directions, as a part of the interval; 0 for none, always below 0.5 */
     Schedule(RandomGenerator random, double jitter) {
@@ -69,10 +64,10 @@ final class Schedule<K> {
         wanted.forEach((key, interval) -> {
             Entry<K> known = entries.get(key);
             if (known == null) {
-                add(begin(key, interval.toNanos(), now, wanted.size()));
+                add(begin(key, interval.toNanos(), now));
             } else if (known.interval != interval.toNanos()) {
                 queue.remove(known);
-                Entry<K> changed = begin(key, interval.toNanos(), now, wanted.size());
+                Entry<K> changed = begin(key, interval.toNanos(), now);
                 changed.running = known.running;
                 add(changed);
             }
@@ -84,12 +79,12 @@ final class Schedule<K> {
         queue.add(entry);
     }
 
-    private Entry<K> begin(K key, long interval, long now, int size) {
+    private Entry<K> begin(K key, long interval, long now) {
         phase = (phase + GOLDEN_RATIO) % 1;
         Entry<K> entry = new Entry<>(key, interval);
         entry.regular = now + (long) (phase * interval);
-        long firstRound = Math.max(FIRST_ROUND.toNanos(), size * MIN_SPACING.toNanos());
-        entry.due = now + (long) (phase * Math.min(interval, firstRound));
+        entry.due = Math.max(now, nextFirstRun);
+        nextFirstRun = entry.due + MIN_SPACING.toNanos();
         return entry;
     }
 

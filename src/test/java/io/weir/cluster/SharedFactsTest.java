@@ -166,24 +166,38 @@ class SharedFactsTest {
     }
 
     @Test
-    void what_one_node_sees_fail_is_checked_anew_by_the_others_when_it_is_dead() {
+    void what_one_node_sees_fail_counts_until_the_others_have_checked_and_is_withdrawn_when_it_is_dead() {
         healthIs(1, Status.HEALTHY, "");
         healthIs(2, Status.HEALTHY, "");
         healthIs(0, Status.UNHEALTHY, "connection refused");
         Await.until("all know", () -> nodes.stream().allMatch(node -> node.weight() == 0));
         assertThat(nodes.get(1).why()).isEqualTo("unhealthy: connection refused (seen by lb-1)");
 
-        fabric.kill(1);
-        Await.until(
-                "the living check it anew",
-                () -> nodes.get(1).checkedAnew.contains(TARGET)
-                        && nodes.get(2).checkedAnew.contains(TARGET));
-        assertThat(nodes.get(1).weight()).isZero();
-
         healthIs(1, Status.HEALTHY, "");
         Await.until(
-                "the living serve again",
-                () -> nodes.get(1).weight() > 0 && nodes.get(2).weight() > 0);
+                "both say that they disagree",
+                () -> nodes.subList(0, 2).stream()
+                        .noneMatch(node -> node.facts.disagreements().isEmpty()));
+        assertThat(nodes).map(node -> node.weight() > 0).containsExactly(false, true, false);
+        assertThat(nodes.get(1).facts.disagreements().getFirst().text())
+                .startsWith("nodes disagree on target " + TARGET
+                        + ": it is healthy here and unhealthy (connection refused) on lb-1;");
+
+        fabric.kill(1);
+        Await.until("the living check it anew", () -> nodes.get(1).checkedAnew.contains(TARGET));
+        healthIs(1, Status.HEALTHY, "");
+        Await.until("the living serve again", () -> nodes.get(2).weight() > 0);
+    }
+
+    @Test
+    void forced_health_and_its_release_reach_all() {
+        nodes.get(0).engine.submit(new Event.ForceHealth("web", ENDPOINT, Optional.of(false)));
+        Await.until(
+                "it is down on all",
+                () -> nodes.stream().allMatch(node -> node.why().equals("administratively down")));
+
+        nodes.get(2).engine.submit(new Event.ForceHealth("web", ENDPOINT, Optional.empty()));
+        Await.until("all serve again", () -> nodes.stream().allMatch(node -> node.weight() > 0));
     }
 
     @Test

@@ -112,24 +112,6 @@ final class IneffectiveTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"true, :health-check-share 2, false", "false, :health-check-share 2, true", "false, '', false"})
-    void a_breaker_that_does_not_see_checks_fail_is_a_warning(boolean circuits, String share, boolean warned) {
-        String config = """
-                {:proxies [{:name "web" :listen {:interfaces ["eth0"] :port 80}
-                            :default-target {:ip "10.0.0.1" :port 80}}
-                           {:name "own" :listen {:interfaces ["eth0"] :port 81}
-                            :default-target {:ip "10.0.0.1" :port 80}
-                            :circuit-breaker {:enabled true}}]
-                 :settings {:circuit-breaker {:enabled true}
-                            :cluster {:enabled true :bind-address "127.0.0.1" :sync-circuit-breaker %s %s}}}
-                """.formatted(circuits, share);
-
-        assertThat(ConfigFile.read(config, "web.edn").warnings())
-                .hasSize(warned ? 2 : 0)
-                .allMatch(line -> line.contains("circuit-breaker: does not see checks fail"));
-    }
-
-    @ParameterizedTest
     @CsvSource({"10.1.0.o, true", "10.l.0.I, true", "a.example, false", "1.2.example.com, false"})
     void an_address_that_can_only_be_a_name_is_a_warning(String source, boolean warned) {
         String config = """

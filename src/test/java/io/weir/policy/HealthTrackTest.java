@@ -20,12 +20,8 @@ class HealthTrackTest {
     /** All pairs of a status and a result, one check before the threshold (2 successes, 3 failures) and at it. */
     @ParameterizedTest(name = "{0} after {1} successes or {2} failures in a row, and one {3}")
     @CsvSource(delimiter = '|', textBlock = """
-            UNKNOWN   | 0 | 0 | success | UNKNOWN   | 1 | 0
-            UNKNOWN   | 1 | 0 | success | HEALTHY   | 2 | 0
-            UNKNOWN   | 0 | 1 | failure | UNKNOWN   | 0 | 2
-            UNKNOWN   | 0 | 2 | failure | UNHEALTHY | 0 | 3
-            UNKNOWN   | 1 | 0 | failure | UNKNOWN   | 0 | 1
-            UNKNOWN   | 0 | 2 | success | UNKNOWN   | 1 | 0
+            UNKNOWN   | 0 | 0 | success | HEALTHY   | 1 | 0
+            UNKNOWN   | 0 | 0 | failure | UNHEALTHY | 0 | 1
             HEALTHY   | 1 | 0 | success | HEALTHY   | 2 | 0
             HEALTHY   | 9 | 0 | success | HEALTHY   | 10 | 0
             HEALTHY   | 0 | 1 | failure | HEALTHY   | 0 | 2
@@ -48,12 +44,12 @@ class HealthTrackTest {
     /** {@code +} and {@code -} are checks; the letters are the resulting status (? unknown, H, U). */
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
-            a start in good health     | ++++       | ?HHH
-            a start in bad health      | ----       | ??UU
-            a start in doubt           | +-+-+-     | ??????
-            one failure now and then   | ++-+--+--+ | ?HHHHHHHHH
-            down and back              | ++---++    | ?HHHUUH
-            not back at once           | ---+-+-++  | ??UUUUUUH
+            a start in good health     | ++++       | HHHH
+            a start in bad health      | ----       | UUUU
+            a start in doubt           | +-+-+-     | HHHHHH
+            one failure now and then   | ++-+--+--+ | HHHHHHHHHH
+            down and back              | ++---++    | HHHHUUH
+            not back at once           | ---+-+-++  | UUUUUUUUH
             """)
     void a_row_of_results_leads_to_a_status(String situation, String results, String trail) {
         StringBuilder seen = new StringBuilder();
@@ -91,7 +87,7 @@ class HealthTrackTest {
         HealthTrack patient = down.under(check(HealthCheck.Type.HTTP, 5, 5));
 
         assertThat(patient.status()).isEqualTo(Status.UNHEALTHY);
-        assertThat(patient.since()).hasValue(3);
+        assertThat(patient.since()).hasValue(1);
         assertThat(patient.after(true, 4).after(true, 5).status()).isEqualTo(Status.UNHEALTHY);
     }
 

@@ -83,6 +83,9 @@ class SharedFactTest {
      */
     private static SharedFact fact(Kind kind, Random random) {
         return switch (kind) {
+            case FORCED ->
+                new SharedFact.Forced(
+                        Optional.of(random.nextBoolean()).filter(_ -> random.nextBoolean()), time(random));
             case HEALTH ->
                 new Health(
                         random.nextBoolean(),

@@ -247,17 +247,42 @@ class HealthProberTest {
         world.prober.checkAnew(Set.of(TARGET, OTHER));
         world.pass(2);
         assertThat(world.asked).hasSize(checks + 1);
-        assertThat(world.statuses(TARGET)).containsExactly(Status.HEALTHY);
-        world.pass(10_000);
         assertThat(world.statuses(TARGET)).containsExactly(Status.HEALTHY, Status.HEALTHY);
         assertThat(world.statuses(OTHER)).isEmpty();
+    }
+
+    @Test
+    void a_check_that_began_before_a_new_result_was_asked_for_does_not_pass_for_it() {
+        world.prober.setTargets(one(check(Type.TCP, 10_000, 500, 2, 3)));
+        world.pass(30_000);
+        world.prober.checkNow(TARGET);
+
+        world.answer(TARGET, failed(CheckError.CONNECTION_REFUSED));
+        world.prober.checkAnew(Set.of(TARGET));
+        world.pass(4);
+
+        assertThat(world.statuses(TARGET)).containsExactly(Status.HEALTHY, Status.UNHEALTHY);
+    }
+
+    @Test
+    void a_new_target_is_checked_at_once_and_one_with_an_earlier_status_keeps_it_up_to_the_threshold() {
+        world.answer(TARGET, failed(CheckError.CONNECTION_REFUSED));
+        world.prober.setTargets(one(check(Type.TCP, 10_000, 500, 2, 3)), Set.of(), _ -> Status.HEALTHY);
+
+        world.pass(2);
+        assertThat(world.results).hasSize(1);
+        assertThat(world.statuses(TARGET)).containsExactly(Status.HEALTHY);
+
+        world.pass(20_000);
+        assertThat(world.statuses(TARGET)).containsExactly(Status.HEALTHY, Status.UNHEALTHY);
     }
 
     @Test
     void nobody_is_told_anything_after_the_end() {
         world.answer(TARGET, failed(CheckError.TIMEOUT));
         world.prober.setTargets(one(check(Type.TCP, 1000, 1000, 1, 1)));
-        world.pass(1001);
+        world.pass(500);
+        assertThat(world.asked).hasSize(1);
         world.prober.close();
         world.pass(5000);
         assertThat(world.results).isEmpty();

@@ -119,7 +119,10 @@ class CheckShareSimulationTest {
                     cluster.world().in(4_000, () -> cluster.world().restart(victim));
                 }
                 cluster.world().run(200);
-                assertThat(cluster.nodes()).allMatch(node -> targets.stream().allMatch(node.engine()::serves));
+                assertThat(cluster.nodes())
+                        .allMatch(node -> targets.stream()
+                                .allMatch(target -> node.engine().serves(target)
+                                        || node.engine().checks().awaitsFirstCheck(target)));
             }
         });
     }

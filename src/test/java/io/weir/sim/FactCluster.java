@@ -81,13 +81,21 @@ final class FactCluster {
         NodeId id = anyNode();
         ProxyTarget target = anyTarget();
         Optional<String> proxy = Optional.of(target.proxy());
-        switch (world.random().nextInt(8)) {
+        switch (world.random().nextInt(9)) {
             case 0, 1 ->
                 command(id, new Event.StartDrain(proxy, target.endpoint(), Optional.of(Duration.ofSeconds(5))));
             case 2, 3 -> command(id, new Event.Undrain(proxy, target.endpoint()));
             case 4 -> command(id, new Event.ForceCircuit(proxy, target.endpoint(), CircuitAction.OPEN));
             case 5 -> command(id, new Event.ForceCircuit(proxy, target.endpoint(), CircuitAction.CLOSE));
             case 6 -> plan.flip(id, target);
+            case 7 ->
+                command(
+                        id,
+                        new Event.ForceHealth(
+                                target.proxy(),
+                                target.endpoint(),
+                                Optional.of(world.random().nextBoolean())
+                                        .filter(_ -> world.random().nextInt(3) > 0)));
             default -> plan.configure(id, world.random().nextBoolean());
         }
     }
@@ -119,13 +127,13 @@ final class FactCluster {
                         node.exchange().isReady() && node.exchange().facts().equals(facts));
     }
 
-    /** Lets a target fail for a number of nodes, and returns one of them. */
+    /** Lets a target fail for the first nodes, and returns the first. */
     NodeId seenToFail(ProxyTarget target, int witnesses) {
         world.run(5_000);
         List<NodeId> all = List.copyOf(world.all());
         all.subList(0, witnesses).forEach(node -> plan.flip(node, target));
         world.run(3_500);
-        assertThat(nodes()).noneMatch(node -> node.engine().serves(target));
+        assertThat(all).allMatch(id -> node(id).engine().serves(target) == all.indexOf(id) >= witnesses);
         return all.getFirst();
     }
 
@@ -167,6 +175,9 @@ final class FactCluster {
                         .as("drain of %s%s", target, world.history())
                         .isEqualTo(nodes().getFirst().engine().conditions().isDrained(target));
             }
+            assertThat(node.engine().conditions().forced())
+                    .as("forced health%s", world.history())
+                    .isEqualTo(nodes().getFirst().engine().conditions().forced());
         }
     }
 }

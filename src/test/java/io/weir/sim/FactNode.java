@@ -1,12 +1,12 @@
 package io.weir.sim;
 
 import io.weir.cluster.facts.ClockReading;
-import io.weir.cluster.facts.CurrentDecisions;
 import io.weir.cluster.facts.EngineFactListener;
 import io.weir.cluster.facts.FactExchange;
 import io.weir.cluster.facts.FactKey;
 import io.weir.cluster.facts.FactNetwork;
 import io.weir.cluster.facts.LocalChecks;
+import io.weir.engine.Conditions;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Event.Command;
 import io.weir.engine.loop.FoldingNode;
@@ -17,12 +17,14 @@ import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Circuit;
 import io.weir.policy.Decision;
+import io.weir.policy.Drain;
 import io.weir.policy.HealthTrack;
 import io.weir.policy.SharedFact;
 import io.weir.policy.SharedFact.Kind;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -52,7 +54,9 @@ final class FactNode implements Process {
     private final Map<ProxyTarget, HealthTrack.Status> told = new HashMap<>();
     private final Map<ProxyTarget, Long> connections = new TreeMap<>();
     private final Map<ProxyTarget, SharedFact.Drain> seenDrains = new HashMap<>();
+    private final Set<ProxyTarget> hasFailed = new HashSet<>();
     private final Map<NodeId, Long> claims = new TreeMap<>();
+    private Map<ProxyTarget, SharedFact.Health> reported = Map.of();
     private Desired desired;
     private Sync sync;
     private long nextCheck;
@@ -70,6 +74,11 @@ final class FactNode implements Process {
             @Override
             public void decided(List<Decision> decisions) {
                 exchange().decided(decisions, readClock());
+            }
+
+            @Override
+            public void forced(Map<ProxyTarget, Optional<Boolean>> overrides) {
+                exchange().forced(overrides, readClock());
             }
 
             @Override
@@ -92,7 +101,7 @@ final class FactNode implements Process {
                         return host.offer(peer, Lane.FACTS, frame);
                     }
                 },
-                new EngineFactListener(host.id(), this::tell, new OwnChecks()),
+                new EngineFactListener(host.id(), NodeId::name, this::tell, new OwnChecks()),
                 host.random(),
                 readClock());
     }
@@ -139,7 +148,20 @@ final class FactNode implements Process {
 
     @Override
     public void started() {
+        plan.succeed(host.id(), this).ifPresent(this::restore);
         configure();
+    }
+
+    /** Takes over what the earlier process of this node has stored for a reboot. */
+    private void restore(FactNode earlier) {
+        Conditions before = earlier.engine.conditions();
+        Map<ProxyTarget, Drain> drains = new HashMap<>(before.drains());
+        drains.values().removeIf(drain -> !drain.withholdsWeight());
+        drains.replaceAll(
+                (_, drain) -> Drain.start(new Drain.Event.Start(drain.course().timeout(), 0), host.now()));
+        Conditions stored = Conditions.NONE.withDrains(drains).withForced(before.forced());
+        engine.restore(new Event.Restored(stored, Map.of(), Map.of(), Map.of(), Set.of()));
+        exchange.restore(earlier.exchange.lasting(), stored, Set.of(), readClock());
     }
 
     private void configure() {
@@ -171,13 +193,13 @@ final class FactNode implements Process {
 
     private void share() {
         sync = plan.sync(host.id());
-        exchange.share(sync, () -> CurrentDecisions.of(engine.conditions()), readClock());
+        exchange.share(sync, engine::conditions, readClock());
         turnIfTold();
     }
 
     private boolean shares(Kind kind) {
         return switch (kind) {
-            case HEALTH -> sync.health();
+            case HEALTH, FORCED -> sync.health();
             case CIRCUIT -> sync.circuitBreaker();
             case DRAIN -> sync.drain();
         };
@@ -194,6 +216,19 @@ final class FactNode implements Process {
             engine.turn(List.of(), Optional.empty(), host.now());
         }
         lookWhetherAllIsConsistent();
+        checkReported();
+    }
+
+    /** A real check takes a moment, in which the peer's report counts. */
+    private void checkReported() {
+        Map<ProxyTarget, SharedFact.Health> failures = engine.checks().awaitingCheck();
+        failures.forEach((target, failure) -> {
+            if (!failure.equals(reported.get(target))) {
+                new OwnChecks().checkAnew(Set.of(target));
+                nextCheck = host.now();
+            }
+        });
+        reported = failures;
     }
 
     private void check() {
@@ -202,12 +237,13 @@ final class FactNode implements Process {
         }
         nextCheck = host.now() + CHECK_EVERY_MS;
         tracks.replaceAll((target, track) -> {
-            if (elsewhere.containsKey(target)) {
+            if (elsewhere.containsKey(target) && engine.checks().isUndisputed(target)) {
                 return track;
             }
             boolean good = plan.reaches(host.id(), target);
             HealthTrack after = track.after(good, host.now());
             if (!good) {
+                hasFailed.add(target);
                 engine.tell(new Event.ChecksFailed(Map.of(target, 1L)));
             }
             if (after.status() != told.getOrDefault(target, HealthTrack.Status.UNKNOWN)) {
@@ -232,17 +268,16 @@ final class FactNode implements Process {
         @Override
         public void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets) {
             elsewhere = targets;
-            checkAnew(targets.keySet());
         }
     }
 
     boolean isHealthy(ProxyTarget target) {
         return Optional.ofNullable(engine.conditions().health().get(target))
-                .map(found -> found.status() != HealthTrack.Status.UNHEALTHY)
-                .orElse(true);
+                .filter(found -> found.status() == HealthTrack.Status.HEALTHY)
+                .isPresent();
     }
 
-    /** Whether this node itself checks a target. */
+    /** Whether the target's checks are this node's share. */
     boolean checks(ProxyTarget target) {
         return !elsewhere.containsKey(target);
     }
@@ -271,6 +306,13 @@ final class FactNode implements Process {
         });
     }
 
+    /** Whether the cluster's fact is a failure. Nodes of earlier versions, and nodes without checks, go by it. */
+    boolean knowsFailure(ProxyTarget target) {
+        return fact(target, Kind.HEALTH)
+                .filter(fact -> !((SharedFact.Health) fact).healthy())
+                .isPresent();
+    }
+
     private boolean knowsDrain(ProxyTarget target) {
         return fact(target, Kind.DRAIN)
                 .map(fact -> ((SharedFact.Drain) fact).isDrained())
@@ -292,17 +334,28 @@ final class FactNode implements Process {
 
     private void lookAt(ProxyTarget target, SharedFact fact) {
         switch (fact) {
-            case SharedFact.Health health ->
+            case SharedFact.Health health -> {
+                HealthTrack.Status own = engine.checks().status(target);
+                boolean isReported =
+                        health.byHand() || engine.checks().awaitingCheck().containsKey(target);
                 require(
-                        Optional.ofNullable(engine.conditions().health().get(target))
-                                .map(found -> (found.status() == HealthTrack.Status.HEALTHY) == health.healthy())
-                                .orElse(false),
-                        "a target is as healthy as the last word on it says",
+                        isHealthy(target) == (isReported ? health.healthy() : own == HealthTrack.Status.HEALTHY),
+                        "a target is as healthy as this node finds it, unless an operator or a new failure says otherwise",
+                        target + " " + fact + " " + own);
+            }
+            case SharedFact.Forced forced ->
+                require(
+                        Optional.ofNullable(engine.conditions().forced().get(target))
+                                .equals(forced.healthy()),
+                        "what is forced is forced",
                         target + " " + fact);
             case SharedFact.Circuit circuit -> {
                 require(
-                        circuit.open() || engine.circuit(target) instanceof Circuit.Closed,
-                        "a circuit that was closed is closed",
+                        circuit.open()
+                                || engine.circuit(target) instanceof Circuit.Closed
+                                || hasFailed.contains(target)
+                                        && !engine.conditions().circuit(target).isHeld(),
+                        "a circuit that was closed is closed, unless this node's own checks have opened it",
                         target + " " + fact + engine.circuit(target));
                 require(
                         !circuit.open() || !(engine.circuit(target) instanceof Circuit.Closed),

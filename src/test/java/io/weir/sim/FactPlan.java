@@ -11,8 +11,8 @@ import io.weir.model.NodeId;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
-import io.weir.model.Settings;
 import io.weir.model.Target;
+import io.weir.testing.CheckedSettings;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -53,6 +53,8 @@ final class FactPlan {
     private final Map<NodeId, Sync> sharing = new HashMap<>();
     private final Map<NodeId, Map<ProxyTarget, Long>> orphans = new HashMap<>();
 
+    private final Map<NodeId, FactNode> processes = new HashMap<>();
+
     private record Path(NodeId node, ProxyTarget target) {}
 
     /** @param checkers how many nodes check each target; empty if all do */
@@ -87,7 +89,12 @@ final class FactPlan {
                 List.of(),
                 false,
                 Optional.of(BREAKER));
-        return new Desired(List.of(proxy), Settings.DEFAULT);
+        return new Desired(List.of(proxy), CheckedSettings.of(CHECK));
+    }
+
+    /** @return the earlier process of the node, whose stored state the new one finds */
+    Optional<FactNode> succeed(NodeId node, FactNode process) {
+        return Optional.ofNullable(processes.put(node, process));
     }
 
     World world() {

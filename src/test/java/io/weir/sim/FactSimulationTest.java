@@ -10,6 +10,7 @@ import io.weir.policy.Circuit;
 import io.weir.testing.Seed;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Random;
@@ -124,30 +125,121 @@ class FactSimulationTest {
     }
 
     @Test
-    void a_target_is_in_again_when_the_only_one_that_saw_it_fail_does_not_check_it_any_more() {
+    void a_node_that_alone_sees_a_target_fail_harms_no_other_and_all_say_that_they_disagree() {
         Seed.times(100, random -> {
-            FactCluster cluster = new FactCluster(random, 3);
-            NodeId witness = cluster.seenToFail(FactPlan.TARGETS.getLast(), 1);
+            FactCluster cluster =
+                    new FactCluster(random, 3, random.nextBoolean() ? OptionalInt.of(2) : OptionalInt.empty());
+            cluster.world().run(10_000);
+            ProxyTarget target = cluster.anyTarget();
+            NodeId witness = cluster.checkers(target).getFirst();
+            cluster.plan().flip(witness, target);
+            cluster.world().run(5_000);
 
-            cluster.plan().configure(witness, false);
-            cluster.world().run(3_000);
+            for (int i = 0; i < 50; i++) { // long enough for its circuit to open again and again
+                cluster.world().run(200);
+                assertThat(cluster.nodes())
+                        .allMatch(node -> node.engine().serves(target) == (node != cluster.node(witness)));
+            }
             assertThat(cluster.nodes())
-                    .allMatch(node ->
-                            node == cluster.node(witness) || node.engine().serves(FactPlan.TARGETS.getLast()));
+                    .allSatisfy(node -> assertThat(node.exchange().disagreements())
+                            .singleElement()
+                            .matches(found -> found.here().target().equals(target)
+                                    && found.here().healthy() == found.peer().equals(witness)));
+
+            cluster.plan().flip(witness, target);
+            cluster.world().run(8_000);
+            assertThat(cluster.nodes())
+                    .allMatch(node -> node.exchange().disagreements().isEmpty());
         });
     }
 
     @Test
-    void a_target_stays_out_while_another_one_sees_it_fail_too() {
+    void nodes_do_not_disagree_on_a_target_that_fails_and_recovers_for_all_but_do_when_one_still_sees_it_fail() {
+        Seed.times(100, random -> {
+            FactCluster cluster = new FactCluster(random, 2);
+            cluster.world().run(5_000);
+            ProxyTarget target = cluster.anyTarget();
+            for (int i = 0; i < 150; i++) {
+                cluster.plan().fail(target, i < 50 || i >= 100);
+                cluster.world().run(100);
+                assertThat(cluster.nodes())
+                        .allMatch(node -> node.exchange().disagreements().isEmpty());
+            }
+
+            cluster.plan().flip(cluster.anyNode(), target);
+            cluster.world().run(8_000);
+
+            assertThat(cluster.nodes())
+                    .allMatch(node -> node.exchange().disagreements().size() == 1);
+        });
+    }
+
+    @Test
+    void drains_and_forced_health_outlive_the_restart_of_all_and_a_node_that_returns_revives_nothing() {
+        Seed.times(100, random -> {
+            FactCluster cluster = new FactCluster(random, 3);
+            cluster.world().faults(new Faults(0.3, 0.2, 100, 100));
+            cluster.world().run(5_000);
+            ProxyTarget kept = FactPlan.TARGETS.get(0);
+            ProxyTarget undone = FactPlan.TARGETS.get(1);
+            for (ProxyTarget target : List.of(kept, undone)) {
+                cluster.drain(cluster.anyNode(), target);
+                cluster.command(cluster.anyNode(), new Event.ForceHealth("web", target.endpoint(), Optional.of(false)));
+            }
+            cluster.world().run(3_000);
+            cluster.world().kill(cluster.anyNode());
+            NodeId survivor = cluster.world().running().iterator().next();
+            cluster.command(survivor, new Event.Undrain(Optional.empty(), undone.endpoint()));
+            cluster.command(survivor, new Event.ForceHealth("web", undone.endpoint(), Optional.empty()));
+            cluster.world().run(3_000);
+
+            List.copyOf(cluster.world().running()).forEach(cluster.world()::kill);
+            cluster.world()
+                    .all()
+                    .forEach(node -> cluster.world()
+                            .in(random.nextInt(5_000), () -> cluster.world().restart(node)));
+            cluster.world().run(15_000);
+
+            assertThat(cluster.nodes()).hasSize(3).allSatisfy(node -> {
+                assertThat(FactPlan.TARGETS)
+                        .filteredOn(node.engine().conditions()::isDrained)
+                        .containsExactly(kept);
+                assertThat(node.engine().conditions().forced()).isEqualTo(Map.of(kept, false));
+            });
+        });
+    }
+
+    @Test
+    void the_failure_that_a_node_has_seen_is_withdrawn_when_it_dies_or_does_not_check_the_target_any_more() {
+        Seed.times(100, random -> {
+            FactCluster cluster = new FactCluster(random, 3);
+            ProxyTarget target = FactPlan.TARGETS.getLast();
+            NodeId witness = cluster.seenToFail(target, 1);
+            assertThat(cluster.nodes()).allMatch(node -> node.knowsFailure(target));
+
+            if (random.nextBoolean()) {
+                cluster.world().kill(witness);
+            } else {
+                cluster.plan().configure(witness, false);
+            }
+            cluster.world().run(10_000);
+
+            assertThat(cluster.nodes()).noneMatch(node -> node.knowsFailure(target));
+            assertThat(cluster.nodes())
+                    .allMatch(node -> node.exchange().disagreements().isEmpty());
+        });
+    }
+
+    @Test
+    void a_failure_stands_while_another_node_sees_it_too() {
         Seed.times(100, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             NodeId witness = cluster.seenToFail(FactPlan.TARGETS.getLast(), 2);
 
             cluster.plan().configure(witness, false);
             cluster.world().run(3_000);
-            assertThat(cluster.nodes())
-                    .noneMatch(node ->
-                            node != cluster.node(witness) && node.engine().serves(FactPlan.TARGETS.getLast()));
+
+            assertThat(cluster.nodes()).allMatch(node -> node.knowsFailure(FactPlan.TARGETS.getLast()));
         });
     }
 
@@ -167,30 +259,6 @@ class FactSimulationTest {
 
             assertThat(cluster.node(survivor).engine().hasCompletedDrain(target))
                     .isTrue();
-        });
-    }
-
-    @Test
-    void the_word_of_the_dead_stands_until_the_checks_of_the_living_say_otherwise() {
-        Seed.times(100, random -> {
-            FactCluster cluster = new FactCluster(random, 3);
-            cluster.world().run(5_000);
-            NodeId witness = cluster.anyNode();
-            ProxyTarget target = cluster.anyTarget();
-            cluster.plan().flip(witness, target);
-            cluster.world().run(3_500);
-            assertThat(cluster.nodes())
-                    .noneSatisfy(
-                            node -> assertThat(node.engine().serves(target)).isTrue());
-
-            cluster.world().kill(witness);
-            cluster.world().run(700);
-            assertThat(cluster.nodes())
-                    .noneSatisfy(
-                            node -> assertThat(node.engine().serves(target)).isTrue());
-            cluster.world().run(10_000);
-            assertThat(cluster.nodes())
-                    .allSatisfy(node -> assertThat(node.engine().serves(target)).isTrue());
         });
     }
 }

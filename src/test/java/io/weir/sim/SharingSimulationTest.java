@@ -9,6 +9,7 @@ import io.weir.model.ProxyTarget;
 import io.weir.policy.Circuit;
 import io.weir.testing.Seed;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -96,32 +97,42 @@ class SharingSimulationTest {
     }
 
     @Test
-    void a_target_that_one_node_alone_sees_fail_is_out_nowhere_else_when_that_node_shares_health_no_more() {
+    void the_failure_that_one_node_alone_sees_is_withdrawn_while_that_node_does_not_share_health() {
         Seed.times(100, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             NodeId witness = cluster.seenToFail(TARGET, 1);
+
             cluster.plan().share(witness, false, true, true);
             cluster.world().run(6_000);
+            assertThat(cluster.nodes()).noneMatch(node -> node.knowsFailure(TARGET));
             assertThat(healthy(cluster)).containsExactly(false, true, true);
 
             cluster.plan().share(witness, true, true, true);
             cluster.world().run(3_000);
-            assertThat(healthy(cluster)).containsExactly(false, false, false);
+            assertThat(cluster.nodes()).allMatch(node -> node.knowsFailure(TARGET));
+            assertThat(healthy(cluster)).containsExactly(false, true, true);
         });
     }
 
     @Test
-    void a_node_that_shares_health_no_more_goes_by_its_own_checks() {
+    void a_node_that_shares_health_no_more_keeps_only_what_was_forced_on_it_and_tells_that_when_it_shares_again() {
         Seed.times(100, random -> {
-            FactCluster cluster = new FactCluster(random, 3);
-            cluster.seenToFail(TARGET, 1);
+            FactCluster cluster = three(random);
+            ProxyTarget other = FactPlan.TARGETS.get(1);
+            cluster.command(ONE, new Event.ForceHealth("web", TARGET.endpoint(), Optional.of(false)));
+            cluster.world().run(3_000);
+
             cluster.plan().share(THREE, false, true, true);
             cluster.world().run(300);
-            assertThat(cluster.node(THREE).isHealthy(TARGET)).isTrue();
+            cluster.command(THREE, new Event.ForceHealth("web", other.endpoint(), Optional.of(true)));
+            cluster.world().run(3_000);
+            assertThat(cluster.node(THREE).engine().conditions().forced()).containsOnlyKeys(other);
+            assertThat(cluster.node(TWO).engine().conditions().forced()).containsOnlyKeys(TARGET);
 
-            cluster.plan().flip(THREE, TARGET);
-            cluster.world().run(4_000);
-            assertThat(healthy(cluster)).containsExactly(false, false, false);
+            cluster.plan().share(THREE, true, true, true);
+            cluster.world().run(3_000);
+            assertThat(cluster.nodes())
+                    .allMatch(node -> node.engine().conditions().forced().equals(Map.of(TARGET, false, other, true)));
         });
     }
 

@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
@@ -132,6 +133,11 @@ final class CheckAssignment {
             }
         });
         return nodes;
+    }
+
+    /** Empty if the target is not checked. */
+    Optional<HealthCheck> check(ProxyTarget target) {
+        return Optional.ofNullable(checks.get(target));
     }
 
     /** The targets that other nodes check instead of this one, with those nodes. */

@@ -1,28 +1,37 @@
 package io.weir.cluster.facts;
 
 import io.weir.engine.Conditions;
+import io.weir.model.NodeId;
+import io.weir.model.ProxyTarget;
 import io.weir.policy.Circuit;
 import io.weir.policy.Decision;
 import io.weir.policy.HealthTrack;
+import io.weir.policy.HybridTime;
+import io.weir.policy.LocalFault;
+import io.weir.policy.SharedFact;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
 
 /** This node's decisions that are in effect, for peers with which it starts to share them. */
-public final class CurrentDecisions {
+final class CurrentDecisions {
 
     private CurrentDecisions() {}
 
-    public static List<Decision> of(Conditions conditions) {
+    static List<Decision> of(Conditions conditions) {
         List<Decision> decisions = new ArrayList<>();
         conditions.health().forEach((target, health) -> {
-            if (health.seenBy().isEmpty() && health.status() != HealthTrack.Status.UNKNOWN) {
+            if (health.seenBy().isEmpty() && !LocalFault.is(health.error())) {
                 decisions.add(
                         new Decision.Checked(target, health.status() == HealthTrack.Status.HEALTHY, health.error()));
             }
         });
         conditions.circuits().forEach((target, circuit) -> {
-            if (circuit instanceof Circuit.Open open) {
+            if (circuit instanceof Circuit.Open open && open.held()) { // failed checks may have opened the others
                 decisions.add(new Decision.Opened(target, open.held(), open.why()));
             }
         });
@@ -33,5 +42,30 @@ public final class CurrentDecisions {
         });
         decisions.sort(Comparator.comparing(Decision::target));
         return decisions;
+    }
+
+    /**
+     * Facts for what the operator decided while it was not shared. They are older than all others, so that they never revive what
+     * a peer has undone.
+     */
+    static Map<FactKey, SharedFact> asOldestFacts(Conditions conditions, NodeId self) {
+        HybridTime first = new HybridTime(0, 0, self);
+        Map<FactKey, SharedFact> facts = new TreeMap<>();
+        BiConsumer<ProxyTarget, SharedFact> add = (target, fact) -> facts.put(new FactKey(target, fact.kind()), fact);
+        conditions
+                .forced()
+                .forEach((target, healthy) -> add.accept(target, new SharedFact.Forced(Optional.of(healthy), first)));
+        for (Decision decision : of(conditions)) {
+            if (decision instanceof Decision.Drained drained) {
+                add.accept(
+                        drained.target(),
+                        new SharedFact.Drain(first, LocalDecisions.timeout(drained), Optional.empty()));
+            } else if (decision instanceof Decision.Opened opened) {
+                add.accept(
+                        opened.target(),
+                        new SharedFact.Circuit(1, true, true, FactWriter.shortened(opened.why()), first));
+            }
+        }
+        return facts;
     }
 }

@@ -76,6 +76,14 @@ final class DrainWait {
         isHeld = held;
     }
 
+    /** The drains of an earlier process waited for these peers. They are waited for until they are up again, or for a while. */
+    void restore(Set<NodeId> peers, long now) {
+        participants = peers;
+        if (isShared) {
+            peers.forEach(peer -> departed.put(peer, now + holdMs));
+        }
+    }
+
     /** A peer is up, possibly after a restart. It has not yet reported what it shares. */
     void up(NodeId id) {
         living.put(id, true);

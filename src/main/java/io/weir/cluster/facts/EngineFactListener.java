@@ -12,29 +12,36 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * Passes the results of the fact exchange to the engine.
  *
  * @param self this node
+ * @param names what people call each node
  * @param engine receives the events
  * @param checks this node's health checks
  */
-public record EngineFactListener(NodeId self, Consumer<PeerNews> engine, LocalChecks checks) implements FactListener {
+public record EngineFactListener(
+        NodeId self, Function<NodeId, String> names, Consumer<PeerNews> engine, LocalChecks checks)
+        implements FactListener {
 
     @Override
     public void learned(Map<FactKey, SharedFact> facts) {
         Map<ProxyTarget, SharedFact.Health> health = new HashMap<>();
         Map<ProxyTarget, SharedFact.Circuit> circuits = new HashMap<>();
         Map<ProxyTarget, SharedFact.Drain> drains = new HashMap<>();
+        Map<ProxyTarget, SharedFact.Forced> forced = new HashMap<>();
         facts.forEach((key, fact) -> {
             switch (fact) {
                 case SharedFact.Health found -> health.put(key.target(), found);
                 case SharedFact.Circuit circuit -> circuits.put(key.target(), circuit);
                 case SharedFact.Drain drain -> drains.put(key.target(), drain);
+                case SharedFact.Forced override -> forced.put(key.target(), override);
             }
         });
-        engine.accept(new PeerNews(self, health, circuits, drains, Map.of(), Map.of(), Optional.empty()));
+        engine.accept(new PeerNews(
+                self, health, circuits, drains, forced, Map.of(), Map.of(), Optional.empty(), Set.of(), names));
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.weir.cluster.facts;
 
 import io.weir.cluster.facts.FactFrame.AgedFact;
+import io.weir.engine.Conditions;
 import io.weir.model.Cluster.Sync;
 import io.weir.model.HealthCheck;
 import io.weir.model.NodeId;
@@ -42,6 +43,7 @@ public final class FactExchange {
     /** A node without peers for this long after its start counts as alone. */
     private static final long ALONE_MS = 3_000;
 
+    private final NodeId self;
     private final SharedKinds shared;
     private final long interval;
     private final FactNetwork network;
@@ -51,6 +53,7 @@ public final class FactExchange {
     private final LocalDecisions local;
     private final DrainWait drains;
     private final HealthTrust trust;
+    private final Dissent dissent;
     private final FactPeers peers = new FactPeers();
     private final FactCounters counters = new FactCounters();
     private long startedAt;
@@ -66,6 +69,7 @@ public final class FactExchange {
             FactListener listener,
             RandomGenerator random,
             ClockReading start) {
+        this.self = self;
         this.shared = new SharedKinds(sync);
         this.interval = interval.toMillis();
         this.network = network;
@@ -75,9 +79,39 @@ public final class FactExchange {
         this.local = new LocalDecisions(self);
         this.trust = new HealthTrust(
                 new CheckAssignment(self, sync.checkers()), sync.health(), peers, store, local, listener);
+        this.dissent = new Dissent(store, local, trust);
         this.drains = new DrainWait(shared.contains(Kind.DRAIN), sync.conntrack(), network, listener);
         this.startedAt = start.now();
         this.nextExchange = start.now() + random.nextLong(this.interval);
+    }
+
+    /**
+     * Takes what an earlier process has stored, before anything else. The facts keep their times, so what peers have decided
+     * since wins. The engine gets them with the first {@link #configured}.
+     *
+     * @param draining the peers that drains waited for
+     */
+    public void restore(
+            Map<FactKey, SharedFact> stored, Conditions conditions, Set<NodeId> draining, ClockReading clock) {
+        Map<FactKey, SharedFact> facts = CurrentDecisions.asOldestFacts(conditions, self);
+        facts.putAll(stored);
+        facts.keySet().removeIf(key -> !shared.contains(key.kind()));
+        store.configured(facts.keySet().stream().map(FactKey::target).collect(Collectors.toSet()), clock.now());
+        facts.forEach((key, fact) -> {
+            store.put(key, fact, 0, clock.now());
+            follow(key, fact);
+        });
+        store.configured(Set.of(), clock.now());
+        drains.restore(draining, clock.now());
+        conditions
+                .drains()
+                .forEach((target, drain) ->
+                        drains.counted(Map.of(target, drain.course().current())));
+    }
+
+    /** The facts that must outlive this process. Health is checked again instead. */
+    public Map<FactKey, SharedFact> lasting() {
+        return store.facts(key -> key.kind() != Kind.HEALTH && shared.contains(key.kind()));
     }
 
     /** Sets the targets that are configured here. */
@@ -100,19 +134,34 @@ public final class FactExchange {
             FactKey key = new FactKey(decision.target(), decision.kind());
             if (shared.contains(key.kind())) {
                 local.toFact(decision, store.get(key), trust::isTrusted, reportsHealthy(), clock.wall())
-                        .ifPresent(fact -> {
-                            if (store.put(key, fact, 0, clock.now()) == FactStore.Outcome.NO_ROOM) {
-                                counters.noRoom++;
-                            } else {
-                                news.add(key);
-                            }
-                        });
+                        .filter(fact -> trust.mayShare(decision) && put(key, fact, clock))
+                        .ifPresent(_ -> news.add(key));
                 store.get(key).ifPresent(fact -> standing.put(key, fact));
             }
         }
-        trust.forgetUnassigned();
         publish(news, clock);
         learned(standing); // also for facts that were not shared: the cluster's fact may differ from the decision
+    }
+
+    /** Shares the operator's overrides of health; an empty one is a release. */
+    public void forced(Map<ProxyTarget, Optional<Boolean>> overrides, ClockReading clock) {
+        Map<FactKey, SharedFact> news = new TreeMap<>();
+        if (shared.contains(Kind.FORCED)) {
+            new TreeMap<>(overrides).forEach((target, healthy) -> {
+                FactKey key = new FactKey(target, Kind.FORCED);
+                news.put(key, local.stampForced(healthy, store.get(key), clock.wall()));
+            });
+        }
+        news.entrySet().removeIf(entry -> !put(entry.getKey(), entry.getValue(), clock));
+        publish(news.keySet(), clock);
+        learned(news); // replaces an older fact that may be on its way to the engine
+    }
+
+    /** @return false if there is no room for a fact about a target that is not configured here */
+    private boolean put(FactKey key, SharedFact fact, ClockReading clock) {
+        boolean taken = store.put(key, fact, 0, clock.now()) != FactStore.Outcome.NO_ROOM;
+        counters.noRoom += taken ? 0 : 1;
+        return taken;
     }
 
     /**
@@ -126,9 +175,7 @@ public final class FactExchange {
         if (!shared.contains(key.kind())) {
             return false;
         }
-        SharedFact fact = local.stampManual(decision, store.get(key), clock.wall());
-        boolean taken = store.put(key, fact, 0, clock.now()) != FactStore.Outcome.NO_ROOM;
-        counters.noRoom += taken ? 0 : 1;
+        boolean taken = put(key, local.stampManual(decision, store.get(key), clock.wall()), clock);
         if (taken) {
             publish(Set.of(key), clock);
             learned(Map.of(key, store.get(key).orElseThrow()));
@@ -176,9 +223,9 @@ public final class FactExchange {
      * Changes the kinds of facts that are shared. Facts of a removed kind that came from peers no longer hold here. For
      * an added kind, this node sends its decisions so far and takes over the facts of its peers.
      *
-     * @param own this node's decisions so far; read after sharing has started, so that none is missed
+     * @param own this node's conditions; read after sharing has started, so that none is missed
      */
-    public void share(Sync sync, Supplier<List<Decision>> own, ClockReading clock) {
+    public void share(Sync sync, Supplier<Conditions> own, ClockReading clock) {
         SharedKinds.Change change = shared.update(sync);
         trust.share(sync.health());
         boolean checksChanged = trust.setCheckers(sync.checkers());
@@ -190,11 +237,15 @@ public final class FactExchange {
         sendChecks(checksChanged, clock);
         Set<Kind> added = change.added();
         if (!added.isEmpty()) {
+            Conditions conditions = own.get();
             decided(
-                    own.get().stream()
+                    CurrentDecisions.of(conditions).stream()
                             .filter(found -> isUnreported(found, added))
                             .toList(),
                     clock);
+            if (added.contains(Kind.FORCED)) {
+                conditions.forced().forEach((target, healthy) -> forced(Map.of(target, Optional.of(healthy)), clock));
+            }
             learned(store.configuredFacts(key -> added.contains(key.kind())));
         }
     }
@@ -205,6 +256,10 @@ public final class FactExchange {
         }
         if (kinds.contains(Kind.HEALTH)) {
             local.clear();
+            Map<FactKey, SharedFact> released = store.configuredFacts(key -> key.kind() == Kind.FORCED);
+            released.values().removeIf(fact -> fact.node().equals(self));
+            released.replaceAll((_, fact) -> new SharedFact.Forced(Optional.empty(), fact.at()));
+            listener.learned(released);
             listener.recheck(store.configuredFacts(key -> key.kind() == Kind.HEALTH).keySet().stream()
                     .map(FactKey::target)
                     .collect(Collectors.toSet()));
@@ -218,7 +273,7 @@ public final class FactExchange {
                         .map(fact -> switch (fact) {
                             case SharedFact.Drain drain -> !drain.isDrained();
                             case SharedFact.Circuit circuit -> !circuit.open();
-                            case SharedFact.Health _ -> true;
+                            case SharedFact.Health _, SharedFact.Forced _ -> true;
                         })
                         .orElse(true);
     }
@@ -277,6 +332,7 @@ public final class FactExchange {
     public void tick(ClockReading clock) {
         peers.silent(clock.now(), RETRY_MS).forEach(peer -> sendDigest(peer, clock));
         drains.tick(clock.now());
+        dissent.tick(clock.now()).ifPresent(frame -> peers.all().forEach(peer -> network.send(peer, frame)));
         if (clock.now() >= nextExchange) {
             nextExchange = clock.now() + interval;
             store.sweep(clock.now());
@@ -355,6 +411,7 @@ public final class FactExchange {
                 peers.answered(from, done.checks() == trust.fingerprint());
                 counters.agreed++;
             }
+            case FactFrame.Results results -> dissent.heard(from, results.all(), clock.now());
             case FactFrame.Counts counts -> drains.heard(from, counts.counts());
         }
     }
@@ -403,7 +460,7 @@ public final class FactExchange {
         counters.changed += changed.size();
         changed.keySet().removeIf(key -> !store.isConfigured(key.target()));
         learned(changed);
-        trust.recheckUntrusted(changed);
+        trust.changed(changed);
         decided(local.contradictions(changed), clock);
     }
 
@@ -437,13 +494,18 @@ public final class FactExchange {
         return peers.undrawn();
     }
 
+    /** The targets whose checks have other results on peers than here. */
+    public List<Disagreement> disagreements() {
+        return dissent.disagreements();
+    }
+
     public Optional<SharedFact> fact(FactKey key) {
         return store.get(key);
     }
 
     /** All facts, including those about targets that are not configured here. */
     public Map<FactKey, SharedFact> facts() {
-        return store.all();
+        return store.facts(_ -> true);
     }
 
     public FactCounts counts() {

@@ -1,10 +1,12 @@
 package io.weir.cluster.facts;
 
 import io.weir.model.ProxyTarget;
+import io.weir.policy.Decision;
 import io.weir.policy.HybridTime;
 import io.weir.policy.SharedFact;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The messages of the fact exchange.
@@ -45,8 +47,14 @@ sealed interface FactFrame {
     record Digest(Buckets buckets, Set<SharedFact.Kind> kinds, long checks, List<FactKey> unconfirmed)
             implements FactFrame {
         public Digest {
-            kinds = Set.copyOf(kinds);
-            unconfirmed = List.copyOf(unconfirmed);
+            // Nodes of all versions read digests, and the earlier ones refuse a digest with a kind that they do not
+            // know.
+            kinds = kinds.stream()
+                    .filter(kind -> kind != SharedFact.Kind.FORCED)
+                    .collect(Collectors.toUnmodifiableSet());
+            unconfirmed = unconfirmed.stream()
+                    .filter(key -> key.kind() != SharedFact.Kind.FORCED)
+                    .toList();
         }
     }
 
@@ -59,6 +67,9 @@ sealed interface FactFrame {
      * @param checks copied from that digest, because its sender's checks may have changed since
      */
     record Done(long checks) implements FactFrame {}
+
+    /** The results of the sender's checks that differ from the cluster's facts. */
+    record Results(List<Decision.Checked> all) implements FactFrame {}
 
     /** The sender's remaining connections to drained targets. */
     record Counts(List<Count> counts) implements FactFrame {

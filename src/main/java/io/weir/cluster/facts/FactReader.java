@@ -7,6 +7,7 @@ import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
 import io.weir.model.Plural;
 import io.weir.model.ProxyTarget;
+import io.weir.policy.Decision;
 import io.weir.policy.HybridTime;
 import io.weir.policy.SharedFact;
 import java.nio.BufferUnderflowException;
@@ -34,7 +35,11 @@ final class FactReader {
 
     /** Whether a node of another version wrote the frame. Such frames are counted apart from malformed ones. */
     static boolean isOfAnotherVersion(byte[] frame) {
-        return frame.length > 0 && frame[0] != FactWriter.VERSION;
+        return frame.length > 0 && !isKnown(frame[0]);
+    }
+
+    private static boolean isKnown(int version) {
+        return version == FactWriter.VERSION || version == FactWriter.LATEST_VERSION;
     }
 
     static FactFrame read(byte[] frame) throws MalformedFactsException {
@@ -58,13 +63,14 @@ final class FactReader {
     }
 
     private FactFrame frame() throws MalformedFactsException {
-        require(in.get() == FactWriter.VERSION, "a version");
+        require(isKnown(in.get()), "a version");
         return switch (in.get()) {
             case FactWriter.FACTS -> new FactFrame.Facts(list(FactReader::agedFact));
             case FactWriter.DIGEST -> new FactFrame.Digest(buckets(), kinds(), in.getLong(), list(FactReader::key));
             case FactWriter.WANTED -> new FactFrame.Wanted(in.getLong());
             case FactWriter.DONE -> new FactFrame.Done(in.getLong());
             case FactWriter.COUNTS -> new FactFrame.Counts(list(FactReader::count));
+            case FactWriter.RESULTS -> new FactFrame.Results(list(FactReader::result));
             default -> throw new MalformedFactsException("no type of frames is this");
         };
     }
@@ -93,7 +99,7 @@ final class FactReader {
 
     private Set<SharedFact.Kind> kinds() throws MalformedFactsException {
         int bits = in.get();
-        require(bits >= 0 && bits < 1 << KINDS.length, "kinds");
+        require(bits >= 0 && bits < 1 << SharedFact.Kind.FORCED.ordinal(), "kinds");
         Set<SharedFact.Kind> kinds = EnumSet.noneOf(SharedFact.Kind.class);
         for (SharedFact.Kind kind : KINDS) {
             if ((bits & 1 << kind.ordinal()) != 0) {
@@ -147,7 +153,16 @@ final class FactReader {
                 Optional<HybridTime> undone = flags(1) == 1 ? Optional.of(time()) : Optional.empty();
                 yield new SharedFact.Drain(began, Duration.ofMillis(timeout), undone);
             }
+            case FORCED -> {
+                int flags = flags(3);
+                require(flags != 2, "an override");
+                yield new SharedFact.Forced(flags == 0 ? Optional.empty() : Optional.of(flags == 3), time());
+            }
         };
+    }
+
+    private Decision.Checked result() throws MalformedFactsException {
+        return new Decision.Checked(target(), flags(1) == 1, line());
     }
 
     private Count count() throws MalformedFactsException {

@@ -170,19 +170,17 @@ final class FactStore {
 
     /** Facts about configured targets. */
     Map<FactKey, SharedFact> configuredFacts(Predicate<FactKey> wanted) {
-        Map<FactKey, SharedFact> here = new TreeMap<>();
-        entries.forEach((key, entry) -> {
-            if (isConfigured(key.target()) && wanted.test(key)) {
-                here.put(key, entry.fact);
-            }
-        });
-        return here;
+        return facts(key -> wanted.test(key) && isConfigured(key.target()));
     }
 
-    Map<FactKey, SharedFact> all() {
-        Map<FactKey, SharedFact> all = new TreeMap<>();
-        entries.forEach((key, entry) -> all.put(key, entry.fact));
-        return all;
+    Map<FactKey, SharedFact> facts(Predicate<FactKey> wanted) {
+        Map<FactKey, SharedFact> found = new TreeMap<>();
+        entries.forEach((key, entry) -> {
+            if (wanted.test(key)) {
+                found.put(key, entry.fact);
+            }
+        });
+        return found;
     }
 
     AgedFact aged(FactKey key, SharedFact fact, long now) {

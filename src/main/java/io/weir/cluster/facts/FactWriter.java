@@ -4,6 +4,7 @@ import io.weir.cluster.facts.FactFrame.AgedFact;
 import io.weir.cluster.facts.FactFrame.Count;
 import io.weir.model.Endpoint;
 import io.weir.model.ProxyTarget;
+import io.weir.policy.Decision;
 import io.weir.policy.HybridTime;
 import io.weir.policy.SharedFact;
 import java.nio.ByteBuffer;
@@ -11,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 
 /**
  * Writes frames, big-endian. A frame is version, type and body. A list is a count of two bytes and its members. A text
@@ -23,6 +25,12 @@ final class FactWriter {
     /** Version 1 had no fingerprint of the checks in digests and answers, and no health facts set by an operator. */
     static final int VERSION = 2;
 
+    /**
+     * Version 3 adds forced health and differing results. Only the frames with these have it, so that nodes of version 2 drop
+     * those and read all others.
+     */
+    static final int LATEST_VERSION = 3;
+
     /** The longest frame: links accept 64 KB. */
     static final int LONGEST = 60_000;
 
@@ -31,6 +39,7 @@ final class FactWriter {
     static final int WANTED = 3;
     static final int DONE = 4;
     static final int COUNTS = 5;
+    static final int RESULTS = 6;
 
     /** Longest error or reason in bytes; the rest is cut off. */
     static final int LONGEST_TEXT = 240;
@@ -48,7 +57,22 @@ final class FactWriter {
 
     /** Writes as many frames as needed, each at most slightly longer than {@code about}. */
     static List<byte[]> facts(List<AgedFact> facts, int about) {
-        return list(FACTS, facts, about, FactWriter::agedFact);
+        Predicate<AgedFact> isForced = aged -> aged.fact() instanceof SharedFact.Forced;
+        List<byte[]> frames =
+                list(FACTS, facts.stream().filter(isForced.negate()).toList(), about, FactWriter::agedFact);
+        list(FACTS, facts.stream().filter(isForced).toList(), about, FactWriter::agedFact)
+                .forEach(frame -> frames.add(latest(frame)));
+        return frames;
+    }
+
+    /** @param results at least one, and at most {@link Dissent#LIMIT} */
+    static byte[] dissent(List<Decision.Checked> results) {
+        return latest(list(RESULTS, results, LONGEST, FactWriter::result).getFirst());
+    }
+
+    private static byte[] latest(byte[] frame) {
+        frame[0] = LATEST_VERSION;
+        return frame;
     }
 
     static List<byte[]> counts(List<Count> counts) {
@@ -166,7 +190,17 @@ final class FactWriter {
                 flags(drain.undone().isPresent());
                 drain.undone().ifPresent(this::time);
             }
+            case SharedFact.Forced forced -> {
+                flags(forced.healthy().isPresent(), forced.healthy().orElse(false));
+                time(forced.at());
+            }
         }
+    }
+
+    private void result(Decision.Checked result) {
+        target(result.target());
+        flags(result.healthy());
+        text(shortened(result.error()));
     }
 
     private void count(Count count) {

@@ -3,17 +3,19 @@ package io.weir.cluster.facts;
 import io.weir.model.HealthCheck;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
+import io.weir.policy.Decision;
 import io.weir.policy.SharedFact;
 import io.weir.policy.SharedFact.Kind;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BiPredicate;
 
 /**
- * Decides which targets this node checks, and which health facts of peers it trusts. An "unhealthy" fact holds as long
- * as its author is alive and checks the target, because only then can the author withdraw it. Afterwards this node
- * checks the target itself, if its own result was different. Facts set by an operator always hold.
+ * Decides which targets this node checks, and which health facts of peers it leaves standing. An "unhealthy" fact stands as long
+ * as its author is alive and checks the target, because only then can the author withdraw it. Afterwards a node that finds the
+ * target healthy replaces it. Facts set by an operator always stand.
  */
 final class HealthTrust {
 
@@ -97,15 +99,25 @@ final class HealthTrust {
 
     private void reassign() {
         if (assignment.reassign()) {
-            forgetUnassigned();
             listener.checkedElsewhere(assignment.elsewhere());
             recheckAllUntrusted();
         }
     }
 
-    /** Own results for targets that other nodes check may be shared, but this node does not uphold them. */
-    void forgetUnassigned() {
-        local.forget(assignment.elsewhere().keySet());
+    /** Whether a decision may become a fact. The results for targets that are the share of other nodes stay here. */
+    boolean mayShare(Decision decision) {
+        return !(decision instanceof Decision.Checked && assignment.elsewhere().containsKey(decision.target()));
+    }
+
+    /** How much later than a peer this node may see a target recover, because their checks are not in step. */
+    long recoveryMs(ProxyTarget target) {
+        return assignment
+                .check(target)
+                .map(check -> check.interval()
+                        .multipliedBy(check.healthyThreshold())
+                        .plus(check.timeout())
+                        .toMillis())
+                .orElse(0L);
     }
 
     /** Whether a health fact holds against other check results, unless the other node has seen the target change. */
@@ -116,23 +128,34 @@ final class HealthTrust {
                         && assignment.mayCheck(said.node(), target);
     }
 
+    /** Takes health facts that have changed. The engine has each reported failure checked, which makes this node's result old. */
+    void changed(Map<FactKey, SharedFact> facts) {
+        recheckUntrusted(facts);
+        local.forgetHealthy(failures(facts, (health, _) -> !health.byHand()));
+    }
+
     private void recheckAllUntrusted() {
         recheckUntrusted(store.configuredFacts(key -> key.kind() == Kind.HEALTH));
     }
 
-    void recheckUntrusted(Map<FactKey, SharedFact> facts) {
+    private void recheckUntrusted(Map<FactKey, SharedFact> facts) {
         if (!isHealthShared) {
             return;
         }
-        Set<ProxyTarget> unhealthy = new TreeSet<>();
-        facts.forEach((key, fact) -> {
-            if (fact instanceof SharedFact.Health health && !health.healthy() && !isTrusted(health, key.target())) {
-                unhealthy.add(key.target());
-            }
-        });
-        Set<ProxyTarget> targets = local.forgetHealthy(unhealthy);
+        Set<ProxyTarget> targets = local.forgetHealthy(failures(facts, (health, target) -> !isTrusted(health, target)));
         if (!targets.isEmpty()) {
             listener.recheck(targets);
         }
+    }
+
+    private static Set<ProxyTarget> failures(
+            Map<FactKey, SharedFact> facts, BiPredicate<SharedFact.Health, ProxyTarget> which) {
+        Set<ProxyTarget> unhealthy = new TreeSet<>();
+        facts.forEach((key, fact) -> {
+            if (fact instanceof SharedFact.Health health && !health.healthy() && which.test(health, key.target())) {
+                unhealthy.add(key.target());
+            }
+        });
+        return unhealthy;
     }
 }

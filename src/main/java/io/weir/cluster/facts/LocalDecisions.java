@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Turns this node's decisions into facts with a timestamp, and leaves out those that tell peers nothing new. Remembers
@@ -135,9 +136,18 @@ final class LocalDecisions {
         ownChecks.clear();
     }
 
-    /** Forgets the results of targets that other nodes check now. */
-    void forget(Set<ProxyTarget> elsewhere) {
-        ownChecks.keySet().removeAll(elsewhere);
+    Optional<Decision.Checked> result(ProxyTarget target) {
+        return Optional.ofNullable(ownChecks.get(target));
+    }
+
+    Stream<Decision.Checked> results() {
+        return ownChecks.values().stream();
+    }
+
+    /** The fact for an override of health, with a timestamp after the current fact's. */
+    SharedFact stampForced(Optional<Boolean> healthy, Optional<SharedFact> current, long wall) {
+        clock = clock.ticked(wall);
+        return new SharedFact.Forced(healthy, clock.after(current.map(SharedFact::at)));
     }
 
     /** The fact for a decision, with a timestamp after the current fact's. */
@@ -170,7 +180,7 @@ final class LocalDecisions {
         return current.map(Circuit.class::cast).map(Circuit::epoch).orElse(otherwise);
     }
 
-    private static Duration timeout(Decision.Drained drained) {
+    static Duration timeout(Decision.Drained drained) {
         return drained.timeout().compareTo(LONGEST_TIMEOUT) > 0 ? LONGEST_TIMEOUT : drained.timeout();
     }
 

@@ -31,6 +31,7 @@ final class SharedKinds {
         Set<Kind> kinds = EnumSet.noneOf(Kind.class);
         if (sync.health()) {
             kinds.add(Kind.HEALTH);
+            kinds.add(Kind.FORCED);
         }
         if (sync.circuitBreaker()) {
             kinds.add(Kind.CIRCUIT);

@@ -8,6 +8,7 @@ import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Candidate;
 import io.weir.policy.Circuit;
+import io.weir.policy.Doubt;
 import io.weir.policy.Drain;
 import io.weir.policy.Exclusion;
 import io.weir.policy.HealthTrack;
@@ -25,22 +26,30 @@ import java.util.Set;
  * @param halfOpenShare share of its weight while its circuit is half-open
  * @param recoveryPercent share of its weight while it recovers; 100 otherwise
  * @param keepsDatagrams whether it gets datagrams of clients that it has served, although it takes no new ones: while it is drained
+ * @param doubt why it counts as unhealthy, if this node has not seen it fail
  */
 public record Adjustment(
-        List<Exclusion> exclusions, OptionalDouble halfOpenShare, int recoveryPercent, boolean keepsDatagrams) {
+        List<Exclusion> exclusions,
+        OptionalDouble halfOpenShare,
+        int recoveryPercent,
+        boolean keepsDatagrams,
+        Doubt doubt) {
 
-    public static final Adjustment NONE = new Adjustment(List.of(), OptionalDouble.empty(), 100, false);
+    public static final Adjustment NONE = new Adjustment(List.of(), OptionalDouble.empty(), 100, false, Doubt.NONE);
+
+    private static final Exclusion UNCHECKED = Exclusion.unhealthy("not checked yet");
 
     public Adjustment {
         exclusions = List.copyOf(exclusions);
     }
 
-    private static Adjustment of(Candidate candidate, boolean isDraining) {
+    private static Adjustment of(Candidate candidate, boolean isDraining, Doubt doubt) {
         return new Adjustment(
                 candidate.exclusions(),
                 candidate.halfOpenShare(),
                 candidate.recoveryPercent(),
-                isDraining && candidate.exclusions().equals(List.of(Exclusion.DRAINED)));
+                isDraining && candidate.exclusions().equals(List.of(Exclusion.DRAINED)),
+                doubt);
     }
 
     public Candidate applied(Candidate candidate) {
@@ -52,8 +61,13 @@ public record Adjustment(
     }
 
     /** All targets whose weight differs from the configured one. */
-    static Map<ProxyTarget, Adjustment> all(Conditions conditions, Desired desired, long now) {
+    static Map<ProxyTarget, Adjustment> all(Conditions conditions, CheckResults checks, Desired desired, long now) {
         Set<ProxyTarget> adjusted = ConditionCopies.adjusted(conditions);
+        checks.own().forEach((target, result) -> {
+            if (result.status() == HealthTrack.Status.UNKNOWN) {
+                adjusted.add(target);
+            }
+        });
         if (adjusted.isEmpty()) {
             return Map.of();
         }
@@ -63,9 +77,12 @@ public record Adjustment(
         for (ProxyTarget target : adjusted) {
             CircuitBreaker breaker = breakers.get(target.proxy());
             if (breaker != null) {
+                Doubt doubt = conditions.forced().containsKey(target) ? Doubt.NONE : checks.doubt(target);
+                Candidate candidate = candidate(target, conditions, breaker, desired, now);
                 Adjustment adjustment = of(
-                        candidate(target, conditions, breaker, desired, now),
-                        conditions.drains().get(target) instanceof Drain.Draining);
+                        doubt == Doubt.UNCHECKED ? candidate.excluded(UNCHECKED) : candidate,
+                        conditions.drains().get(target) instanceof Drain.Draining,
+                        doubt);
                 if (!adjustment.equals(NONE)) {
                     all.put(target, adjustment);
                 }

@@ -9,11 +9,13 @@ import io.weir.policy.Circuit;
 import io.weir.policy.Decision;
 import io.weir.policy.Drain;
 import io.weir.policy.HealthTrack;
+import io.weir.policy.LocalFault;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** The decisions of one turn of the engine that peers should know. */
@@ -21,11 +23,11 @@ public final class Decisions {
 
     private Decisions() {}
 
-    /** The results of this node's own checks. */
+    /** The results of this node's own checks. A {@link LocalFault} counts as no result. */
     public static List<Decision> of(Event.HealthChanged changed) {
         List<Decision> decisions = new ArrayList<>();
         changed.targets().forEach((target, news) -> {
-            if (news.isEmpty()) {
+            if (news.isEmpty() || LocalFault.is(news.get().error())) {
                 decisions.add(new Decision.Unchecked(target));
             } else if (news.get().status() != HealthTrack.Status.UNKNOWN) {
                 decisions.add(new Decision.Checked(
@@ -65,6 +67,18 @@ public final class Decisions {
         return decisions;
     }
 
+    /** The overrides of health that the operator has set, or released (empty), in targets that are still configured. */
+    public static Map<ProxyTarget, Optional<Boolean>> forced(Conditions before, State after) {
+        Map<ProxyTarget, Boolean> now = after.conditions().forced();
+        Map<ProxyTarget, Optional<Boolean>> changes = new TreeMap<>();
+        for (ProxyTarget target : differing(before.forced(), now)) {
+            if (after.desired().isPresent() && breaker(target, after).isPresent()) {
+                changes.put(target, Optional.ofNullable(now.get(target)));
+            }
+        }
+        return changes;
+    }
+
     private static <V> Iterable<ProxyTarget> differing(Map<ProxyTarget, V> before, Map<ProxyTarget, V> after) {
         if (before == after) {
             return List.of();
@@ -76,13 +90,17 @@ public final class Decisions {
     }
 
     /**
-     * Peers are not told of a circuit that closed because its breaker was switched off here, or because its target was removed.
+     * Peers are not told of a circuit that opened while this host has no way to the target, or that closed because its breaker was
+     * switched off here or its target was removed.
      */
     private static Optional<Decision> circuit(ProxyTarget target, Circuit before, Circuit after, State state) {
         if (after instanceof Circuit.Open open) {
             boolean isNews =
                     !(before instanceof Circuit.Open was) || was.since() != open.since() || open.held() && !was.held();
-            return isNews ? Optional.of(new Decision.Opened(target, open.held(), open.why())) : Optional.empty();
+            boolean isLocal = !open.held() && LocalFault.is(state.checks().error(target));
+            return isNews && !isLocal
+                    ? Optional.of(new Decision.Opened(target, open.held(), open.why()))
+                    : Optional.empty();
         }
         boolean isHeld = before instanceof Circuit.Open open && open.held();
         boolean isClosed = after instanceof Circuit.Closed && !(before instanceof Circuit.Closed);

@@ -1,5 +1,6 @@
 package io.weir.engine.facts;
 
+import io.weir.engine.Conditions;
 import io.weir.engine.RefusedException;
 import io.weir.engine.Tally;
 import io.weir.model.ControlPlane.RateLimits;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /** Everything that can change what the data path should hold. */
@@ -169,6 +171,26 @@ public sealed interface Event {
         }
     }
 
+    /** What was decided elsewhere or earlier. The peers are not told of the changes that it makes. */
+    sealed interface Hearsay extends Fact {}
+
+    /**
+     * What an earlier process knew. Comes before the first configuration.
+     *
+     * @param conditions with the results of this node's own checks as their health
+     * @param overrides as in {@link State}
+     * @param circuits the cluster's facts behind the conditions; hearing them again changes nothing
+     * @param drains the same for drains
+     * @param draining peers whose connections the drains waited for
+     */
+    record Restored(
+            Conditions conditions,
+            Map<String, Boolean> overrides,
+            Map<ProxyTarget, SharedFact.Circuit> circuits,
+            Map<ProxyTarget, SharedFact.Drain> drains,
+            Set<NodeId> draining)
+            implements Hearsay {}
+
     /** All interfaces of the host, by name. */
     record LinksChanged(Map<String, Link> links) implements Fact {
         public LinksChanged {
@@ -220,7 +242,7 @@ public sealed interface Event {
     /** Changed results of health checks. An empty value means that the target is no longer checked. */
     record HealthChanged(Map<ProxyTarget, Optional<Checked>> targets) implements Fact {
 
-        /** @param error of the check that failed last; may be empty */
+        /** @param error of the check that failed last, or with UNKNOWN why no check could be made; may be empty */
         public record Checked(HealthTrack.Status status, String error) {}
 
         public HealthChanged {
@@ -243,19 +265,22 @@ public sealed interface Event {
      * @param connections this node has on targets that are drained now; the engine counts them itself
      * @param draining peers whose connections drains wait for; empty: as before
      * @param unshared kinds of facts that are no longer shared, or were not shared for a while: earlier ones are forgotten first
+     * @param names what people call each node
      */
     record PeerNews(
             NodeId self,
             Map<ProxyTarget, SharedFact.Health> health,
             Map<ProxyTarget, SharedFact.Circuit> circuits,
             Map<ProxyTarget, SharedFact.Drain> drains,
+            Map<ProxyTarget, SharedFact.Forced> forced,
             Map<ProxyTarget, PeersCounted> counts,
             Map<ProxyTarget, Long> connections,
             Optional<Set<NodeId>> draining,
-            Set<Kind> unshared)
-            implements Fact {
+            Set<Kind> unshared,
+            Function<NodeId, String> names)
+            implements Hearsay {
 
-        /** With all kinds still shared. */
+        /** Without forced health, and with all kinds still shared. */
         public PeerNews(
                 NodeId self,
                 Map<ProxyTarget, SharedFact.Health> health,
@@ -264,12 +289,22 @@ public sealed interface Event {
                 Map<ProxyTarget, PeersCounted> counts,
                 Map<ProxyTarget, Long> connections,
                 Optional<Set<NodeId>> draining) {
-            this(self, health, circuits, drains, counts, connections, draining, Set.of());
+            this(self, health, circuits, drains, Map.of(), counts, connections, draining, Set.of(), NodeId::name);
         }
 
         /** Forgets all earlier facts of these kinds. */
         public static PeerNews without(NodeId self, Set<Kind> unshared) {
-            return new PeerNews(self, Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Optional.empty(), unshared);
+            return new PeerNews(
+                    self,
+                    Map.of(),
+                    Map.of(),
+                    Map.of(),
+                    Map.of(),
+                    Map.of(),
+                    Map.of(),
+                    Optional.empty(),
+                    unshared,
+                    NodeId::name);
         }
 
         public PeerNews {
@@ -277,6 +312,7 @@ public sealed interface Event {
             health = Map.copyOf(health);
             circuits = Map.copyOf(circuits);
             drains = Map.copyOf(drains);
+            forced = Map.copyOf(forced);
             counts = Map.copyOf(counts);
             connections = Map.copyOf(connections);
             draining = draining.map(Set::copyOf);
@@ -299,10 +335,12 @@ public sealed interface Event {
                     both(Kind.HEALTH, before.health, health),
                     both(Kind.CIRCUIT, before.circuits, circuits),
                     both(Kind.DRAIN, before.drains, drains),
+                    both(Kind.FORCED, before.forced, forced),
                     both(Kind.DRAIN, before.counts, counts),
                     connections,
                     draining.or(() -> before.draining),
-                    forgotten);
+                    forgotten,
+                    health.isEmpty() && circuits.isEmpty() ? before.names : names);
         }
 
         private <V> Map<ProxyTarget, V> both(Kind kind, Map<ProxyTarget, V> earlier, Map<ProxyTarget, V> later) {
@@ -321,10 +359,12 @@ public sealed interface Event {
                     only(health, known),
                     only(circuits, known),
                     only(drains, known),
+                    only(forced, known),
                     only(counts, known),
                     connections,
                     draining,
-                    unshared);
+                    unshared,
+                    names);
         }
 
         private static <V> Map<ProxyTarget, V> only(Map<ProxyTarget, V> all, Predicate<ProxyTarget> known) {
@@ -334,7 +374,7 @@ public sealed interface Event {
         }
 
         public PeerNews counting(Map<ProxyTarget, Long> other) {
-            return new PeerNews(self, health, circuits, drains, counts, other, draining, unshared);
+            return new PeerNews(self, health, circuits, drains, forced, counts, other, draining, unshared, names);
         }
     }
 

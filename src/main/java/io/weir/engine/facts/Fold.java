@@ -56,12 +56,13 @@ public final class Fold {
             case Event.LimitRates limit -> limited(state, limits -> limits.with(limit.limits()));
             case Event.ClearRateLimits _ -> limited(state, limits -> RateLimits.NONE);
             case Event.Rebalance rebalance -> rebalanced(state, rebalance.tallies());
+            case Event.Restored restored -> State.of(restored, state.observed());
             case Event.PeerNews news -> PeerFold.folded(state, news, now);
             case Event.ForceHealth force -> state.with(TargetFold.forced(state, force));
             case Event.StartDrain start -> TargetFold.drained(state, start, now);
             case Event.Undrain undrain -> state.with(TargetFold.undrained(state, undrain, now));
             case Event.ForceCircuit force -> state.with(TargetFold.circuit(state, force, now));
-            case Event.HealthChanged changed -> state.with(TargetFold.checked(state.conditions(), changed, now));
+            case Event.HealthChanged changed -> HealthFold.checked(state, changed, now);
             case Event.ChecksFailed failed ->
                 state.desired().isEmpty() ? state : state.with(TargetFold.failed(state, failed, now));
             case Event.Counted counted ->

@@ -1,16 +1,13 @@
 package io.weir.engine.facts;
 
 import io.weir.engine.Conditions;
-import io.weir.engine.HealthStatus;
 import io.weir.engine.facts.PeerFacts.Elsewhere;
 import io.weir.model.CircuitBreaker;
 import io.weir.model.Desired;
-import io.weir.model.NodeId;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Circuit;
 import io.weir.policy.Drain;
-import io.weir.policy.HealthTrack;
 import io.weir.policy.SharedFact;
 import java.util.HashMap;
 import java.util.Map;
@@ -35,26 +32,22 @@ final class PeerFold {
         next = UnsharedFacts.forgotten(next, news, now);
         Set<ProxyTarget> present = ConfiguredTargets.of(next.desired().get(), next.observed());
         Event.PeerNews known = news.only(present::contains);
-        next = health(next, known, now);
+        next = HealthFold.reported(next, known, now);
+        next = forced(next, known);
         next = circuits(next, known, now);
         next = drains(next, known, now);
         return counts(next, known);
     }
 
-    private static State health(State state, Event.PeerNews news, long now) {
-        Conditions conditions = state.conditions();
-        Map<ProxyTarget, HealthStatus> found = new HashMap<>();
-        news.health().forEach((target, fact) -> {
-            Optional<NodeId> seenBy = fact.node().equals(news.self()) ? Optional.empty() : Optional.of(fact.node());
-            HealthStatus before = conditions.health().get(target);
-            HealthTrack.Status status = fact.healthy() ? HealthTrack.Status.HEALTHY : HealthTrack.Status.UNHEALTHY;
-            long since = before != null && before.status() == status ? before.since() : now;
-            HealthStatus after = new HealthStatus(status, fact.error(), since, seenBy);
-            if (!after.equals(before)) {
-                found.put(target, after);
-            }
-        });
-        return found.isEmpty() ? state : state.with(TargetFold.found(conditions, found, now));
+    private static State forced(State state, Event.PeerNews news) {
+        if (news.forced().isEmpty()) {
+            return state;
+        }
+        Map<ProxyTarget, Boolean> forced = new HashMap<>(state.conditions().forced());
+        news.forced()
+                .forEach((target, fact) ->
+                        forced.compute(target, (_, _) -> fact.healthy().orElse(null)));
+        return state.with(state.conditions().withForced(forced));
     }
 
     private static State circuits(State state, Event.PeerNews news, long now) {
@@ -66,8 +59,7 @@ final class PeerFold {
             if (!fact.equals(known.put(target, fact))) {
                 CircuitBreaker breaker = breaker(target, state.desired().orElseThrow());
                 Circuit before = conditions.circuits().getOrDefault(target, Circuit.CLOSED);
-                conditions =
-                        TargetFold.with(conditions, target, before.on(event(fact, news.self()), breaker, now), now);
+                conditions = TargetFold.with(conditions, target, before.on(event(fact, news), breaker, now), now);
             }
         }
         return known.equals(state.peers().circuits())
@@ -75,11 +67,13 @@ final class PeerFold {
                 : state.with(conditions).with(state.peers().withCircuits(known));
     }
 
-    private static Circuit.Event event(SharedFact.Circuit fact, NodeId self) {
+    private static Circuit.Event event(SharedFact.Circuit fact, Event.PeerNews news) {
         if (!fact.open()) {
             return new Circuit.Event.PeerClosed(fact.node());
         }
-        String why = fact.node().equals(self) ? fact.why() : fact.why() + " (seen by " + fact.node() + ")";
+        String why = fact.node().equals(news.self())
+                ? fact.why()
+                : fact.why() + " (seen by " + news.names().apply(fact.node()) + ")";
         return new Circuit.Event.PeerOpened(fact.held(), why);
     }
 

@@ -5,9 +5,12 @@ import io.weir.model.ControlPlane.LoadBalancing;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
+import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
+import io.weir.policy.HealthTrack;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,6 +26,7 @@ import java.util.function.Predicate;
  * @param conditions what is known of single targets
  * @param adjustments what the conditions do to the weights of targets now
  * @param peers what was last heard of them
+ * @param checks the results from which the health in the conditions follows
  */
 public record State(
         Optional<Desired> desired,
@@ -30,13 +34,33 @@ public record State(
         Observed observed,
         Conditions conditions,
         Map<ProxyTarget, Adjustment> adjustments,
-        PeerFacts peers) {
+        PeerFacts peers,
+        CheckResults checks) {
 
-    public static final State UNKNOWN =
-            new State(Optional.empty(), Map.of(), Observed.NOTHING, Conditions.NONE, Map.of(), PeerFacts.NONE);
+    public static final State UNKNOWN = new State(
+            Optional.empty(), Map.of(), Observed.NOTHING, Conditions.NONE, Map.of(), PeerFacts.NONE, CheckResults.NONE);
 
     public State {
         overrides = Map.copyOf(overrides);
+    }
+
+    /** The state that an earlier process has left, without a configuration. */
+    static State of(Event.Restored restored, Observed observed) {
+        Conditions conditions = restored.conditions();
+        Map<ProxyTarget, PeerFacts.Elsewhere> drains = new HashMap<>();
+        restored.drains().forEach((target, fact) -> {
+            if (conditions.isDrained(target)) { // else the fact had not reached the engine yet
+                drains.put(target, new PeerFacts.Elsewhere(fact, Map.of()));
+            }
+        });
+        return new State(
+                Optional.empty(),
+                restored.overrides(),
+                observed,
+                conditions,
+                Map.of(),
+                new PeerFacts(restored.draining(), restored.circuits(), drains),
+                new CheckResults(conditions.health(), Map.of()));
     }
 
     /** Whether enough is known to say what the data path should hold. */
@@ -56,12 +80,28 @@ public record State(
         return observed.names();
     }
 
+    /** The peers whose connections a drain waits for. */
+    public Set<NodeId> drainingPeers() {
+        return peers.draining();
+    }
+
     public State with(Desired other) {
+        State changed = configured(other);
+        if (!isChecking(other)) {
+            return desired.filter(State::isChecking).isPresent()
+                    ? changed.with(changed.checks.only(target -> !checks.is(target, HealthTrack.Status.UNKNOWN)))
+                    : changed;
+        }
+        return changed.withUnchecked(desired.map(before -> ConfiguredTargets.removed(other, before, observed))
+                .orElseGet(() -> ConfiguredTargets.of(other, observed)));
+    }
+
+    private State configured(Desired other) {
         boolean balancesAsBefore = desired.map(before -> balancing(before).equals(balancing(other)))
                 .orElse(true);
         Conditions kept = balancesAsBefore ? conditions : conditions.withBalances(Map.of());
-        State changed = new State(Optional.of(other), overrides, observed, kept, adjustments, peers);
-        if (desired.isEmpty() || ConditionCopies.isEmpty(kept)) {
+        State changed = new State(Optional.of(other), overrides, observed, kept, adjustments, peers, checks);
+        if (desired.isEmpty() || ConditionCopies.isEmpty(kept) && checks.isEmpty()) {
             return changed.withConfiguredTargetsOnly();
         }
         Set<ProxyTarget> removed = ConfiguredTargets.removed(desired.get(), other, observed);
@@ -69,41 +109,61 @@ public record State(
     }
 
     public State with(Observed other) {
-        State changed = new State(desired, overrides, other, conditions, adjustments, peers);
-        return other.names() == observed.names() && other.former() == observed.former()
-                ? changed
-                : changed.withConfiguredTargetsOnly();
+        State changed = new State(desired, overrides, other, conditions, adjustments, peers, checks);
+        if (other.names() == observed.names() && other.former() == observed.former()) {
+            return changed;
+        }
+        Set<ProxyTarget> added = new HashSet<>();
+        desired.filter(State::isChecking).ifPresent(known -> {
+            added.addAll(ConfiguredTargets.of(known, other));
+            added.removeAll(ConfiguredTargets.of(known, observed));
+        });
+        return changed.withConfiguredTargetsOnly().withUnchecked(added);
+    }
+
+    private State withUnchecked(Set<ProxyTarget> added) {
+        return added.isEmpty() ? this : with(HealthFold.withUnchecked(this, added));
+    }
+
+    State with(CheckResults other) {
+        return new State(desired, overrides, observed, conditions, adjustments, peers, other);
     }
 
     State withOverrides(List<String> interfaces, boolean attached) {
         Map<String, Boolean> changed = new HashMap<>(overrides);
         interfaces.forEach(name -> changed.put(name, attached));
-        return new State(desired, changed, observed, conditions, adjustments, peers);
+        return new State(desired, changed, observed, conditions, adjustments, peers, checks);
     }
 
     public State with(Conditions other) {
-        return new State(desired, overrides, observed, other, adjustments, peers);
+        return new State(desired, overrides, observed, other, adjustments, peers, checks);
     }
 
     public State with(PeerFacts other) {
-        return new State(desired, overrides, observed, conditions, adjustments, other);
+        return new State(desired, overrides, observed, conditions, adjustments, other, checks);
     }
 
     /** With everything that depends on time updated. */
     public State at(long now) {
-        if (desired.isEmpty() || ConditionCopies.isEmpty(conditions) && adjustments.isEmpty()) {
+        if (desired.isEmpty() || ConditionCopies.isEmpty(conditions) && checks.isEmpty() && adjustments.isEmpty()) {
             return this;
         }
         Duration step = desired.get().settings().control().health().recoveryStep();
         Conditions upToDate = ConditionCopies.withoutRecovered(conditions, step, now);
-        Map<ProxyTarget, Adjustment> current = Adjustment.all(upToDate, desired.get(), now);
+        Map<ProxyTarget, Adjustment> current = Adjustment.all(upToDate, checks, desired.get(), now);
         return new State(
-                desired, overrides, observed, upToDate, current.equals(adjustments) ? adjustments : current, peers);
+                desired,
+                overrides,
+                observed,
+                upToDate,
+                current.equals(adjustments) ? adjustments : current,
+                peers,
+                checks);
     }
 
     /** Forgets what was known of targets that are no longer configured. */
     private State withConfiguredTargetsOnly() {
-        if (ConditionCopies.isEmpty(conditions) && peers.isEmpty() || desired.isEmpty()) {
+        if (ConditionCopies.isEmpty(conditions) && peers.isEmpty() && checks.isEmpty() || desired.isEmpty()) {
             return this;
         }
         Set<ProxyTarget> present = ConfiguredTargets.of(desired.get(), observed);
@@ -111,7 +171,13 @@ public record State(
     }
 
     private State withTargets(Predicate<ProxyTarget> kept) {
-        return with(ConditionCopies.only(conditions, kept)).with(peers.only(kept));
+        return with(ConditionCopies.only(conditions, kept))
+                .with(peers.only(kept))
+                .with(checks.only(kept));
+    }
+
+    private static boolean isChecking(Desired desired) {
+        return desired.settings().control().health().enabled();
     }
 
     private static LoadBalancing balancing(Desired desired) {

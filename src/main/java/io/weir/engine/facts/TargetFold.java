@@ -1,7 +1,6 @@
 package io.weir.engine.facts;
 
 import io.weir.engine.Conditions;
-import io.weir.engine.HealthStatus;
 import io.weir.engine.RefusedException;
 import io.weir.engine.RefusedException.Reason;
 import io.weir.engine.Tally;
@@ -12,7 +11,6 @@ import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Circuit;
 import io.weir.policy.Drain;
-import io.weir.policy.HealthTrack;
 import io.weir.policy.Sample;
 import io.weir.policy.Transition;
 import java.time.Duration;
@@ -25,48 +23,10 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Applies events of single targets: health checks, counts, and the operator's commands. */
+/** Applies events of single targets: failed checks, counts, and the operator's commands. */
 final class TargetFold {
 
     private TargetFold() {}
-
-    /** A target begins to recover when it is no longer unhealthy. */
-    static Conditions checked(Conditions conditions, Event.HealthChanged changed, long now) {
-        Map<ProxyTarget, HealthStatus> health = new HashMap<>(conditions.health());
-        Map<ProxyTarget, HealthStatus> found = new HashMap<>();
-        changed.targets().forEach((target, news) -> {
-            boolean isPeersWord = Optional.ofNullable(health.get(target))
-                    .flatMap(HealthStatus::seenBy)
-                    .isPresent();
-            if (isPeersWord) {
-                return; // this node tells its result to the peers first, and it comes back if it counts
-            }
-            if (news.isEmpty()) {
-                health.remove(target);
-            } else {
-                found.put(
-                        target, new HealthStatus(news.get().status(), news.get().error(), now));
-            }
-        });
-        return found(conditions.withHealth(health), found, now);
-    }
-
-    /** The same for results that are already merged with those of the peers. */
-    static Conditions found(Conditions conditions, Map<ProxyTarget, HealthStatus> found, long now) {
-        Map<ProxyTarget, HealthStatus> health = new HashMap<>(conditions.health());
-        Map<ProxyTarget, Long> backSince = new HashMap<>(conditions.backSince());
-        found.forEach((target, news) -> {
-            boolean wasDown = Optional.ofNullable(health.put(target, news))
-                    .map(before -> before.status() == HealthTrack.Status.UNHEALTHY)
-                    .orElse(false);
-            if (news.status() == HealthTrack.Status.UNHEALTHY) {
-                backSince.remove(target);
-            } else if (wasDown) {
-                backSince.put(target, now);
-            }
-        });
-        return conditions.withHealth(health).withBackSince(backSince);
-    }
 
     /**
      * Failed checks are errors of the circuit, like failed connections.

@@ -1,7 +1,6 @@
 package io.weir.engine.facts;
 
 import io.weir.engine.Conditions;
-import io.weir.engine.HealthStatus;
 import io.weir.engine.facts.PeerFacts.Elsewhere;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
@@ -21,19 +20,13 @@ final class UnsharedFacts {
         State next = state;
         for (Kind kind : news.unshared()) {
             next = switch (kind) {
-                case HEALTH -> next.with(withoutHealth(next.conditions()));
+                case HEALTH -> HealthFold.withoutReports(next, now);
                 case CIRCUIT -> withoutCircuits(next, news.self());
                 case DRAIN -> withoutDrains(next, news.self(), now);
+                case FORCED -> next; // the exchange releases what peers have forced
             };
         }
         return next;
-    }
-
-    /** This node's own checks decide about such targets again. */
-    private static Conditions withoutHealth(Conditions conditions) {
-        Map<ProxyTarget, HealthStatus> own = new HashMap<>(conditions.health());
-        own.values().removeIf(health -> health.seenBy().isPresent());
-        return conditions.withHealth(own);
     }
 
     private static State withoutCircuits(State state, NodeId self) {

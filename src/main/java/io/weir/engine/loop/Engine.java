@@ -7,6 +7,7 @@ import io.weir.engine.RouteChange;
 import io.weir.engine.Snapshot;
 import io.weir.engine.facts.Event.Command;
 import io.weir.engine.facts.Event.Fact;
+import io.weir.engine.facts.State;
 import io.weir.engine.image.ActiveFlows;
 import io.weir.engine.image.Dataplane;
 import io.weir.engine.image.Tallies;
@@ -85,6 +86,11 @@ public final class Engine implements AutoCloseable {
     /** The latest; immutable. */
     public Snapshot snapshot() {
         return published.get();
+    }
+
+    /** The state behind the latest snapshot, with what programs do not see; immutable. */
+    public State state() {
+        return reconciliation.published();
     }
 
     /**

@@ -53,6 +53,7 @@ final class Reconciliation {
     private final PeerMail mail;
 
     private State state = State.UNKNOWN;
+    private volatile State published = State.UNKNOWN;
     private Optional<Derivation> derivation = Optional.empty();
     private Backoff backoff = Backoff.NONE;
     /** Whether the data path must still be told. */
@@ -109,6 +110,11 @@ final class Reconciliation {
         }
     }
 
+    /** The state behind the latest snapshot. Any thread may call this. */
+    State published() {
+        return published;
+    }
+
     /** Commands stay in the mailbox until the interfaces are known. */
     boolean isReady() {
         return state.links().isPresent();
@@ -153,13 +159,14 @@ final class Reconciliation {
     private void fold(List<Fact> facts, long now) {
         mail.begin(state.conditions());
         for (Fact fact : facts) {
-            if (fact instanceof Event.PeerNews news) {
-                state = Fold.fold(state, news.counting(connections(news)), now);
+            if (fact instanceof Event.Hearsay) {
+                state = Fold.fold(
+                        state, fact instanceof Event.PeerNews news ? news.counting(connections(news)) : fact, now);
             }
         }
         mail.begin(state.conditions());
         for (Fact fact : facts) {
-            if (!(fact instanceof Event.PeerNews)) {
+            if (!(fact instanceof Event.Hearsay)) {
                 state = Fold.fold(state, fact, now);
                 mail.folded(fact);
                 networkChanged |= fact instanceof Event.NetworkChanged;
@@ -260,6 +267,7 @@ final class Reconciliation {
             if (!asked.isEmpty() && isTakenBack(letters, before)) {
                 throw new DataplaneException(String.join("; ", asked), 0);
             }
+            tellPeers(); // before the answer, so that the caller can store a decision together with its fact
             publish();
             answer(accepted, asked);
         } catch (DataplaneException refused) {
@@ -412,6 +420,7 @@ final class Reconciliation {
     }
 
     private void publish() {
+        published = state;
         Snapshot last = outlet.last();
         boolean synchronised =
                 derivation.isPresent() && installer.holds(derivation.get().image());

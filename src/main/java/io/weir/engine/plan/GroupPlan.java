@@ -13,6 +13,7 @@ import io.weir.model.ProxyTarget;
 import io.weir.model.Target;
 import io.weir.model.WhenNoTarget;
 import io.weir.policy.Candidate;
+import io.weir.policy.Doubt;
 import io.weir.policy.Exclusion;
 import io.weir.policy.TableSize;
 import io.weir.policy.Weights;
@@ -77,21 +78,28 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
                 candidates.add(candidate(name.proxy(), configured, endpoint, state, balance));
             }
         }
-        Effective[] effective = effective(candidates, endpoints, whenNoTarget);
+        List<Adjustment> adjustments = endpoints.stream()
+                .map(endpoint -> endpoint.map(known -> adjustment(name.proxy(), known, state))
+                        .orElse(Adjustment.NONE))
+                .toList();
+        Effective[] effective = effective(candidates, endpoints, adjustments, whenNoTarget);
         List<PlannedTarget> planned = new ArrayList<>();
         for (int i = 0; i < effective.length; i++) {
-            boolean keepsDatagrams = endpoints
-                    .get(i)
-                    .map(endpoint -> adjustment(name.proxy(), endpoint, state).keepsDatagrams())
-                    .orElse(false);
-            planned.add(new PlannedTarget(targets.get(i), endpoints.get(i), effective[i], keepsDatagrams));
+            planned.add(new PlannedTarget(
+                    targets.get(i),
+                    endpoints.get(i),
+                    effective[i],
+                    adjustments.get(i).keepsDatagrams()));
         }
         return new GroupPlan(List.copyOf(planned), demand(planned, Family.V4), demand(planned, Family.V6));
     }
 
     /** Weights are shared within each address family. A target without an address yet may belong to either. */
     private static Effective[] effective(
-            List<Candidate> candidates, List<Optional<Endpoint>> endpoints, WhenNoTarget whenNoTarget) {
+            List<Candidate> candidates,
+            List<Optional<Endpoint>> endpoints,
+            List<Adjustment> adjustments,
+            WhenNoTarget whenNoTarget) {
         Effective[] effective = new Effective[candidates.size()];
         for (Family family : Family.values()) {
             int[] members = IntStream.range(0, effective.length)
@@ -100,8 +108,13 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
                             .map(endpoint -> endpoint.address().family() == family)
                             .orElse(true))
                     .toArray();
-            List<Effective> shares = Weights.effective(
-                    Arrays.stream(members).mapToObj(candidates::get).toList(), whenNoTarget);
+            List<Candidate> group = Doubt.readmitted(
+                    Arrays.stream(members).mapToObj(candidates::get).toList(),
+                    Arrays.stream(members)
+                            .mapToObj(i -> adjustments.get(i).doubt())
+                            .toList(),
+                    whenNoTarget);
+            List<Effective> shares = Weights.effective(group, whenNoTarget);
             for (int i = 0; i < members.length; i++) {
                 if (effective[members[i]] == null || isLast(effective[members[i]])) {
                     effective[members[i]] = shares.get(i);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.cluster.facts.FactFrame.AgedFact;
 import io.weir.cluster.facts.FactFrame.Count;
+import io.weir.engine.Conditions;
 import io.weir.model.Cluster.Sync;
 import io.weir.model.Endpoint;
 import io.weir.model.HealthCheck;
@@ -11,6 +12,7 @@ import io.weir.model.HealthCheck.Type;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Decision;
+import io.weir.policy.Drain;
 import io.weir.policy.HybridTime;
 import io.weir.policy.SharedFact;
 import io.weir.policy.SharedFact.Kind;
@@ -342,7 +344,7 @@ class FactExchangeTest {
         exchange.checks(CHECKS, at(1));
         long fingerprint = ((FactFrame.Digest) sent.getLast()).checks();
         List.of(PEER, OTHER).forEach(peer -> exchange.received(peer, digest(fingerprint), at(2)));
-        exchange.share(Sync.DEFAULT, List::of, at(3));
+        exchange.share(Sync.DEFAULT, () -> Conditions.NONE, at(3));
 
         assertThat(news.elsewhere).isEmpty();
         assertThat(((FactFrame.Digest) sent.getLast()).checks()).isZero();
@@ -471,6 +473,47 @@ class FactExchangeTest {
         exchange.decided(List.of(new Decision.Checked(TARGET, false, "timeout")), at(3));
         exchange.decided(List.of(new Decision.Checked(TARGET, true, "")), at(4));
         assertThat(gossiped).hasSize(2);
+    }
+
+    @Test
+    void only_frames_with_forced_health_have_a_version_that_earlier_nodes_drop() {
+        HybridTime at = new HybridTime(WALL, 0, PEER);
+        FactKey key = new FactKey(TARGET, Kind.FORCED);
+        AgedFact forced = new AgedFact(key, new SharedFact.Forced(Optional.of(false), at), 0);
+        AgedFact drain = new AgedFact(DRAIN, drain(WALL), 0);
+
+        List<byte[]> frames = FactWriter.facts(List.of(forced, drain), 8_000);
+        byte[] digest = FactWriter.digest(new FactFrame.Digest(new Buckets(), Set.of(Kind.values()), 0, List.of(key)));
+
+        assertThat(frames).map(frame -> (int) frame[0]).containsExactly(2, 3);
+        assertThat(frames)
+                .map(FactExchangeTest::read)
+                .containsExactly(new FactFrame.Facts(List.of(drain)), new FactFrame.Facts(List.of(forced)));
+        assertThat(digest[0]).isEqualTo((byte) 2);
+        assertThat(digest[2 + Long.BYTES * Buckets.COUNT])
+                .as("health, circuits and drains")
+                .isEqualTo((byte) 7);
+        assertThat(digest).as("no unconfirmed key").endsWith(0, 0);
+    }
+
+    @Test
+    void a_restored_drain_waits_for_its_peers_a_while_and_one_without_a_fact_loses_against_any_undrain() {
+        FactExchange exchange = exchange(Sync.DEFAULT);
+        Drain running = Drain.start(new Drain.Event.Start(TIMEOUT, 0), 0);
+        exchange.restore(Map.of(), Conditions.NONE.withDrains(Map.of(TARGET, running)), Set.of(OTHER), at(0));
+        exchange.configured(Set.of(TARGET), at(0));
+        assertThat(((SharedFact.Drain) exchange.fact(DRAIN).orElseThrow()).isDrained())
+                .isTrue();
+
+        exchange.tick(at(9_999));
+        assertThat(news.participants).containsExactly(PEER, OTHER);
+        exchange.tick(at(10_000));
+        assertThat(news.participants).containsExactly(PEER);
+
+        HybridTime longAgo = new HybridTime(1, 0, PEER);
+        exchange.received(PEER, facts(new SharedFact.Drain(longAgo, TIMEOUT, Optional.of(longAgo))), at(10_001));
+        assertThat(((SharedFact.Drain) exchange.fact(DRAIN).orElseThrow()).isDrained())
+                .isFalse();
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.weir.cluster.facts.FactFrame.Count;
 import io.weir.model.Endpoint;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
+import io.weir.policy.Decision;
 import io.weir.policy.HybridTime;
 import io.weir.policy.SharedFact;
 import io.weir.policy.SharedFact.Kind;
@@ -108,7 +109,7 @@ class FactFrameTest {
     @Test
     void another_version_is_told_from_noise() {
         byte[] frame = FactWriter.done(0);
-        frame[0]++;
+        frame[0] = FactWriter.LATEST_VERSION + 1;
         assertThat(FactReader.isOfAnotherVersion(frame)).isTrue();
         assertThat(FactReader.isOfAnotherVersion(FactWriter.done(0))).isFalse();
         assertThat(FactReader.isOfAnotherVersion(new byte[0])).isFalse();
@@ -121,12 +122,13 @@ class FactFrameTest {
             case FactFrame.Digest digest -> List.of(FactWriter.digest(digest));
             case FactFrame.Wanted wanted -> List.of(FactWriter.wanted(wanted.buckets()));
             case FactFrame.Done done -> List.of(FactWriter.done(done.checks()));
+            case FactFrame.Results results -> List.of(FactWriter.dissent(results.all()));
             case FactFrame.Counts counts -> FactWriter.counts(counts.counts());
         };
     }
 
     private static FactFrame frame(Random random) {
-        return switch (random.nextInt(5)) {
+        return switch (random.nextInt(7)) {
             case 0 -> new FactFrame.Facts(some(random, FactFrameTest::told));
             case 1 -> {
                 long[] fingerprints = new long[Buckets.COUNT];
@@ -136,6 +138,9 @@ class FactFrameTest {
                 yield new FactFrame.Digest(
                         new Buckets(fingerprints), kinds, random.nextLong(), some(random, FactFrameTest::key));
             }
+            case 5 -> new FactFrame.Facts(some(random, r -> told(new FactKey(target(r), Kind.FORCED), r)));
+            case 6 ->
+                new FactFrame.Results(some(random, r -> new Decision.Checked(target(r), r.nextBoolean(), "timeout")));
             case 2 -> new FactFrame.Wanted(random.nextLong());
             case 3 -> new FactFrame.Done(random.nextLong());
             default -> new FactFrame.Counts(some(random, r -> new Count(target(r), time(r), r.nextInt(100))));
@@ -151,9 +156,13 @@ class FactFrameTest {
     }
 
     private static AgedFact told(Random random) {
-        FactKey key = key(random);
+        return told(key(random), random);
+    }
+
+    private static AgedFact told(FactKey key, Random random) {
         boolean flag = random.nextBoolean();
         SharedFact fact = switch (key.kind()) {
+            case FORCED -> new SharedFact.Forced(Optional.of(flag).filter(_ -> random.nextBoolean()), time(random));
             case HEALTH ->
                 new SharedFact.Health(
                         flag, flag ? "" : "überlastet", random.nextBoolean(), random.nextBoolean(), time(random));

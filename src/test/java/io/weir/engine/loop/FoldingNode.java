@@ -2,6 +2,7 @@ package io.weir.engine.loop;
 
 import io.weir.engine.Conditions;
 import io.weir.engine.RefusedException;
+import io.weir.engine.facts.CheckResults;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Event.Command;
 import io.weir.engine.facts.Event.Fact;
@@ -70,6 +71,14 @@ public final class FoldingNode {
                 .filter(state.conditions()::isDrained)
                 .forEach(target -> drained.put(target, connections.getOrDefault(target, 0L)));
         return drained;
+    }
+
+    public void restore(Event.Restored restored) {
+        state = Fold.fold(state, restored, 0);
+    }
+
+    public CheckResults checks() {
+        return state.checks();
     }
 
     public void apply(Desired desired) {

@@ -56,14 +56,18 @@ class PeerNewsTest {
     }
 
     @Test
-    void the_own_checks_are_told_and_count_against_a_peers_word_once_that_was_told() {
-        rig.tell(health(false, "connection refused", at(1, PEER)));
+    void what_an_operator_has_broadcast_holds_against_the_own_checks_until_the_cluster_replaces_it() {
+        rig.tell(news(
+                Map.of(TARGET, new SharedFact.Health(false, "its disk", at(1, PEER)).saidByHand()),
+                Map.of(),
+                Map.of()));
         rig.tell(new Event.HealthChanged(Map.of(TARGET, Optional.of(new Checked(Status.HEALTHY, "")))));
 
         assertThat(rig.decisions).containsExactly(new Decision.Checked(TARGET, true, ""));
         assertThat(weight()).isZero();
 
         rig.tell(health(true, "", at(2, SELF)));
+
         assertThat(weight()).isPositive();
     }
 

@@ -19,6 +19,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
@@ -30,11 +31,17 @@ final class Rig {
     final Map<String, Long> flowsByProxy = new HashMap<>();
     final Map<Integer, Tally> tallies = new HashMap<>();
     final List<Decision> decisions = new ArrayList<>();
+    final Map<ProxyTarget, Optional<Boolean>> forced = new HashMap<>();
     final Map<ProxyTarget, Long> counted = new HashMap<>();
     private final Outbox outbox = new Outbox() {
         @Override
         public void decided(List<Decision> more) {
             decisions.addAll(more);
+        }
+
+        @Override
+        public void forced(Map<ProxyTarget, Optional<Boolean>> overrides) {
+            forced.putAll(overrides);
         }
 
         @Override

@@ -1,0 +1,25 @@
+package io.weir.cluster.facts;
+
+import io.weir.model.NodeId;
+import io.weir.policy.Decision;
+
+/**
+ * A target whose checks have another result on a peer than on this node.
+ *
+ * @param here this node's result
+ * @param there the peer's
+ */
+public record Disagreement(Decision.Checked here, NodeId peer, Decision.Checked there) {
+
+    /** One line for the operator. */
+    public String text(String peerName) {
+        return "nodes disagree on target " + here.target() + ": it is " + words(here) + " here and " + words(there)
+                + " on "
+                + peerName + "; each node goes by its own checks. Look at routes and firewalls between the target and "
+                + (here.healthy() ? peerName : "this node");
+    }
+
+    private static String words(Decision.Checked result) {
+        return result.healthy() ? "healthy" : "unhealthy (" + result.error() + ")";
+    }
+}

@@ -1,0 +1,137 @@
+package io.weir.engine.facts;
+
+import io.weir.engine.HealthStatus;
+import io.weir.engine.facts.CheckResults.Report;
+import io.weir.model.ControlPlane;
+import io.weir.model.Desired;
+import io.weir.model.Endpoint;
+import io.weir.model.HealthCheck;
+import io.weir.model.NodeId;
+import io.weir.model.Proxy;
+import io.weir.model.ProxyTarget;
+import io.weir.policy.Doubt;
+import io.weir.policy.HealthTrack.Status;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Applies the results of health checks, this node's and the peers'. {@link CheckResults} says which of them counts. */
+final class HealthFold {
+
+    private static final HealthStatus UNCHECKED = new HealthStatus(Status.UNKNOWN, "", 0);
+
+    private HealthFold() {}
+
+    static State checked(State state, Event.HealthChanged changed, long now) {
+        CheckResults before = state.checks();
+        Map<ProxyTarget, HealthStatus> own = new HashMap<>(before.own());
+        Map<ProxyTarget, Report> reports = new HashMap<>(before.reports());
+        changed.targets().forEach((target, news) -> {
+            boolean isUnchecked = before.is(target, Status.UNKNOWN);
+            if (news.isEmpty() && !isUnchecked) { // an unchecked target has been configured again meanwhile
+                own.remove(target);
+            }
+            news.filter(result -> isUnchecked || result.status() != Status.UNKNOWN)
+                    .ifPresent(result -> {
+                        own.put(target, new HealthStatus(result.status(), result.error(), now));
+                    });
+            if (news.filter(result -> result.status() == Status.UNKNOWN).isEmpty()) {
+                reports.computeIfPresent(target, (_, report) -> report.checked());
+            }
+        });
+        return with(state, new CheckResults(own, reports), changed.targets().keySet(), now);
+    }
+
+    static State reported(State state, Event.PeerNews news, long now) {
+        CheckResults before = state.checks();
+        Map<ProxyTarget, Report> changed = new HashMap<>();
+        news.health().forEach((target, fact) -> {
+            Report known = before.reports().get(target);
+            if (known == null || !known.fact().equals(fact)) {
+                Optional<NodeId> peer = Optional.of(fact.node()).filter(node -> !node.equals(news.self()));
+                boolean isFailure = peer.isPresent() && !fact.healthy() && !fact.byHand();
+                boolean awaitsCheck =
+                        isFailure && before.own().containsKey(target) && !before.is(target, Status.UNHEALTHY);
+                changed.put(
+                        target, new Report(fact, peer, peer.map(news.names()).orElse(""), awaitsCheck));
+            }
+        });
+        if (changed.isEmpty()) {
+            return state;
+        }
+        Map<ProxyTarget, Report> reports = new HashMap<>(before.reports());
+        reports.putAll(changed);
+        return with(state, new CheckResults(before.own(), reports), changed.keySet(), now);
+    }
+
+    /** Only this node's own checks count from now on. */
+    static State withoutReports(State state, long now) {
+        CheckResults before = state.checks();
+        return with(
+                state,
+                new CheckResults(before.own(), Map.of()),
+                before.reports().keySet(),
+                now);
+    }
+
+    /**
+     * Marks new targets as unchecked, so that the plan that adds them gives them no connections.
+     *
+     * @param state configured
+     */
+    static CheckResults withUnchecked(State state, Set<ProxyTarget> added) {
+        Desired desired = state.desired().orElseThrow();
+        ControlPlane.HealthChecks settings = desired.settings().control().health();
+        Set<String> proxies = added.stream().map(ProxyTarget::proxy).collect(Collectors.toSet());
+        Map<ProxyTarget, HealthStatus> own = new HashMap<>(state.checks().own());
+        Set<ProxyTarget> seen = new HashSet<>(); // the first group with a target says how it is checked
+        for (Proxy proxy : desired.proxies()) {
+            if (proxies.contains(proxy.name())) {
+                proxy.groups().flatMap(group -> group.targets().stream()).forEach(target -> {
+                    boolean isChecked =
+                            target.healthCheck().orElse(settings.defaults()).type() != HealthCheck.Type.NONE;
+                    for (Endpoint endpoint : TargetEndpoints.endpoints(target, state.observed())) {
+                        ProxyTarget key = new ProxyTarget(proxy.name(), endpoint);
+                        if (added.contains(key) && seen.add(key) && isChecked) {
+                            own.putIfAbsent(key, UNCHECKED);
+                        }
+                    }
+                });
+            }
+        }
+        return new CheckResults(own, state.checks().reports());
+    }
+
+    /** A target begins to recover when it is no longer down. */
+    private static State with(State state, CheckResults results, Set<ProxyTarget> changed, long now) {
+        Map<ProxyTarget, HealthStatus> health = new HashMap<>(state.conditions().health());
+        Map<ProxyTarget, Long> backSince = new HashMap<>(state.conditions().backSince());
+        for (ProxyTarget target : changed) {
+            Optional<HealthStatus> before = Optional.ofNullable(health.remove(target));
+            Optional<HealthStatus> after = results.health(target, now);
+            after.ifPresent(found -> {
+                long since = before.filter(last -> last.status() == found.status())
+                        .map(HealthStatus::since)
+                        .orElse(now);
+                health.put(
+                        target,
+                        new HealthStatus(found.status(), found.error(), since, found.seenBy(), found.seenByName()));
+            });
+            if (isDown(after, results.doubt(target))) {
+                backSince.remove(target);
+            } else if (after.isPresent() && isDown(before, state.checks().doubt(target))) {
+                backSince.put(target, now);
+            }
+        }
+        return state.with(results).with(state.conditions().withHealth(health).withBackSince(backSince));
+    }
+
+    /** A target whose reported failure this node refutes was never down, and gets all of its weight back at once. */
+    private static boolean isDown(Optional<HealthStatus> health, Doubt doubt) {
+        return doubt == Doubt.NONE
+                && health.filter(known -> known.status() == Status.UNHEALTHY).isPresent();
+    }
+}

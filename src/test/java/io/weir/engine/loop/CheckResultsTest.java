@@ -1,0 +1,304 @@
+package io.weir.engine.loop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.engine.CircuitStatus;
+import io.weir.engine.Conditions;
+import io.weir.engine.Snapshot;
+import io.weir.engine.Tally;
+import io.weir.engine.facts.Event;
+import io.weir.engine.facts.Event.HealthChanged.Checked;
+import io.weir.model.CircuitBreaker;
+import io.weir.model.Desired;
+import io.weir.model.Endpoint;
+import io.weir.model.HealthCheck;
+import io.weir.model.IpAddress;
+import io.weir.model.NodeId;
+import io.weir.model.Proxy;
+import io.weir.model.ProxyTarget;
+import io.weir.model.Settings;
+import io.weir.policy.Decision;
+import io.weir.policy.Drain;
+import io.weir.policy.HealthTrack.Status;
+import io.weir.policy.HybridTime;
+import io.weir.policy.LocalFault;
+import io.weir.policy.SharedFact;
+import io.weir.testing.CheckedSettings;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Which targets get connections: new ones only after a check, and always by what this node sees itself. */
+class CheckResultsTest {
+
+    private static final NodeId SELF = new NodeId("lb-1");
+    private static final NodeId PEER = new NodeId("lb-2");
+    private static final Settings CHECKED = CheckedSettings.of(HealthCheck.DEFAULT);
+    private static final String TWO = " -> 10.0.0.1:80*50 10.0.0.2:80*50";
+    private static final String THREE = " -> 10.0.0.1:80*40 10.0.0.2:80*40 10.0.0.3:80*20";
+
+    private final Rig rig = new Rig();
+
+    @BeforeEach
+    void links() {
+        rig.dataplane.emptyGroups = true;
+        rig.links("eth0=2");
+    }
+
+    @Test
+    void a_target_that_is_added_gets_nothing_until_its_first_result_and_then_all_of_its_weight() {
+        healthy("web: eth0 80" + TWO);
+
+        rig.apply(CHECKED, "web: eth0 80" + THREE);
+        assertThat(weights()).containsExactly(50, 50, 0);
+        assertThat(why(3)).isEqualTo("unhealthy: not checked yet");
+
+        found(3, Status.HEALTHY, "");
+        assertThat(weights()).containsExactly(40, 40, 20);
+    }
+
+    @Test
+    void a_new_address_of_a_name_is_unchecked_too() {
+        names("10.0.0.1");
+        rig.apply(CHECKED, "web: eth0 80 -> db.example:80");
+        found(1, Status.HEALTHY, "");
+
+        names("10.0.0.1", "10.0.0.2");
+
+        assertThat(weights()).containsExactly(100, 0);
+    }
+
+    @Test
+    void the_target_of_a_new_route_is_unchecked_too() {
+        healthy("web: eth0 80 reject" + TWO);
+
+        rig.submit(new Event.AddRoute("web", ProxyText.route("192.168.0.0/16 -> 10.0.0.1:80*50 10.0.0.3:80*50")));
+
+        assertThat(weights()).containsExactly(50, 50, 100, 0);
+    }
+
+    @Test
+    void without_a_healthy_target_the_unchecked_ones_serve_before_those_that_have_failed() {
+        rig.apply(CHECKED, "web: eth0 80" + THREE);
+        assertThat(weights()).containsExactly(40, 40, 20);
+
+        found(1, Status.UNHEALTHY, "connection refused");
+
+        assertThat(weights()).containsExactly(0, 67, 33);
+    }
+
+    @Test
+    void a_proxy_that_rejects_never_uses_an_unchecked_target_whatever_peers_say_of_it() {
+        rig.apply(CHECKED, "web: eth0 80 reject" + TWO);
+        assertThat(weights()).containsExactly(0, 0);
+
+        reported(1, true, 1);
+        found(2, Status.UNKNOWN, "this host could not check: Too many open files");
+
+        assertThat(weights()).containsExactly(0, 0);
+        assertThat(rig.engine.state().checks().awaitsFirstCheck(target(1))).isTrue();
+        assertThat(rig.engine.state().checks().awaitsFirstCheck(target(2))).isFalse();
+    }
+
+    @Test
+    void a_target_without_a_check_and_one_that_is_forced_up_serve_at_once() {
+        HealthCheck like = HealthCheck.DEFAULT;
+        HealthCheck none = new HealthCheck(
+                HealthCheck.Type.NONE,
+                like.path(),
+                like.interval(),
+                like.timeout(),
+                2,
+                3,
+                like.expectedCodes(),
+                Optional.empty(),
+                Optional.empty(),
+                false);
+        rig.apply(CheckedSettings.of(none), "web: eth0 80 reject" + TWO);
+        assertThat(weights()).containsExactly(50, 50);
+
+        rig.apply(CHECKED, "web: eth0 80 reject" + THREE);
+        rig.submit(new Event.ForceHealth("web", target(3).endpoint(), Optional.of(true)));
+
+        assertThat(weights()).containsExactly(40, 40, 20);
+    }
+
+    @Test
+    void switching_checks_on_takes_no_target_out_and_switching_them_off_ends_the_wait() {
+        rig.apply("web: eth0 80 reject" + TWO);
+        rig.apply(CHECKED, "web: eth0 80 reject" + THREE);
+        assertThat(weights()).containsExactly(50, 50, 0);
+
+        rig.apply("web: eth0 80 reject" + THREE);
+
+        assertThat(weights()).containsExactly(40, 40, 20);
+    }
+
+    @Test
+    void a_peers_failure_counts_until_the_own_check_passes_and_leaves_no_recovery_behind() {
+        healthy("web: eth0 80" + TWO);
+
+        reported(1, false, 1);
+        assertThat(weights()).containsExactly(0, 100);
+        assertThat(why(1)).isEqualTo("unhealthy: timeout (seen by name of lb-2)");
+        assertThat(rig.engine.state().checks().awaitingCheck()).containsOnlyKeys(target(1));
+
+        found(1, Status.HEALTHY, "");
+        assertThat(weights()).containsExactly(50, 50);
+
+        reported(1, false, 1); // the cluster repeats its facts
+        assertThat(weights()).containsExactly(50, 50);
+        assertThat(rig.engine.state().checks().isUndisputed(target(1))).isFalse();
+    }
+
+    @Test
+    void a_failure_seen_here_holds_against_a_peer_and_ends_with_a_recovery() {
+        healthy("web: eth0 80" + TWO);
+        reported(1, false, 1);
+        found(1, Status.UNHEALTHY, "connection refused");
+
+        reported(1, true, 2);
+        assertThat(why(1)).isEqualTo("unhealthy: connection refused");
+
+        found(1, Status.HEALTHY, "");
+        assertThat(why(1)).isEqualTo("recovering 25 %");
+    }
+
+    @Test
+    void peers_alone_never_take_the_last_targets_of_a_proxy_that_rejects() {
+        healthy("web: eth0 80 reject" + TWO);
+
+        reported(1, false, 1);
+        reported(2, false, 2);
+        assertThat(weights()).containsExactly(50, 50);
+
+        found(1, Status.UNHEALTHY, "timeout");
+        found(2, Status.UNHEALTHY, "timeout");
+        assertThat(weights()).containsExactly(0, 0);
+    }
+
+    @Test
+    void a_fault_of_this_host_takes_the_target_out_here_and_neither_it_nor_its_circuit_is_told() {
+        withBreaker();
+
+        found(1, Status.UNHEALTHY, LocalFault.error("route to it"));
+        timeOutHandshakes();
+
+        assertThat(weights()).containsExactly(0, 100);
+        assertThat(circuit()).isEqualTo(CircuitStatus.State.OPEN);
+        assertThat(rig.decisions).containsExactly(new Decision.Unchecked(target(1)));
+    }
+
+    @Test
+    void a_circuit_is_told_when_connections_have_opened_it_and_not_when_checks_have() {
+        withBreaker();
+
+        rig.tell(new Event.ChecksFailed(Map.of(target(1), 5L)));
+        assertThat(circuit()).isEqualTo(CircuitStatus.State.OPEN);
+        assertThat(rig.decisions).isEmpty();
+
+        rig.submit(new Event.ForceCircuit(Optional.empty(), target(1).endpoint(), Event.CircuitAction.RESET));
+        timeOutHandshakes();
+        assertThat(rig.decisions).last().isInstanceOf(Decision.Opened.class);
+    }
+
+    @Test
+    void forced_health_and_its_release_are_told_but_not_the_removal_of_the_target() {
+        healthy("web: eth0 80" + TWO);
+
+        rig.submit(new Event.ForceHealth("web", target(1).endpoint(), Optional.of(false)));
+        rig.submit(new Event.ForceHealth("web", target(2).endpoint(), Optional.of(true)));
+        rig.submit(new Event.ForceHealth("web", target(1).endpoint(), Optional.empty()));
+        rig.apply(CHECKED, "web: eth0 80 -> 10.0.0.1:80");
+
+        assertThat(rig.forced).isEqualTo(Map.of(target(1), Optional.empty(), target(2), Optional.of(true)));
+    }
+
+    @Test
+    void restored_drains_are_no_new_decisions_even_in_the_turn_of_the_first_configuration() {
+        Drain drain = Drain.start(new Drain.Event.Start(Duration.ofSeconds(30), 0), rig.now);
+        Conditions stored = Conditions.NONE.withDrains(Map.of(target(1), drain)).withForced(Map.of(target(2), false));
+
+        rig.engine.tell(new Event.Restored(stored, Map.of(), Map.of(), Map.of(), Set.of()));
+        rig.apply("web: eth0 80" + THREE);
+
+        assertThat(weights()).containsExactly(0, 0, 100);
+        assertThat(rig.decisions).isEmpty();
+        assertThat(rig.forced).isEmpty();
+    }
+
+    private void healthy(String proxy) {
+        rig.apply(CHECKED, proxy);
+        found(1, Status.HEALTHY, "");
+        found(2, Status.HEALTHY, "");
+    }
+
+    private void withBreaker() {
+        Proxy plain = ProxyText.proxy("web: eth0 80" + TWO);
+        CircuitBreaker breaker =
+                new CircuitBreaker(true, 5, 0.5, 3, Duration.ofSeconds(30), 10, Duration.ofSeconds(60));
+        Proxy proxy = new Proxy(
+                "web", plain.listen(), plain.defaultGroup(), List.of(), List.of(), false, Optional.of(breaker));
+        rig.submit(new Event.Apply(new Desired(List.of(proxy), CHECKED)));
+        found(1, Status.HEALTHY, "");
+        found(2, Status.HEALTHY, "");
+        rig.decisions.clear();
+    }
+
+    private void timeOutHandshakes() {
+        int index = targets().getFirst().index();
+        rig.tallies.put(index, new Tally(0, 0, 0, 0, 0, 0));
+        rig.pass(1_000);
+        rig.tallies.put(index, new Tally(20, 0, 0, 20, 0, 0));
+        rig.pass(1_000);
+    }
+
+    private void names(String... addresses) {
+        rig.tell(new Event.NamesResolved(
+                Map.of("db.example", Stream.of(addresses).map(IpAddress::parse).toList())));
+    }
+
+    private void found(int number, Status status, String error) {
+        rig.tell(new Event.HealthChanged(Map.of(target(number), Optional.of(new Checked(status, error)))));
+    }
+
+    private void reported(int number, boolean healthy, long at) {
+        SharedFact.Health fact = new SharedFact.Health(healthy, healthy ? "" : "timeout", new HybridTime(at, 0, PEER));
+        rig.tell(new Event.PeerNews(
+                SELF,
+                Map.of(target(number), fact),
+                Map.of(),
+                Map.of(),
+                Map.of(),
+                Map.of(),
+                Map.of(),
+                Optional.empty(),
+                Set.of(),
+                node -> "name of " + node));
+    }
+
+    private static ProxyTarget target(int number) {
+        return new ProxyTarget("web", Endpoint.of("10.0.0." + number, 80));
+    }
+
+    private List<Snapshot.TargetStatus> targets() {
+        return rig.engine.snapshot().proxies().getFirst().allTargets().toList();
+    }
+
+    private List<Integer> weights() {
+        return targets().stream().map(Snapshot.TargetStatus::weight).toList();
+    }
+
+    private String why(int number) {
+        return targets().get(number - 1).reason().text();
+    }
+
+    private CircuitStatus.State circuit() {
+        return rig.engine.snapshot().conditions().circuit(target(1)).state();
+    }
+}
