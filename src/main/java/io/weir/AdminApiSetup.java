@@ -36,6 +36,7 @@ final class AdminApiSetup {
                 loadBalancer::vipRoles,
                 () -> HostObstacles.of(loadBalancer.status()),
                 loadBalancer.outages()::all,
+                loadBalancer::firstChecks,
                 OwnAddress::is,
                 loadBalancer.refusedCalls(),
                 Version.text());

@@ -73,13 +73,14 @@ final class Daemon implements CommandServices.RunningNode {
             loadBalancer.undoStart();
             throw failed;
         }
-        this.ready = new ReadyFile(pinPath, loadBalancer::status, loadBalancer::behindPeers, loadBalancer::standstill);
+        this.ready = new ReadyFile(pinPath, loadBalancer::status, loadBalancer::starting, loadBalancer::standstill);
         this.heap = HeapWatch.start();
         record.recordConfiguration(request.desired());
         requests.start();
         Thread.ofVirtual().name("weir-obstacles").start(this::lookAtHost);
         watch.ifPresent(ConfigWatch::start);
         source.filter(_ -> request.watch()).ifPresent(this::reloadIfChanged);
+        loadBalancer.awaitFirstChecks();
         this.systemd = SystemdNotifier.ofThisProcess(() -> NodeSummary.of(loadBalancer.status()), loadBalancer::works);
     }
 

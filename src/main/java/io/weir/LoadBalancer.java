@@ -17,6 +17,7 @@ import io.weir.api.SniRoutes;
 import io.weir.api.Stats;
 import io.weir.checks.TargetProbes;
 import io.weir.cli.Version;
+import io.weir.cluster.SharedFacts;
 import io.weir.config.ConfigException;
 import io.weir.config.RunConditions;
 import io.weir.dataplane.KernelDataplane;
@@ -26,6 +27,7 @@ import io.weir.engine.Notice;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.HookStatus;
 import io.weir.engine.Snapshot.Purpose;
+import io.weir.engine.image.Image;
 import io.weir.engine.loop.Engine;
 import io.weir.engine.loop.Outbox;
 import io.weir.host.HeldVips;
@@ -40,6 +42,7 @@ import io.weir.metrics.ReloadCounts;
 import io.weir.model.Desired;
 import io.weir.model.Destination;
 import io.weir.model.Endpoint;
+import io.weir.model.Outage;
 import io.weir.model.Proxy;
 import io.weir.model.Settings.OnStop;
 import io.weir.model.Subscription;
@@ -53,9 +56,11 @@ import io.weir.peers.ClusterReload;
 import io.weir.peers.ClusterService;
 import io.weir.peers.MembershipNotifier;
 import io.weir.policy.VipRole;
+import io.weir.state.StateKeeper;
 import io.weir.stats.DataPathCounts;
 import io.weir.stats.FlowStatistics;
 import io.weir.vip.VipWatch;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -78,6 +83,7 @@ public final class LoadBalancer implements Operations {
     private final OpenResources resources;
     private final Optional<ClusterService> clusterService;
     private final Engine engine;
+    private final StateKeeper keeper;
     private final TargetProbes probes;
     private final Operations operations;
     private final FlowStatistics statistics;
@@ -92,7 +98,7 @@ public final class LoadBalancer implements Operations {
     private final AtomicBoolean closed = new AtomicBoolean();
 
     /** @param resources gets everything that is opened, also if this constructor fails */
-    private LoadBalancer(PinOwnership pins, OpenResources resources, Desired desired) {
+    private LoadBalancer(PinOwnership pins, OpenResources resources, Desired desired, Optional<Path> file) {
         this.pins = pins;
         this.resources = resources;
         this.clusterService = ClusterService.of(desired.settings());
@@ -100,10 +106,14 @@ public final class LoadBalancer implements Operations {
         KernelDataplane dataplane = resources.add(
                 KernelDataplane.open(desired.settings(), ObjectFiles.shipped(), listeningInterfaces(desired)),
                 KernelDataplane::close);
-        Outbox peers = clusterService.map(ClusterService::outbox).orElse(Outbox.NONE);
-        this.engine = resources
-                .add(new Engine(dataplane, dataplane, dataplane, peers), Engine::close)
-                .start();
+        Optional<SharedFacts> facts = clusterService.map(ClusterService::facts);
+        Outbox peers = facts.<Outbox>map(shared -> shared).orElse(Outbox.NONE);
+        this.engine = resources.add(new Engine(dataplane, dataplane, dataplane, peers), Engine::close);
+        this.keeper = resources.add(
+                new StateKeeper(desired.settings().pinPath(), file, pins.isAdopted(), engine, facts),
+                StateKeeper::close);
+        Optional<Image> inherited = keeper.isInherited() ? Optional.of(dataplane.read()) : Optional.empty();
+        engine.start();
         resources.add(new NoticeLog(engine.subscribe(NoticeLog.CAPACITY)), NoticeLog::close);
         NextHopWatch nextHops = resources
                 .add(new NextHopWatch(desired.settings().pinPath()), NextHopWatch::close)
@@ -112,7 +122,7 @@ public final class LoadBalancer implements Operations {
                 .add(new HostWatch(engine, HostView.ofKernel(), nextHops::changed), HostWatch::close)
                 .start(targets(desired));
         this.probes = resources.add(TargetProbes.over(engine, desired.settings().control()), TargetProbes::close);
-        this.operations = new EngineOperations(engine, probes);
+        this.operations = new EngineOperations(engine, probes, keeper::flush);
         SnapshotLookup names = new SnapshotLookup(engine::snapshot);
         clusterService.ifPresent(
                 cluster -> cluster.replicate(dataplane, () -> engine.snapshot().proxyNames(), resources));
@@ -142,11 +152,14 @@ public final class LoadBalancer implements Operations {
                 () -> cluster().status(),
                 Version.text());
         dataplane.awaitPrograms();
+        probes.start(desired);
+        keeper.restore(desired, inherited, probes::resolve);
     }
 
     /**
      * Starts a load balancer on this host. If a data path already forwards here, it continues, and only the differences
-     * are changed. If the start fails, this host is left as it was before.
+     * are changed. Drains and forced health of the earlier process hold again. With health checks, the call returns when each
+     * target has a result. If the start fails, this host is left as it was before.
      *
      * @throws ConfigException if the configuration is not safe, or the data path has no room for it
      * @throws IllegalStateException if another load balancer uses the same pin path, in this or another process
@@ -154,15 +167,26 @@ public final class LoadBalancer implements Operations {
      *     interface can be attached
      */
     public static LoadBalancer start(Desired desired) {
+        LoadBalancer loadBalancer = start(desired, Optional.empty());
+        loadBalancer.awaitFirstChecks();
+        return loadBalancer;
+    }
+
+    /**
+     * Does not wait for the first health checks.
+     *
+     * @param file that the configuration was read from
+     */
+    static LoadBalancer start(Desired desired, Optional<Path> file) {
         RunConditions.require(desired);
         PinOwnership pins = PinOwnership.acquire(desired.settings().pinPath());
         OpenResources resources = new OpenResources();
         try {
-            LoadBalancer loadBalancer = new LoadBalancer(pins, resources, desired);
-            loadBalancer.probes.start(desired);
+            LoadBalancer loadBalancer = new LoadBalancer(pins, resources, desired, file);
             loadBalancer.apply(desired);
             loadBalancer.requireListening();
             loadBalancer.clusterService.ifPresent(loadBalancer::join);
+            loadBalancer.keeper.start();
             loadBalancer.watchOutages();
             return loadBalancer;
         } catch (RuntimeException failed) {
@@ -230,9 +254,27 @@ public final class LoadBalancer implements Operations {
         return clusterService.map(peers -> peers.reload(settings)).orElse(ClusterReload.NONE);
     }
 
-    /** What this node has not yet received from its peers; empty once it has been in sync, and without peers. */
-    Optional<String> behindPeers() {
-        return clusterService.flatMap(ClusterService::behind);
+    /** What this node still waits for after its start: its peers' state, or the first health checks. Once empty, it stays so. */
+    Optional<String> starting() {
+        return clusterService.flatMap(ClusterService::behind).or(this::firstChecks);
+    }
+
+    Optional<String> firstChecks() {
+        return probes.firstChecks();
+    }
+
+    void awaitFirstChecks() {
+        probes.awaitFirstChecks();
+    }
+
+    /** Why a restart would forget something, or why the last one has. */
+    Optional<String> stateTrouble() {
+        return keeper.trouble();
+    }
+
+    /** The targets whose checks have other results on peers than here. */
+    List<Outage> disagreements() {
+        return clusterService.map(cluster -> cluster.facts().disagreements()).orElse(List.of());
     }
 
     /** Whether the engine still handles events. It does so each second, however little happens. */
@@ -364,7 +406,11 @@ public final class LoadBalancer implements Operations {
     }
 
     private void requireListening() {
-        List<HookStatus> hooks = listeningHooks(status()).toList();
+        Map<String, Boolean> overrides = engine.state().overrides();
+        List<HookStatus> hooks = listeningHooks(status())
+                .filter(hook ->
+                        overrides.getOrDefault(hook.interfaceName(), true)) // the operator has detached the others
+                .toList();
         if (!hooks.isEmpty() && hooks.stream().allMatch(hook -> hook.attached().isEmpty())) {
             HookStatus first = hooks.getFirst();
             throw new DataplaneException("cannot listen on " + first.interfaceName() + ": " + first.why(), 0);

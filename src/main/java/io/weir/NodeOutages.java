@@ -35,6 +35,8 @@ final class NodeOutages {
                                 node.status(), vips.roles(), HostAddresses.read(), System.currentTimeMillis()))
                 .addSingle(Kind.ROLE_UNKNOWN, vips::trouble)
                 .add(Kind.PEER_DEAD, () -> deadPeers(node.cluster().status()))
+                .add(Kind.HEALTH_DISPUTED, node::disagreements)
+                .addSingle(Kind.STATE_NOT_STORED, node::stateTrouble)
                 .addSingle(
                         Kind.ACCESS_LOG_LOSS,
                         () -> node.statistics()

@@ -32,6 +32,7 @@ import io.weir.reload.ReloadRecord;
 import io.weir.reload.ReloadSignal;
 import io.weir.reload.RunningConfig;
 import io.weir.setup.Network;
+import io.weir.state.StateKeeper;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -160,7 +161,7 @@ final class Wiring implements CommandServices {
     /** Names the lines of host names that have no address. */
     private static LoadBalancer started(RunRequest request) {
         try {
-            return LoadBalancer.start(request.desired());
+            return LoadBalancer.start(request.desired(), request.file());
         } catch (RefusedException refused) {
             Optional<Path> again = request.file().filter(Files::isRegularFile); // a pipe can be read only once
             if (refused.hosts().isEmpty() || again.isEmpty()) {
@@ -232,6 +233,7 @@ final class Wiring implements CommandServices {
                 List<String> done = Detach.everythingUnder(pinPath);
                 ReloadRecord.open(ReloadRecord.of(pinPath)).remove(); // left by a node that was killed
                 ReadyFile.remove(pinPath);
+                StateKeeper.forgetHealth(pinPath);
                 return done;
             }
         });

@@ -104,6 +104,19 @@ class ArchitectureTest {
                             "host",
                             "checks")),
             Map.entry(
+                    "state",
+                    List.of(
+                            "model",
+                            "files",
+                            "policy",
+                            "engine",
+                            "engine.image",
+                            "engine.facts",
+                            "engine.loop",
+                            "probe",
+                            "cluster",
+                            "host")),
+            Map.entry(
                     "reload",
                     List.of(
                             "model", "files", "config", "engine", "libbpf", "api", "admin", "metrics", "host",

@@ -30,6 +30,7 @@ import java.util.function.Supplier;
  * @param vips roles by VRRP instance
  * @param obstacles settings of the host that stop traffic, one line each; takes some time to find
  * @param outages what is wrong at present
+ * @param firstChecks says so while a starting node waits for its first health checks
  * @param isOwn whether an address belongs to this host
  * @param refused counts the requests that are refused because of their caller
  * @param version of the program
@@ -45,6 +46,7 @@ public record ManagedNode(
         Supplier<Map<String, VipRole>> vips,
         Supplier<List<String>> obstacles,
         Supplier<List<Outage.Ongoing>> outages,
+        Supplier<Optional<String>> firstChecks,
         Predicate<IpAddress> isOwn,
         RefusedCalls refused,
         String version) {

@@ -126,7 +126,7 @@ final class StatusRoutes {
                         .by(request -> Answer.ok(new AliveView("ok"))),
                 Route.get(
                                 "/ready",
-                                "Whether the data path holds all that is wanted and peers' connections are known, and no outage stops traffic; 503 while not")
+                                "Whether the data path holds all that is wanted and the first health checks and peers' connections are known, and no outage stops traffic; 503 while not")
                         .open()
                         .answers(Shape.of(ReadyView.class))
                         .by(request -> ready()),
@@ -152,7 +152,7 @@ final class StatusRoutes {
         snapshot.unattached().ifPresent(why -> {
             throw Refusals.unavailable("not-ready", why);
         });
-        node.cluster().behind().ifPresent(why -> {
+        node.cluster().behind().or(node.firstChecks()).ifPresent(why -> {
             throw Refusals.unavailable("not-ready", why);
         });
         for (Ongoing ongoing : node.outages().get()) {

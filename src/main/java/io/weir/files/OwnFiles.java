@@ -154,6 +154,11 @@ public final class OwnFiles {
         }
         fill(unfinished, text, allowed);
         Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+        if (!file.startsWith(RUN)) { // the new name is on the disk only when its directory is
+            try (FileChannel directory = FileChannel.open(file.resolveSibling("."))) {
+                directory.force(true);
+            }
+        }
     }
 
     /** Writes a file that is not in use yet. */

@@ -36,6 +36,11 @@ public final class PinOwnership {
         return new PinOwnership(path, PinLock.acquire(path));
     }
 
+    /** Whether a data path was pinned already. */
+    public boolean isAdopted() {
+        return !isNew;
+    }
+
     /**
      * Ends the use.
      *

@@ -24,9 +24,9 @@ final class EngineCircuits implements Circuits {
     private final Commands commands;
     private final EngineClock clock;
 
-    EngineCircuits(Engine engine) {
-        this.engine = engine;
-        this.commands = new Commands(engine);
+    EngineCircuits(Commands commands) {
+        this.engine = commands.engine();
+        this.commands = commands;
         this.clock = new EngineClock(engine);
     }
 
@@ -63,17 +63,17 @@ final class EngineCircuits implements Circuits {
 
     @Override
     public void open(Optional<String> proxy, Endpoint target) {
-        commands.carryOut(new Event.ForceCircuit(proxy, target, CircuitAction.OPEN));
+        commands.decide(new Event.ForceCircuit(proxy, target, CircuitAction.OPEN));
     }
 
     @Override
     public void close(Optional<String> proxy, Endpoint target) {
-        commands.carryOut(new Event.ForceCircuit(proxy, target, CircuitAction.CLOSE));
+        commands.decide(new Event.ForceCircuit(proxy, target, CircuitAction.CLOSE));
     }
 
     @Override
     public void reset(Optional<String> proxy, Endpoint target) {
-        commands.carryOut(new Event.ForceCircuit(proxy, target, CircuitAction.RESET));
+        commands.decide(new Event.ForceCircuit(proxy, target, CircuitAction.RESET));
     }
 
     @Override

@@ -32,16 +32,16 @@ final class EngineDrains implements Drains {
     private final Commands commands;
     private final EngineClock clock;
 
-    EngineDrains(Engine engine) {
-        this.engine = engine;
-        this.commands = new Commands(engine);
+    EngineDrains(Commands commands) {
+        this.engine = commands.engine();
+        this.commands = commands;
         this.clock = new EngineClock(engine);
     }
 
     @Override
     public CompletionStage<List<DrainReport>> start(
             Optional<String> proxy, Endpoint target, Optional<Duration> timeout) {
-        Snapshot begun = commands.carryOut(new Event.StartDrain(proxy, target, timeout));
+        Snapshot begun = commands.decide(new Event.StartDrain(proxy, target, timeout));
         Map<ProxyTarget, DrainStatus> drains = new HashMap<>();
         of(target, begun)
                 .filter(status ->
@@ -105,7 +105,7 @@ final class EngineDrains implements Drains {
 
     @Override
     public void undrain(Optional<String> proxy, Endpoint target) {
-        commands.carryOut(new Event.Undrain(proxy, target));
+        commands.decide(new Event.Undrain(proxy, target));
     }
 
     @Override

@@ -33,10 +33,10 @@ final class EngineHealth implements Health {
     private final Commands commands;
     private final EngineClock clock;
 
-    EngineHealth(Engine engine, Probes probes) {
-        this.engine = engine;
+    EngineHealth(Commands commands, Probes probes) {
+        this.engine = commands.engine();
         this.probes = probes;
-        this.commands = new Commands(engine);
+        this.commands = commands;
         this.clock = new EngineClock(engine);
     }
 
@@ -89,12 +89,12 @@ final class EngineHealth implements Health {
 
     @Override
     public void force(String proxy, Endpoint target, boolean healthy) {
-        commands.carryOut(new Event.ForceHealth(proxy, target, Optional.of(healthy)));
+        commands.decide(new Event.ForceHealth(proxy, target, Optional.of(healthy)));
     }
 
     @Override
     public void release(String proxy, Endpoint target) {
-        commands.carryOut(new Event.ForceHealth(proxy, target, Optional.empty()));
+        commands.decide(new Event.ForceHealth(proxy, target, Optional.empty()));
     }
 
     @Override

@@ -46,10 +46,16 @@ public final class EngineOperations implements Operations {
     private final Probes probes;
     private final Commands commands;
 
+    /** For an engine whose state is not stored. */
     public EngineOperations(Engine engine, Probes probes) {
+        this(engine, probes, () -> {});
+    }
+
+    /** @param store returns when the engine's state is on the disk */
+    public EngineOperations(Engine engine, Probes probes, Runnable store) {
         this.engine = engine;
         this.probes = probes;
-        this.commands = new Commands(engine);
+        this.commands = new Commands(engine, store);
     }
 
     @Override
@@ -86,17 +92,17 @@ public final class EngineOperations implements Operations {
 
     @Override
     public Health health() {
-        return new EngineHealth(engine, probes);
+        return new EngineHealth(commands, probes);
     }
 
     @Override
     public Drains drains() {
-        return new EngineDrains(engine);
+        return new EngineDrains(commands);
     }
 
     @Override
     public Circuits circuits() {
-        return new EngineCircuits(engine);
+        return new EngineCircuits(commands);
     }
 
     @Override
@@ -302,12 +308,12 @@ public final class EngineOperations implements Operations {
 
         @Override
         public void attach(List<String> names) {
-            commands.carryOut(new Event.AttachInterfaces(names));
+            commands.decide(new Event.AttachInterfaces(names));
         }
 
         @Override
         public void detach(List<String> names) {
-            commands.carryOut(new Event.DetachInterfaces(names));
+            commands.decide(new Event.DetachInterfaces(names));
         }
 
         @Override

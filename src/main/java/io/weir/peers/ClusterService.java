@@ -10,13 +10,12 @@ import io.weir.dataplane.KernelDataplane;
 import io.weir.dataplane.ShadowTable;
 import io.weir.engine.Snapshot;
 import io.weir.engine.loop.Engine;
-import io.weir.engine.loop.Outbox;
 import io.weir.flow.DisabledReplication;
 import io.weir.flow.ReplicationStatus;
 import io.weir.flow.ReplicationThread;
 import io.weir.host.OpenResources;
-import io.weir.host.PinLock;
 import io.weir.host.ReadyFile;
+import io.weir.host.StateDirectory;
 import io.weir.model.Change;
 import io.weir.model.Cluster;
 import io.weir.model.Endpoint;
@@ -74,18 +73,8 @@ public final class ClusterService implements AutoCloseable {
                 : Optional.empty();
     }
 
-    /**
-     * A file in systemd's state directory, or in the same default path without systemd. Each data path of a host is a
-     * node of its own, so it has its own file.
-     */
     static Path nodeIdFile(Path pinPath) {
-        Path folder = Optional.ofNullable(System.getenv("STATE_DIRECTORY"))
-                .map(Path::of)
-                .orElse(Path.of("/var/lib/weir"));
-        String name = pinPath.equals(Settings.DEFAULT.pinPath())
-                ? "node-id"
-                : "node-id-%08x".formatted(PinLock.position(pinPath));
-        return folder.resolve(name);
+        return StateDirectory.file("node-id", pinPath);
     }
 
     private static Keyring keyring(Cluster settings) {
@@ -103,16 +92,12 @@ public final class ClusterService implements AutoCloseable {
         }
     }
 
-    /** Takes the engine's decisions for the peers. */
-    public Outbox outbox() {
-        return facts;
-    }
-
     public Membership membership() {
         return membership;
     }
 
-    SharedFacts facts() {
+    /** Takes the engine's decisions for the peers, and gives it theirs. */
+    public SharedFacts facts() {
         return facts;
     }
 

@@ -209,6 +209,17 @@ class AdminApiTest {
     }
 
     @Test
+    void a_node_that_waits_for_its_first_health_checks_lives_but_is_not_ready() {
+        rig.firstChecks = Optional.of("the first health checks have no results yet");
+
+        HttpResponse<String> ready = rig.get("/ready");
+
+        assertThat(ready.statusCode()).isEqualTo(503);
+        assertThat(ready.body()).contains("the first health checks have no results yet");
+        assertThat(rig.get("/health").statusCode()).isEqualTo(200);
+    }
+
+    @Test
     void head_and_options_answer_for_a_path() {
         HttpResponse<String> head = rig.send("HEAD", "/api/v1/status", Optional.empty());
         assertThat(head.statusCode()).isEqualTo(200);

@@ -100,6 +100,7 @@ public final class Rig implements AutoCloseable {
     /** The state of the cluster. */
     public final CannedCluster cluster = new CannedCluster();
 
+    volatile Optional<String> firstChecks = Optional.empty();
     final Engine engine = new Engine(dataplane, index -> active.get(), Tallies.NONE).start();
 
     /** Targets that other nodes check. */
@@ -206,6 +207,7 @@ public final class Rig implements AutoCloseable {
                 () -> Map.of("clients", new VipRole.Master(0)),
                 () -> List.of("the firewall drops something: accept it"),
                 () -> outages,
+                () -> firstChecks,
                 caller -> isOwn.test(caller),
                 refused,
                 "1.2.3");
