@@ -1,5 +1,6 @@
 package io.weir.admin;
 
+import io.weir.model.MappedList;
 import io.weir.admin.TargetViews.CircuitView;
 import io.weir.admin.TargetViews.DrainView;
 import io.weir.admin.TargetViews.HealthView;
@@ -9,7 +10,6 @@ import io.weir.api.DrainReport;
 import io.weir.api.TargetHealth;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.Endpoint;
-import io.weir.model.MappedList;
 import io.weir.model.ProxyTarget;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -113,9 +113,7 @@ final class TargetRoutes {
         Map<ProxyTarget, TargetHealth> known = node.operations().health().list().stream()
                 .collect(Collectors.toMap(TargetHealth::target, health -> health, (one, _) -> one));
         ClusterStatus cluster = node.cluster().status();
-        return proxies.stream()
-                .map(proxy -> TargetViews.health(proxy, known, cluster::nameOf))
-                .toList();
+        return MappedList.of(proxies, proxy -> TargetViews.health(proxy, known, cluster::nameOf));
     }
 
     /** @throws Refusal if the text is not a target */

@@ -121,11 +121,12 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         return hasFirstResults ? Optional.empty() : Optional.of("the first health checks have no results yet");
     }
 
-    /** Waits until {@link #firstChecks} is empty, which the timeouts of the checks bound. */
+    /** Waits until {@link #firstChecks} is empty, for a minute at most: systemd gives a start 90 s. */
     public void awaitFirstChecks() {
         try {
+            long deadline = engine.now() + Duration.ofMinutes(1).toMillis();
             Snapshot seen = engine.snapshot();
-            while (firstChecks().isPresent() && !engine.isClosed()) {
+            while (firstChecks().isPresent() && !engine.isClosed() && engine.now() < deadline) {
                 seen = engine.awaitAfter(seen.generation(), MAX_WAIT);
             }
         } catch (InterruptedException interrupted) {

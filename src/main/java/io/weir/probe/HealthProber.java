@@ -1,10 +1,13 @@
 package io.weir.probe;
 
 import io.weir.model.HealthCheck.Type;
+import io.weir.model.Heap;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.HealthTrack;
 import io.weir.policy.HealthTrack.Status;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -54,6 +57,9 @@ public final class HealthProber implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HealthProber.class);
     private static final long WARNING_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
 
+    /** A check holds a descriptor and a thread's stack. More checks than this wait, in their order. */
+    static final int MAX_RUNNING = Math.clamp(Heap.LIMIT / (64 << 10), 1, 4096);
+
     private final Sink sink;
     private final Function<Probe, CompletableFuture<CheckResult>> checker;
     private final LongSupplier clock;
@@ -63,6 +69,8 @@ public final class HealthProber implements AutoCloseable {
     /** What is known of targets that may come back. */
     private final Map<ProxyTarget, WatchedTarget> paused = new HashMap<>();
 
+    private final Deque<Runnable> waiting = new ArrayDeque<>();
+    private int running;
     private OptionalLong lastWarning = OptionalLong.empty();
 
     /** @param checks the caller closes them, after this prober */
@@ -213,12 +221,28 @@ public final class HealthProber implements AutoCloseable {
     }
 
     private void begin(ProxyTarget target, WatchedTarget entry) {
-        Probe probe = entry.probe;
         CompletableFuture<CheckResult> answer = new CompletableFuture<>();
         entry.running = answer;
+        waiting.add(() -> check(target, entry, answer));
+        startWaiting();
+    }
+
+    private void startWaiting() {
+        while (running < MAX_RUNNING && !waiting.isEmpty()) {
+            running++;
+            waiting.remove().run();
+        }
+    }
+
+    private void check(ProxyTarget target, WatchedTarget entry, CompletableFuture<CheckResult> answer) {
+        Probe probe = entry.probe;
         entry.isOvertaken = false;
         checker.apply(probe).thenAccept(result -> {
-            runner.locked(() -> ended(target, entry, probe, result));
+            runner.locked(() -> {
+                running--;
+                ended(target, entry, probe, result);
+                startWaiting();
+            });
             answer.complete(result);
         });
     }

@@ -278,6 +278,24 @@ class HealthProberTest {
     }
 
     @Test
+    void checks_beyond_the_limit_wait_and_none_is_left_out() {
+        int count = HealthProber.MAX_RUNNING + 100;
+        Map<ProxyTarget, Probe> probes = new HashMap<>();
+        for (int port = 1; port <= count; port++) {
+            ProxyTarget silent = new ProxyTarget("web", Endpoint.of("10.0.0.1", port));
+            world.answer(silent, failed(CheckError.TIMEOUT));
+            probes.put(silent, new Probe(silent.endpoint(), check(Type.TCP, 60_000, 5_000, 2, 3)));
+        }
+        world.prober.setTargets(probes);
+
+        world.pass(4_999);
+        assertThat(world.asked).hasSize(HealthProber.MAX_RUNNING);
+
+        world.pass(6_000);
+        assertThat(world.changes).hasSize(count);
+    }
+
+    @Test
     void nobody_is_told_anything_after_the_end() {
         world.answer(TARGET, failed(CheckError.TIMEOUT));
         world.prober.setTargets(one(check(Type.TCP, 1000, 1000, 1, 1)));
