@@ -170,11 +170,11 @@ final class PinnedStatus {
     }
 
     private static void addShares(Image image, Slots slots, Map<String, Double> shares) {
+        Map<Integer, Integer> counts = new HashMap<>();
+        slots.targets().forEach(index -> counts.merge(index, 1, Integer::sum));
         double part = 100.0 / slots.targets().size();
-        for (int index : slots.targets()) {
-            Optional.ofNullable(image.targets().get(index))
-                    .ifPresent(target -> shares.merge(target.toString(), part, Double::sum));
-        }
+        counts.forEach((index, count) -> Optional.ofNullable(image.targets().get(index))
+                .ifPresent(target -> shares.merge(target.toString(), count * part, Double::sum)));
     }
 
     private static List<TargetView> targets(Image image, Counters counters) {

@@ -4,10 +4,11 @@ import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.ProxyTarget;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The targets of all proxies in one snapshot. A target that is in several groups of a proxy is listed once for this proxy. */
+/** The targets of all proxies in one snapshot. A target that is in several groups of a proxy is listed once for this proxy. Sorted. */
 record Backends(Map<ProxyTarget, Backend> all) {
 
     /**
@@ -25,7 +26,7 @@ record Backends(Map<ProxyTarget, Backend> all) {
                                     new ProxyTarget(status.proxy().name(), endpoint),
                                     new Backend(status, status.number(), target.index()))));
         }
-        return new Backends(Collections.unmodifiableMap(all));
+        return new Backends(Collections.unmodifiableMap(new LinkedHashMap<>(all)));
     }
 
     /** The values of the labels {@code proxy_name}, {@code target_ip} and {@code target_port}. */

@@ -4,10 +4,11 @@ import io.weir.model.ProxyTarget;
 import io.weir.stats.Distribution;
 import io.weir.stats.Histogram;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
@@ -25,11 +26,12 @@ public final class CheckLatencies {
         targets.computeIfAbsent(target, _ -> new Histogram(BOUNDS)).add(latency);
     }
 
-    /** The durations for these targets. Forgets all other targets. */
+    /** The durations for these targets, in their order. Forgets all other targets. */
     Map<ProxyTarget, Distribution> of(Set<ProxyTarget> present) {
         targets.keySet().retainAll(present);
-        Map<ProxyTarget, Distribution> all = new TreeMap<>();
-        targets.forEach((target, histogram) -> all.put(target, histogram.distribution()));
+        Map<ProxyTarget, Distribution> all = new LinkedHashMap<>();
+        present.forEach(target -> Optional.ofNullable(targets.get(target))
+                .ifPresent(histogram -> all.put(target, histogram.distribution())));
         return all;
     }
 }

@@ -89,7 +89,7 @@ final class MetricsText {
     }
 
     private static String written(List<String> labels, List<String> values) {
-        StringBuilder written = new StringBuilder();
+        StringBuilder written = new StringBuilder(128);
         for (int i = 0; i < values.size(); i++) {
             written.append(i == 0 ? "" : ",").append(labels.get(i)).append("=\"");
             written.append(escaped(values.get(i))).append('"');
@@ -98,9 +98,13 @@ final class MetricsText {
     }
 
     private static String escaped(String value) {
-        return value.indexOf('"') < 0 && value.indexOf('\\') < 0 && value.indexOf('\n') < 0
-                ? value
-                : value.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
+        for (int i = 0; i < value.length(); i++) {
+            char character = value.charAt(i);
+            if (character == '"' || character == '\\' || character == '\n') {
+                return value.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
+            }
+        }
+        return value;
     }
 
     /** @param labels names and values, as they are written between the braces */

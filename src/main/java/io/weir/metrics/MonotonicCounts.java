@@ -1,6 +1,5 @@
 package io.weir.metrics;
 
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -62,13 +61,16 @@ final class MonotonicCounts<K, S> {
             }
             return ended;
         });
-        Map<K, long[]> shown = new LinkedHashMap<>();
+        Map<K, long[]> shown = LinkedHashMap.newLinkedHashMap(now.size());
         now.forEach((key, rows) -> {
-            long[] before = gone.remove(key);
-            Account<S> account =
-                    accounts.getOrDefault(key, new Account<>(before == null ? new long[numbers] : before, Map.of()));
-            accounts.put(key, account.after(rows));
-            shown.put(key, accounts.get(key).sum());
+            Account<S> account = accounts.get(key);
+            if (account == null) {
+                long[] before = gone.remove(key);
+                account = new Account<>(before == null ? new long[numbers] : before, Map.of());
+            }
+            Account<S> settled = account.after(rows);
+            accounts.put(key, settled);
+            shown.put(key, settled.sum());
         });
         while (gone.size() > REMEMBERED) {
             gone.pollFirstEntry();
@@ -86,6 +88,8 @@ final class MonotonicCounts<K, S> {
     }
 
     private static void add(long[] sum, long[] row) {
-        Arrays.setAll(sum, i -> sum[i] + row[i]);
+        for (int i = 0; i < sum.length; i++) {
+            sum[i] += row[i];
+        }
     }
 }

@@ -10,11 +10,11 @@ import io.weir.stats.DataPathCounts.Traffic;
 import io.weir.stats.DataPathCounts.Volume;
 import io.weir.stats.Latencies;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /**
@@ -46,9 +46,12 @@ final class TrafficMetrics {
     List<MetricFamily> of(Snapshot snapshot, Backends backends) {
         Map<Integer, Traffic> traffic = counts.targets(snapshot.targets().keySet());
         Map<Place, Connections> connections = counts.connections();
-        Map<Integer, Endpoint> targets = new HashMap<>(snapshot.targets());
         Map<Integer, Endpoint> after = snapshots.get().targets();
-        targets.entrySet().removeIf(target -> !target.getValue().equals(after.get(target.getKey())));
+        Map<Integer, Endpoint> targets = new LinkedHashMap<>();
+        snapshot.targets().entrySet().stream()
+                .filter(target -> target.getValue().equals(after.get(target.getKey())))
+                .sorted(Map.Entry.comparingByValue())
+                .forEach(target -> targets.put(target.getKey(), target.getValue()));
         Map<Endpoint, Long> active = active(targets, traffic);
         MetricFamily bytes = MetricFamily.counter("lb_bytes_total", "Bytes transferred, with IP headers.", DIRECTED);
         MetricFamily packets = MetricFamily.counter("lb_packets_total", "Packets transferred.", DIRECTED);
@@ -70,7 +73,7 @@ final class TrafficMetrics {
     }
 
     private static Map<Endpoint, Long> active(Map<Integer, Endpoint> targets, Map<Integer, Traffic> traffic) {
-        Map<Endpoint, Long> active = new TreeMap<>();
+        Map<Endpoint, Long> active = new LinkedHashMap<>();
         targets.forEach((index, endpoint) -> {
             Traffic of = traffic.get(index);
             if (of != null) {
@@ -82,17 +85,24 @@ final class TrafficMetrics {
 
     private static Map<Endpoint, Map<Integer, long[]>> volumes(
             Map<Integer, Endpoint> targets, Map<Integer, Traffic> traffic) {
-        Map<Endpoint, Map<Integer, long[]>> volumes = new TreeMap<>();
+        Map<Endpoint, Map<Integer, long[]>> volumes = new LinkedHashMap<>();
         targets.forEach((index, endpoint) -> {
             Traffic of = traffic.get(index);
             if (of != null) {
                 Volume forward = of.forward();
                 Volume reverse = of.reverse();
                 long[] row = {forward.packets(), reverse.packets(), forward.bytes(), reverse.bytes()};
-                volumes.computeIfAbsent(endpoint, _ -> new HashMap<>()).put(index, row);
+                volumes.merge(endpoint, Map.of(index, row), TrafficMetrics::both);
             }
         });
         return volumes;
+    }
+
+    /** These maps are kept from scrape to scrape, and nearly all have one entry, for which a HashMap is five times too large. */
+    private static <S> Map<S, long[]> both(Map<S, long[]> earlier, Map<S, long[]> later) {
+        Map<S, long[]> both = new HashMap<>(earlier);
+        both.putAll(later);
+        return Map.copyOf(both);
     }
 
     private static MetricFamily activeFamily(Map<Endpoint, Long> active) {
@@ -127,16 +137,15 @@ final class TrafficMetrics {
 
     private MetricFamily opened(
             Snapshot snapshot, Map<Integer, Endpoint> targets, Map<Place, Connections> connections, Backends backends) {
-        Map<ProxyTarget, Map<Place, long[]>> rows = new TreeMap<>();
+        Map<ProxyTarget, Map<Place, long[]>> rows = new LinkedHashMap<>();
         backends.all().forEach((target, backend) -> {
             if (target.endpoint().equals(targets.get(backend.index()))) { // 0 until the first connection
-                rows.computeIfAbsent(target, _ -> new HashMap<>())
-                        .put(new Place(backend.proxy(), backend.index()), new long[1]);
+                rows.put(target, Map.of(new Place(backend.proxy(), backend.index()), new long[1]));
             }
         });
         connections.forEach((place, of) -> target(place, snapshot, targets)
                 .ifPresent(target ->
-                        rows.computeIfAbsent(target, _ -> new HashMap<>()).put(place, new long[] {of.opened()})));
+                        rows.merge(target, Map.of(place, new long[] {of.opened()}), TrafficMetrics::both)));
         MetricFamily family = MetricFamily.counter("lb_new_connections_total", "Connections opened.", PROXY_TARGET);
         openings.settle(rows).forEach((target, row) -> family.add(row[0], Backends.labels(target)));
         return family;
@@ -147,7 +156,7 @@ final class TrafficMetrics {
                 "lb_backend_latency_seconds",
                 "From a client's SYN to the backend's answer, as this host saw them; while statistics are kept.",
                 TARGET);
-        latencies.keep(Set.copyOf(snapshot.targets().values()));
+        latencies.keep(new HashSet<>(snapshot.targets().values()));
         latencies
                 .handshakes()
                 .forEach((endpoint, times) -> family.add(times, endpoint.scopedAddress(), endpoint.portText()));

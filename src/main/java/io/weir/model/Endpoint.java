@@ -1,6 +1,7 @@
 package io.weir.model;
 
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * The address and port of a target.
@@ -10,6 +11,8 @@ import java.util.Optional;
  * @param port 1 to 65535; 0: any that clients ask for, see {@link #withoutPort}
  */
 public record Endpoint(IpAddress address, Optional<String> zone, int port) implements Comparable<Endpoint> {
+
+    private static final Pattern PORT = Pattern.compile("0|[1-9][0-9]{0,4}");
 
     /** Stands for the port of a target that has none of its own. */
     static final String ANY_PORT = "any";
@@ -62,7 +65,7 @@ public record Endpoint(IpAddress address, Optional<String> zone, int port) imple
         boolean bracketed = text.startsWith("[") && colon > 0 && text.charAt(colon - 1) == ']';
         if (colon < 1
                 || (!bracketed && text.indexOf(':') != colon)
-                || !text.substring(colon + 1).matches("0|[1-9][0-9]{0,4}")) {
+                || !PORT.matcher(text.substring(colon + 1)).matches()) {
             throw new IllegalArgumentException("'" + text + "' is no endpoint: write 10.0.0.1:80 or [2001:db8::1]:80");
         }
         String address = bracketed ? text.substring(1, colon - 1) : text.substring(0, colon);

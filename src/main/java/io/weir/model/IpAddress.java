@@ -3,6 +3,7 @@ package io.weir.model;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
+import java.util.regex.Pattern;
 
 /**
  * An IPv4 or IPv6 address.
@@ -12,6 +13,9 @@ import java.nio.ByteBuffer;
  * @param low the lower 64 bits of an IPv6 address, or the 32 bits of an IPv4 address
  */
 public record IpAddress(Family family, long high, long low) implements Comparable<IpAddress> {
+
+    private static final String OCTET = "(?:25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])";
+    private static final Pattern DOTTED_QUAD = Pattern.compile(OCTET + "(?:\\." + OCTET + "){3}");
 
     public enum Family {
         V4(32),
@@ -152,15 +156,6 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
 
     /** Whether the text has four decimal parts. {@link InetAddress#ofLiteral} would also accept octal numbers and fewer parts. */
     private static boolean isDottedQuad(String text) {
-        String[] parts = text.split("\\.", -1);
-        if (parts.length != 4) {
-            return false;
-        }
-        for (String part : parts) {
-            if (!part.matches("0|[1-9][0-9]{0,2}") || Integer.parseInt(part) > 255) {
-                return false;
-            }
-        }
-        return true;
+        return DOTTED_QUAD.matcher(text).matches();
     }
 }
