@@ -1,0 +1,65 @@
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.lab.Site.Frames;
+import io.weir.metrics.Exposition;
+import io.weir.testing.LabTest;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** A node on a host with 256 MiB, where the limits of the heap are within reach. */
+@LabTest
+class SmallHostTest {
+
+    private static final List<String> SMALL = List.of("env", "JAVA_TOOL_OPTIONS=-XX:MaxRAM=256m");
+    private static final String API = "http://127.0.0.1:8081/api/v1/";
+    private static final String LIMIT = "the heap is limited to 126 MiB";
+
+    /** All proxies have the same fifty targets, whose checks are counted for the heap but never made. */
+    private static String config(Weir weir, int proxies) {
+        String targets = IntStream.rangeClosed(1, 50)
+                .mapToObj(port -> "{:ip \"192.0.2.9\" :port " + port + " :weight 1}")
+                .collect(Collectors.joining());
+        return IntStream.rangeClosed(1, proxies)
+                .mapToObj(port -> "{:name \"p%d\" :listen {:interfaces [\"front\"] :port %1$d} :default-target [%s]}"
+                        .formatted(port, targets))
+                .collect(Collectors.joining("\n", "{:proxies [", """
+                        ] :settings {:pin-path "%s" :admin-api {:enabled true} :metrics {:enabled true}
+                                     :health-check-enabled true :health-check-defaults {:type :none}
+                                     :access-log {:enabled true :path "/dev/full" :buffer-size 10000000}}}
+                        """.formatted(weir.pins())));
+    }
+
+    @Test
+    void what_the_heap_has_no_room_for_is_refused_with_the_limit_and_the_node_lives() {
+        try (Site site = Site.twoArm(1, Frames.OFFLOADED)) {
+            Host host = site.balancer();
+            Weir weir = new Weir(host, "weir");
+            weir.write(config(weir, 1));
+            Program node =
+                    weir.start(SMALL, "run", "-c", site.lab().file("weir.edn").toString());
+            node.await(line -> line.contains(" ready: "));
+            assertThat(node.await(line -> line.contains("not the 10000000 of :buffer-size")))
+                    .contains(LIMIT);
+
+            Path body = site.lab().write("body.json", "{\"proxies\":[" + "{},".repeat(1_300_000) + "{}]}");
+            String post = "curl -sS --json @" + body + " '" + API + "config?dry-run=true' & ";
+            assertThat(host.run(post.repeat(6) + "wait").split(LIMIT, -1)).hasSize(6 + 1);
+
+            weir.write("{:proxies [" + "{} ".repeat(2_000_000) + "]}");
+            assertThat(host.run("curl -sS -X POST " + API + "reload")).contains("values; " + LIMIT);
+            weir.write(config(weir, 400));
+            assertThat(host.run("curl -sS -X POST " + API + "reload")).contains("MiB of heap, and " + LIMIT);
+
+            Exposition metrics = Exposition.parse(host.run("curl -sSf http://127.0.0.1:9090/metrics"));
+            assertThat(metrics.value("lb_heap_limit_bytes")).isEqualTo(126 << 20);
+            assertThat(metrics.value("lb_heap_used_bytes"))
+                    .isPositive()
+                    .isLessThanOrEqualTo(metrics.value("lb_heap_committed_bytes"));
+        }
+    }
+}
