@@ -50,6 +50,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
     private final ShadowTargets shadowTargets;
     private final List<String> hostChanges = new ArrayList<>();
     private boolean bindsLate;
+    private final StackedDevices stacked;
     private boolean balancesIpv6;
     private boolean balancesLoopback;
 
@@ -57,6 +58,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
         this.settings = settings;
         this.loaded = loaded;
         this.sysctls = new Sysctls(record);
+        this.stacked = new StackedDevices(sysctls);
         this.tables = new ConfigTables(loaded.objects()::map);
         tables.begin();
         this.attachments = loaded.attachments();
@@ -140,6 +142,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
                             prepare(name);
                             openLocalnet(name);
                         });
+                        prepareStacked();
                     }
                 }
                 case Write.PutSniRoute put -> {
@@ -286,6 +289,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
     private void detach(String name) {
         withhold(name);
         tell(sysctls.closeLocalnet(Optional.of(name)));
+        tell(stacked.closeLocalnet(name));
         attachments.detach(name);
         lookAround();
     }
@@ -299,6 +303,15 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
     private void lookAround() {
         host.refresh(attachments.names(), attachments.withXdp());
         tables.settings().raiseGeneration();
+        prepareStacked();
+    }
+
+    private void prepareStacked() {
+        tell(stacked.prepare(attachments.names(), balancesIpv6, needsLocalnet()));
+    }
+
+    private boolean needsLocalnet() {
+        return settings.routeLocalnet().orElse(balancesLoopback);
     }
 
     /** Changes the kernel settings that forwarding from this interface needs, before its first packet. */
@@ -315,7 +328,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
 
     /** After the data path is attached, because that keeps others from loopback addresses. */
     private void openLocalnet(String name) {
-        if (settings.routeLocalnet().orElse(balancesLoopback)) {
+        if (needsLocalnet()) {
             tell(sysctls.routeLocalnet(name));
         }
     }

@@ -1,6 +1,7 @@
 package io.weir.host;
 
 import io.weir.libbpf.Interfaces;
+import io.weir.libbpf.NetworkLink;
 import io.weir.libbpf.OwnAddresses;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
@@ -12,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -35,8 +37,11 @@ public final class Obstacles {
     private final List<Held> addresses;
     private final Function<String, String> sysctls;
 
-    /** @param network the address with the prefix of its link */
-    record Held(String interfaceName, IpAddress address, Cidr network) {}
+    /**
+     * @param network the address with the prefix of its link
+     * @param below the interfaces that its own one is stacked on
+     */
+    record Held(String interfaceName, IpAddress address, Cidr network, Set<String> below) {}
 
     /** What a proxy listens on, and the targets it sends to. */
     public record Service(Listen listen, Set<Endpoint> targets) {}
@@ -50,11 +55,17 @@ public final class Obstacles {
 
     /** Reads the settings of the calling thread's network namespace. */
     public static Obstacles ofThisHost() {
+        List<NetworkLink> links = NetworkLink.all();
+        Map<Integer, Set<String>> below = new HashMap<>();
+        links.forEach(link -> link.above(links)
+                .forEach(upper -> below.computeIfAbsent(upper.index(), _ -> new HashSet<>())
+                        .add(link.name())));
         List<Held> held = new ArrayList<>();
         for (OwnAddresses.Held own : OwnAddresses.held()) {
             IpAddress address = IpAddress.ofBytes(own.address());
-            Interfaces.name(own.interfaceIndex())
-                    .ifPresent(name -> held.add(new Held(name, address, new Cidr(address, own.prefixLength()))));
+            Cidr network = new Cidr(address, own.prefixLength());
+            Set<String> lower = below.getOrDefault(own.interfaceIndex(), Set.of());
+            Interfaces.name(own.interfaceIndex()).ifPresent(name -> held.add(new Held(name, address, network, lower)));
         }
         return new Obstacles(Firewall.ofThisHost(), held, Obstacles::sysctl);
     }
@@ -217,7 +228,9 @@ public final class Obstacles {
                                 + " has the address: set it to 0, or move the address to " + name));
     }
 
+    /** A device on top of the interface answers for itself, as the macvlan of keepalived does. */
     private static boolean isAt(Held held, String name, IpAddress address) {
-        return held.interfaceName().equals(name) && held.address().equals(address);
+        return (held.interfaceName().equals(name) || held.below().contains(name))
+                && held.address().equals(address);
     }
 }

@@ -45,7 +45,7 @@ class ObstaclesTest {
     }
 
     private static Held held(String name, String address) {
-        return new Held(name, IpAddress.parse(address.split("/")[0]), Cidr.parse(address));
+        return new Held(name, IpAddress.parse(address.split("/")[0]), Cidr.parse(address), Set.of());
     }
 
     private static List<String> of(Listen listen, Endpoint target, boolean catchesReplies) throws IOException {
