@@ -74,6 +74,9 @@ final class SetupCommand implements Callable<Integer> {
                     "What the backends of a pair have as their default gateway; it moves with the VIPs. One for each family")
     private List<String> gateways = new ArrayList<>();
 
+    @Option(names = "--unicast", description = "Send VRRP to the peer's address, for networks without multicast")
+    private boolean unicast;
+
     @Option(names = "--etc", paramLabel = "DIR", description = "Where weir/ and keepalived/ are (default: /etc)")
     private Path etc = Path.of("/etc");
 
@@ -96,7 +99,7 @@ final class SetupCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         PrintWriter out = spec.commandLine().getOut();
-        Setup setup = new SetupQuestions(services, out, name(), options())
+        Setup setup = new SetupQuestions(services, out, name(), unicast, options())
                 .setup(draft -> new SetupFiles(etc, draft).requireValid(services));
         SetupFiles files = new SetupFiles(etc, setup);
         files.difference().forEach(out::println);

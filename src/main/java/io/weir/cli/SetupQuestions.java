@@ -26,6 +26,7 @@ final class SetupQuestions {
     private final CommandServices services;
     private final PrintWriter out;
     private final String name;
+    private final boolean unicast;
     private final Map<Part, List<String>> options;
     private final Map<Part, List<String>> answers = new EnumMap<>(Part.class);
 
@@ -93,10 +94,12 @@ final class SetupQuestions {
         }
     }
 
-    SetupQuestions(CommandServices services, PrintWriter out, String name, Map<Part, List<String>> options) {
+    SetupQuestions(
+            CommandServices services, PrintWriter out, String name, boolean unicast, Map<Part, List<String>> options) {
         this.services = services;
         this.out = out;
         this.name = name;
+        this.unicast = unicast;
         this.options = options;
     }
 
@@ -221,7 +224,8 @@ final class SetupQuestions {
                 parsed(Part.TARGETS, SetupQuestions::target),
                 words(Part.INTERFACE).stream().findFirst(),
                 peer(),
-                peer().isPresent() ? parsed(Part.GATEWAYS, IpAddress::parse) : List.of());
+                peer().isPresent() ? parsed(Part.GATEWAYS, IpAddress::parse) : List.of(),
+                unicast);
     }
 
     private <T> List<T> parsed(Part part, Function<String, T> parser) {

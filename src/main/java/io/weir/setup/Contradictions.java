@@ -15,6 +15,9 @@ final class Contradictions {
     /** @throws SetupException naming the first one, and what to do */
     static void refuse(Wish wish) {
         wish.vips().forEach(vip -> requireTarget(vip, wish));
+        if (wish.unicast()) {
+            refuseUnicast(wish);
+        }
         List<IpAddress> targets = wish.targets().stream().map(Endpoint::address).toList();
         refuseShared(
                 wish.vips(),
@@ -76,6 +79,21 @@ final class Contradictions {
     /** @throws SetupException naming a backend that no client would get to */
     static void refuseUseless(Wish wish) {
         wish.targets().forEach(target -> requireVip(target, wish));
+    }
+
+    /** An advert lists addresses of the family in which it is sent, and needs at least one. */
+    private static void refuseUnicast(Wish wish) {
+        IpAddress peer = wish.peer()
+                .orElseThrow(() -> new SetupException(
+                        "--unicast is for a pair: name the other load balancer with --peer, or leave it out",
+                        Part.PEER));
+        if (wish.vips().stream().noneMatch(vip -> vip.family() == peer.family())) {
+            throw new SetupException(
+                    "VRRP by unicast needs a VIP of the peer's family: name the peer's "
+                            + name(wish.vips().getFirst().family()) + " address with --peer",
+                    Part.PEER,
+                    Part.VIPS);
+        }
     }
 
     private static void requireVip(Endpoint target, Wish wish) {

@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -22,11 +23,12 @@ final class KeepalivedDraft {
 
     private KeepalivedDraft() {}
 
-    static String of(Wish wish, Placement place, String nameOfHost) {
-        String hostName = word(nameOfHost);
+    static String of(Wish wish, Placement place, Network network) {
+        String hostName = word(network.hostName());
         IpAddress peer = wish.peer().orElseThrow();
+        IpAddress own = place.own().orElseThrow();
         // Both hosts may start together: then one of them must be first.
-        int priority = place.own().orElseThrow().compareTo(peer) < 0 ? 254 : 253;
+        int priority = own.compareTo(peer) < 0 ? 254 : 253;
         Map<IpAddress, Place> vips = new LinkedHashMap<>();
         place.clients()
                 .forEach((vip, name) ->
@@ -38,17 +40,30 @@ final class KeepalivedDraft {
                         new Place(beside.interfaceName(), beside.network().prefixLength())));
         int clients = number(wish.vips().getFirst());
         int backends = number(place.gateways().keySet().iterator().next());
+        Optional<Unicast> unicast = network.addresses().stream()
+                .filter(held -> wish.unicast() && held.address().equals(own))
+                .findFirst()
+                .map(held -> new Unicast(held.interfaceName(), own, peer));
         String example = example();
         return "# keepalived on " + hostName + ", written by `weir setup`.\n\n"
                 + example.substring(example.indexOf("global_defs"), example.indexOf("vrrp_instance "))
                         .replace("router_id lb-1", "router_id " + hostName)
-                + instance("clients", clients, priority, vips)
+                + instance("clients", clients, priority, vips, unicast)
                 + "\n# The backends' default gateway: answers must come back through the node that has the connection.\n"
-                + instance("backends", backends == clients ? backends % 255 + 1 : backends, priority, gateways);
+                + instance(
+                        "backends", backends == clients ? backends % 255 + 1 : backends, priority, gateways, unicast);
     }
 
     /** Where an address is to be. */
     private record Place(String interfaceName, int prefixLength) {}
+
+    /** The way of the adverts of all instances, because the peer is known by one address only. */
+    private record Unicast(String interfaceName, IpAddress own, IpAddress peer) {
+
+        String lines() {
+            return "    unicast_src_ip " + own + "\n    unicast_peer {\n        " + peer + "\n    }\n";
+        }
+    }
 
     /** keepalived ends words at blanks, and takes the rest of a line after # or ! for a comment. */
     private static String word(String hostName) {
@@ -63,11 +78,17 @@ final class KeepalivedDraft {
     }
 
     /** An instance speaks one family; the addresses of the other one move with it. */
-    private static String instance(String name, int number, int priority, Map<IpAddress, Place> addresses) {
-        Family family = addresses.keySet().stream()
-                .map(IpAddress::family)
-                .min(Family::compareTo)
+    private static String instance(
+            String name, int number, int priority, Map<IpAddress, Place> addresses, Optional<Unicast> unicast) {
+        Family family = unicast.map(way -> way.peer().family())
+                .or(() -> addresses.keySet().stream().map(IpAddress::family).min(Family::compareTo))
                 .orElseThrow();
+        String home = addresses.entrySet().stream()
+                .filter(address -> address.getKey().family() == family)
+                .findFirst()
+                .orElseThrow()
+                .getValue()
+                .interfaceName();
         String others = list(addresses, address -> address.family() != family);
         return """
                 vrrp_instance %s {
@@ -77,20 +98,16 @@ final class KeepalivedDraft {
                     virtual_router_id %d
                     priority %d
                     advert_int 0.05
-                    virtual_ipaddress {
+                %s    virtual_ipaddress {
                 %s
                     }
                 %s}
                 """.formatted(
                         name,
-                        addresses.entrySet().stream()
-                                .filter(address -> address.getKey().family() == family)
-                                .findFirst()
-                                .orElseThrow()
-                                .getValue()
-                                .interfaceName(),
+                        unicast.map(Unicast::interfaceName).orElse(home),
                         number,
                         priority,
+                        unicast.map(Unicast::lines).orElse(""),
                         list(addresses, address -> address.family() == family),
                         others.isEmpty() ? "" : "    virtual_ipaddress_excluded {\n" + others + "\n    }\n");
     }

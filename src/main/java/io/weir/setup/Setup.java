@@ -31,7 +31,7 @@ public final class Setup {
 
     /** Empty without a peer. */
     public Optional<String> keepalived() {
-        return wish.peer().map(_ -> KeepalivedDraft.of(wish, place, network.hostName()));
+        return wish.peer().map(_ -> KeepalivedDraft.of(wish, place, network));
     }
 
     /** The VIPs that this host lacks and nobody gives it. */
@@ -59,6 +59,9 @@ public final class Setup {
             wish.gateways().forEach(gateway -> options.add("--gateway " + gateway));
             options.add("--name " + wish.name());
             options.add("--peer " + own);
+            if (wish.unicast()) {
+                options.add("--unicast");
+            }
             return String.join(" ", options);
         });
     }

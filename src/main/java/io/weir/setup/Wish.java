@@ -15,6 +15,7 @@ import java.util.Optional;
  * @param clients the interface where clients come in; empty to find it
  * @param peer the other load balancer's own address; empty without one
  * @param gateways what the backends have as their default gateway: it moves with the VIPs. Needed with a peer
+ * @param unicast whether VRRP goes to the peer's address, and not to a multicast group
  */
 public record Wish(
         String name,
@@ -24,7 +25,8 @@ public record Wish(
         List<Endpoint> targets,
         Optional<String> clients,
         Optional<IpAddress> peer,
-        List<IpAddress> gateways) {
+        List<IpAddress> gateways,
+        boolean unicast) {
 
     /** The parts of a wish that can be asked for, in the order of the questions. */
     public enum Part {

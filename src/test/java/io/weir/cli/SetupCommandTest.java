@@ -167,7 +167,8 @@ class SetupCommandTest {
                 List.of(Endpoint.parse("10.0.0.1:80")),
                 Optional.empty(),
                 Optional.of(IpAddress.parse("10.0.0.252")),
-                List.of(IpAddress.parse("10.0.0.254")));
+                List.of(IpAddress.parse("10.0.0.254")),
+                false);
         new SetupFiles(etc, Setup.of(wish, services.network()), "daemon").write(services);
         assertThat(services.written).containsEntry(keyring, "key");
     }

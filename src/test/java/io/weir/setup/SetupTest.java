@@ -73,7 +73,8 @@ class SetupTest {
                 TARGETS.stream().map(Endpoint::parse).toList(),
                 Optional.empty(),
                 Optional.of(IpAddress.parse("10.0.0.252")),
-                gateways.stream().map(IpAddress::parse).toList());
+                gateways.stream().map(IpAddress::parse).toList(),
+                false);
     }
 
     private static Wish single(Protocol protocol, List<String> ports, String vip, String... targets) {
@@ -85,7 +86,8 @@ class SetupTest {
                 List.of(targets).stream().map(Endpoint::parse).toList(),
                 Optional.empty(),
                 Optional.empty(),
-                List.of());
+                List.of(),
+                false);
     }
 
     private Desired read(Setup setup) throws IOException {
@@ -162,6 +164,42 @@ class SetupTest {
         assertThat(setup.missingAddresses()).containsExactly("198.51.100.7/32 dev eth0");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "10.0.0.252, 10.0.0.251, 192.0.2.10/32, 10.0.0.254/24",
+        "2001:db8:1::252, 2001:db8:1::251, 2001:db8::10/128, 2001:db8:1::fe/64"
+    })
+    void by_unicast_both_instances_speak_to_the_peers_address(String peer, String own, String vip, String gateway) {
+        Setup setup = Setup.of(unicast("192.0.2.10 2001:db8::10", peer), new FirstHost());
+        String adverts = "interface eth1 virtual_router_id %d priority 254 advert_int 0.05 unicast_src_ip " + own
+                + " unicast_peer { " + peer + " } virtual_ipaddress { %s }";
+        assertThat(setup.keepalived().orElseThrow().replaceAll("\\s+", " "))
+                .contains(adverts.formatted(10, vip + " dev eth0"), adverts.formatted(254, gateway + " dev eth1"));
+        assertThat(setup.optionsOfPeer().orElseThrow()).endsWith("--peer " + own + " --unicast");
+    }
+
+    @Test
+    void unicast_needs_a_peer_of_the_family_of_a_VIP() {
+        assertThatThrownBy(() -> Setup.of(unicast("192.0.2.10", null), new FirstHost()))
+                .hasMessageContaining("--unicast is for a pair");
+        assertThatThrownBy(() -> Setup.of(unicast("2001:db8::10", "10.0.0.252"), new FirstHost()))
+                .hasMessageContaining("name the peer's IPv6 address");
+    }
+
+    private static Wish unicast(String vips, @Nullable String peer) {
+        Wish pair = pair(words(vips).toList(), List.of("10.0.0.254", "2001:db8:1::fe"));
+        return new Wish(
+                pair.name(),
+                pair.vips(),
+                pair.ports(),
+                pair.protocol(),
+                pair.targets(),
+                pair.clients(),
+                words(peer).map(IpAddress::parse).findFirst(),
+                pair.gateways(),
+                true);
+    }
+
     @Test
     void what_is_missing_is_said() {
         assertThatThrownBy(() -> Setup.of(pair(List.of("192.0.2.10"), List.of()), new FirstHost()))
@@ -187,7 +225,8 @@ class SetupTest {
                         .toList(),
                 Optional.empty(),
                 words(peer).map(IpAddress::parse).findFirst(),
-                words(gateways).map(IpAddress::parse).toList());
+                words(gateways).map(IpAddress::parse).toList(),
+                false);
     }
 
     private static Stream<String> words(@Nullable String text) {
