@@ -33,6 +33,7 @@ import io.weir.engine.loop.Outbox;
 import io.weir.host.HeldVips;
 import io.weir.host.HostView;
 import io.weir.host.HostWatch;
+import io.weir.host.InferredRoles;
 import io.weir.host.NextHopWatch;
 import io.weir.host.OpenResources;
 import io.weir.host.PinOwnership;
@@ -137,6 +138,7 @@ public final class LoadBalancer implements Operations {
         this.vips = resources.add(
                 new VipWatch(
                         HeldVips.record(desired.settings().pinPath()),
+                        new InferredRoles(),
                         (instance, role, why) -> engine.announce(new Notice.VipNotice(instance, role, why))),
                 VipWatch::close);
         this.metrics = new Metrics(

@@ -34,7 +34,7 @@ class ArchitectureTest {
             Map.entry(
                     "engine.loop", List.of("model", "policy", "engine", "engine.image", "engine.facts", "engine.plan")),
             Map.entry("stats", List.of("model", "files")),
-            Map.entry("vip", List.of("policy", "files")),
+            Map.entry("vip", List.of("model", "policy", "files")),
             Map.entry("libbpf", List.of()),
             Map.entry("flow", List.of("model")),
             Map.entry("cluster", List.of("model", "files", "policy", "engine", "engine.facts", "engine.loop", "flow")),

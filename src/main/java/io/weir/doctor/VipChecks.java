@@ -7,11 +7,13 @@ import static io.weir.cli.Finding.warning;
 import io.weir.cli.Finding;
 import io.weir.host.HeldVips;
 import io.weir.host.Obstacles;
+import io.weir.libbpf.Interfaces;
 import io.weir.model.Desired;
 import io.weir.model.IpAddress;
 import io.weir.model.Proxy;
 import io.weir.policy.VipRole;
 import io.weir.setup.Network.Held;
+import io.weir.vip.KeepalivedFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,6 +26,7 @@ import java.util.stream.Stream;
 /** Whether the VIPs are where they belong: on this host alone, or where keepalived puts them. */
 public final class VipChecks {
 
+    private final NetworkdChecks networkd = new NetworkdChecks(Path.of("/"), Interfaces::index);
     private final Desired desired;
     private final List<Held> addresses;
 
@@ -41,6 +44,10 @@ public final class VipChecks {
             if (held.isPresent()) {
                 findings.add(good("this host has " + vip + " of " + proxy.name() + " on "
                         + held.get().interfaceName()));
+                if (fifo().isEmpty()) { // else keepalived's file tells, also on the backup
+                    networkd.of(vip, held.get().interfaceName(), HeldVips.speaksVrrp())
+                            .ifPresent(findings::add);
+                }
             } else if (!mayBeGiven) {
                 findings.add(warning(vip + " of " + proxy.name()
                         + " is no address of this host: unless routers lead it here, ip address add " + vip + "/"
@@ -52,22 +59,32 @@ public final class VipChecks {
     }
 
     public List<Finding> keepalived(Vrrp vrrp) {
-        if (!vrrp.isUsed()) {
-            return List.of();
-        }
         Optional<ProcessHandle> process = HeldVips.keepalived();
+        if (!vrrp.isUsed()) {
+            return process
+                    .map(VipChecks::file)
+                    .filter(file -> vips().keySet().stream().anyMatch(file.instances()::containsKey))
+                    .flatMap(VipChecks::announcements)
+                    .stream()
+                    .toList();
+        }
         if (process.isEmpty()) {
             return List.of(
                     problem("keepalived does not run, so this host gets no VIP: systemctl enable --now keepalived"
                             + (Files.exists(Path.of("/usr/sbin/keepalived")) ? "" : ", after apt install keepalived")));
         }
-        Path named = KeepalivedFile.namedBy(
-                process.get().info().arguments().map(List::of).orElse(List.of()));
-        KeepalivedFile file = new KeepalivedFile(
-                Path.of("/proc/" + process.get().pid() + "/cwd").resolve(named));
-        List<Finding> findings = Stream.concat(compare(file, vrrp.roles()).stream(), adverts(file))
-                .toList();
+        KeepalivedFile file = file(process.get());
+        List<Finding> findings = new ArrayList<>(compare(file, vrrp.roles()));
+        adverts(file).forEach(findings::add);
+        file.devices()
+                .forEach((address, device) -> networkd.of(address, device, true).ifPresent(findings::add));
         return findings.isEmpty() ? List.of(good("keepalived runs, and " + file.path() + " has all VIPs")) : findings;
+    }
+
+    private static KeepalivedFile file(ProcessHandle keepalived) {
+        Path named = KeepalivedFile.namedBy(
+                keepalived.info().arguments().map(List::of).orElse(List.of()));
+        return new KeepalivedFile(Path.of("/proc/" + keepalived.pid() + "/cwd").resolve(named));
     }
 
     /** What does not agree between the configuration, keepalived's file, its roles and the host's addresses. */
@@ -82,13 +99,14 @@ public final class VipChecks {
                 .ifPresent(fifo ->
                         findings.add(warning("keepalived does not tell weir who has the VIPs: add 'vrrp_notify_fifo "
                                 + fifo + "' to global_defs in " + file.path() + ", and restart keepalived")));
+        announcements(file).ifPresent(findings::add);
         file.instances().forEach((address, instance) -> {
             VipRole role = roles.get(instance);
             if (role == null) {
                 findings.add(
                         warning(
                                 "weir knows no role of the VRRP instance " + instance
-                                        + ", so an address that was added by hand is not seen: start weir, or if it runs, restart keepalived"));
+                                        + ", so an address that was added by hand is not seen: start weir, or if it runs, see 'weir status'"));
                 return;
             }
             misplaced(address, instance, role).ifPresent(findings::add);
@@ -100,6 +118,14 @@ public final class VipChecks {
             }
         });
         return findings.stream().distinct().toList();
+    }
+
+    private static Optional<Finding> announcements(KeepalivedFile file) {
+        return Optional.of(String.join(", ", file.withoutRefresh()))
+                .filter(instances -> !instances.isEmpty())
+                .map(instances -> warning("keepalived does not repeat the announcements of " + instances
+                        + ", so after two masters neighbours may stay with the backup: add 'vrrp_garp_master_refresh 2'"
+                        + " to global_defs in " + file.path() + " on each node, and restart keepalived"));
     }
 
     private Finding missing(IpAddress vip, Proxy proxy, KeepalivedFile file) {

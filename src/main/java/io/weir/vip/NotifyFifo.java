@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -35,6 +36,7 @@ final class NotifyFifo implements AutoCloseable {
 
     private final Path path;
     private final Consumer<String> lines;
+    private final Consumer<Boolean> looked;
     private final Thread reader;
     private final Thread watcher;
     private final CountDownLatch closed = new CountDownLatch(1);
@@ -44,10 +46,14 @@ final class NotifyFifo implements AutoCloseable {
     /** @param inode of the FIFO when it was opened */
     private record Opened(FileChannel channel, Object inode) {}
 
-    /** @param lines gets each line, on the reader's thread */
-    NotifyFifo(Path path, Consumer<String> lines) {
+    /**
+     * @param lines gets each line, on the reader's thread
+     * @param looked is told each second whether the FIFO cannot be read; must not throw
+     */
+    NotifyFifo(Path path, Consumer<String> lines, Consumer<Boolean> looked) {
         this.path = path;
         this.lines = lines;
+        this.looked = looked;
         // A blocking read would occupy the carrier thread of a virtual thread.
         this.reader = Thread.ofPlatform().daemon().name("weir-vrrp").start(this::read);
         this.watcher = Thread.ofVirtual().name("weir-vrrp-watch").start(this::watch);
@@ -130,11 +136,16 @@ final class NotifyFifo implements AutoCloseable {
             } catch (IOException failed) {
                 note(failed);
             }
+            looked.accept(trouble.isPresent());
         }
     }
 
     private void note(IOException failed) {
-        trouble = Optional.of("cannot listen to keepalived at " + path + ": " + failed.getMessage());
+        String user = System.getProperty("user.name", "?").replace("?", "USER"); // a user may have no name
+        String why = failed instanceof AccessDeniedException
+                ? "this user may not open it, as when keepalived has made it: chown " + user + " " + path
+                : failed.getMessage();
+        trouble = Optional.of("cannot listen to keepalived at " + path + ": " + why);
     }
 
     /** Why the FIFO is not being read. */

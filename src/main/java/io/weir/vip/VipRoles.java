@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 
 /**
  * The role of each VRRP instance, as keepalived reports it in lines like {@code INSTANCE "clients" MASTER 100}. One
- * thread passes the lines; any thread may read the roles.
+ * thread at a time passes the lines; any thread may read the roles.
  */
 final class VipRoles {
 
@@ -60,7 +60,7 @@ final class VipRoles {
         return words.group(1).equals("GROUP") ? Optional.empty() : reported(words.group(2), reported.get(), now);
     }
 
-    private Optional<Change> reported(String instance, Told reported, long now) {
+    Optional<Change> reported(String instance, Told reported, long now) {
         VipRole before = roles.get(instance);
         if (before == null) {
             if (roles.size() == INSTANCES) {

@@ -9,6 +9,7 @@ import io.weir.model.Desired;
 import io.weir.model.IpAddress;
 import io.weir.policy.VipRole;
 import io.weir.setup.Network.Held;
+import io.weir.vip.KeepalivedFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,6 +25,7 @@ class VipChecksTest {
 
     private static final String FILE = """
             global_defs { vrrp_notify_fifo "/run/weir/vrrp" }
+            global_defs { vrrp_garp_master_refresh 2 }
             static_ipaddress {
                 192.0.2.80
             }
@@ -54,6 +56,39 @@ class VipChecksTest {
     void file_role_and_addresses_must_agree(String line, String role, String held, String expected) throws IOException {
         Files.writeString(Files.createDirectory(directory.resolve("more")).resolve("web.vips"), "192.0.2.80");
         assertThat(findings(FILE.replace("LINE", line), role, held)).matches(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            # global_defs              | the instance                | its second address  | is found
+            ''                         | ''                          | ''                  | true
+            vrrp_garp_master_refresh 2 | ''                          | ''                  | false
+            vrrp_garp_master_refresh 2 | garp_master_refresh 0       | ''                  | true
+            vrrp_garp_master_refresh 0 | garp_master_refresh 60      | ''                  | false
+            ''                         | ! garp_master_refresh 2     | ''                  | true
+            ''                         | garp_master_refresh_repeat 2| ''                  | true
+            ''                         | @lb-1 garp_master_refresh 2 | ''                  | false
+            ''                         | use_vmac                    | 192.0.2.81 dev eth0 | false
+            ''                         | use_vmac                    | 10.0.0.254 dev eth1 | true
+            ''                         | use_vmac                    | 2001:db8::80        | true
+            ''                         | use_vmac;vmac_xmit_base     | ''                  | true
+            """)
+    void announcements_that_are_not_repeated_are_found(String global, String instance, String second, boolean isFound)
+            throws IOException {
+        String file = "global_defs {;%s;};vrrp_instance clients {;interface eth0;%s;virtual_ipaddress {;192.0.2.80;};"
+                + "virtual_ipaddress_excluded {;%s;};}";
+        String found = findings(file.formatted(global, instance, second).replace(';', '\n'), "BACKUP", "192.0.2.1");
+        assertThat(found.contains("WARNING keepalived does not repeat the announcements of clients"))
+                .isEqualTo(isFound);
+    }
+
+    @Test
+    void the_examples_repeat_their_announcements() {
+        for (String host : List.of("lb-1", "lb-2")) {
+            KeepalivedFile file = new KeepalivedFile(Path.of("cluster-config/keepalived-" + host + ".conf"));
+            assertThat(file.devices()).hasSize(4).containsEntry(IpAddress.parse("2001:db8:1::fe"), "eth1");
+            assertThat(file.withoutRefresh()).isEmpty();
+        }
     }
 
     @Test

@@ -30,6 +30,7 @@ class VipWatchTest {
     private Path directory;
 
     private Path fifo;
+    private volatile Optional<Map<String, VipRole.Told>> inferred = Optional.empty();
     private final List<String> told = new CopyOnWriteArrayList<>();
 
     @BeforeEach
@@ -118,7 +119,7 @@ class VipWatchTest {
     void what_keepalived_says_while_the_node_stops_is_not_lost() throws Exception {
         CountDownLatch first = new CountDownLatch(1);
         CompletableFuture<Void> closing = new CompletableFuture<>();
-        VipWatch stopping = new VipWatch(directory.resolve("record"), (instance, role, why) -> {
+        VipWatch stopping = new VipWatch(directory.resolve("record"), _ -> inferred, (instance, role, why) -> {
             first.countDown();
             closing.join();
         });
@@ -150,9 +151,37 @@ class VipWatchTest {
         }
     }
 
+    @Test
+    void roles_are_inferred_and_not_stored_until_keepalived_reports_them() throws Exception {
+        inferred = Optional.of(Map.of("clients", VipRole.Told.MASTER));
+        try (VipWatch watch = watch();
+                FileChannel keepalived = keepalived()) {
+            awaitRoles(watch, "{clients=master}");
+            assertThat(watch.trouble()).get().asString().contains("reports nothing at " + fifo);
+            assertThat(VipWatch.lastKnown(directory.resolve("record"))).isEmpty();
+
+            say(keepalived, "INSTANCE \"clients\" MASTER 100");
+            Await.until(
+                    "the report is stored",
+                    () -> text(VipWatch.lastKnown(directory.resolve("record"))).equals("{clients=master}"));
+            assertThat(watch.trouble()).isEmpty();
+        }
+    }
+
+    @Test
+    void stored_roles_do_not_count_while_the_FIFO_cannot_be_read() throws Exception {
+        new RoleRecord(directory.resolve("record")).write(Map.of("clients", new VipRole.Master(0)));
+        Files.createDirectories(fifo);
+        try (VipWatch watch = watch()) {
+            awaitRoles(watch, "{clients=stopped}");
+            assertThat(watch.trouble()).get().asString().contains("it is no FIFO");
+        }
+    }
+
     private VipWatch watch() {
         VipWatch watch = new VipWatch(
                 directory.resolve("record"),
+                _ -> inferred,
                 (instance, role, why) -> told.add(instance + " " + role.word() + " " + why));
         watch.listen(Optional.of(fifo));
         return watch;
