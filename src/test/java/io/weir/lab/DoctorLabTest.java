@@ -106,6 +106,7 @@ class DoctorLabTest {
         Path file = lab.write("keepalived.conf", """
                 global_defs {
                     vrrp_notify_fifo %s
+                    vrrp_garp_master_refresh 2
                 }
                 vrrp_instance clients {
                     state BACKUP
