@@ -28,7 +28,7 @@ final class Sysctls {
     /** All settings that Weir changes. */
     private static final Pattern KNOWN =
             Pattern.compile("ipv[46]/conf/" + HostRecord.INTERFACE + "/forwarding|ipv4/conf/" + HostRecord.INTERFACE
-                    + "/route_localnet|ipv4/conf/" + LOOPBACK + "/accept_local");
+                    + "/(route_localnet|arp_announce)|ipv4/conf/" + LOOPBACK + "/accept_local");
 
     private final HostRecord record;
 
@@ -84,9 +84,14 @@ final class Sysctls {
                 .toList();
     }
 
-    /** Allows packets from this interface to loopback addresses. */
+    /**
+     * Allows packets from this interface to loopback addresses. An ARP request for a reply would name the reply's source, and
+     * neighbours ignore one from 127.0.0.1. With {@code arp_announce} it names the interface's address.
+     */
     List<String> routeLocalnet(String interfaceName) {
-        return set(List.of("ipv4/conf/" + interfaceName + LOCALNET));
+        String localnet = "ipv4/conf/" + interfaceName + LOCALNET;
+        String announce = "ipv4/conf/" + interfaceName + "/arp_announce";
+        return set(read(announce).equals("2") ? List.of(localnet) : List.of(localnet, announce));
     }
 
     /**
