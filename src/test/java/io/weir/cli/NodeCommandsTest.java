@@ -19,6 +19,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -548,6 +549,20 @@ class NodeCommandsTest {
         assertThat(err.toString())
                 .isEqualTo(
                         "weir: this node does not run new.edn: it has read the file again that it was started with\n");
+    }
+
+    @Test
+    void reload_asks_by_signal_where_the_node_refuses_the_key_that_its_file_names_now() throws IOException {
+        Path key = Files.writeString(directory.resolve("key"), "the-next-key");
+        String file = Files.createFile(directory.resolve("node.edn")).toString();
+        try (Rig guarded = new Rig(Rig.settings(Optional.of(KEY)))) {
+            String url = guarded.admin.url();
+            services.files.put(file, node(":port " + URI.create(url).getPort() + " :api-key-file \"" + key + "\""));
+            services.environment.put("WEIR_URL", "");
+            assertThat(run("reload", "-c", file)).as(err.toString()).isEqualTo(ExitCode.DONE);
+            assertThat(out.toString()).startsWith("settings.udp-timeout-sec: 60 -> 30");
+            assertThat(run("reload", "-c", file, "--url", url)).isEqualTo(ExitCode.UNSUPPORTED);
+        }
     }
 
     @Test
