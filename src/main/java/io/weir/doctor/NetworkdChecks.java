@@ -33,7 +33,7 @@ record NetworkdChecks(Path root, Function<String, OptionalInt> indices) {
     Optional<Finding> of(IpAddress address, String interfaceName, boolean moves) {
         return networkFile(interfaceName)
                 .filter(file -> !keeps(settings(file), address))
-                .map(file -> Finding.warning("systemd-networkd manages " + interfaceName + " and removes " + address
+                .map(file -> Finding.warning("systemd-networkd manages " + interfaceName + " and may remove " + address
                         + " when it restarts: write "
                         + (moves
                                 ? "KeepConfiguration=static"

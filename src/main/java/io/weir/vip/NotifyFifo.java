@@ -144,6 +144,7 @@ final class NotifyFifo implements AutoCloseable {
         String user = System.getProperty("user.name", "?").replace("?", "USER"); // a user may have no name
         String why = failed instanceof AccessDeniedException
                 ? "this user may not open it, as when keepalived has made it: chown " + user + " " + path
+                        + ", and for its next start name that user after the path in vrrp_notify_fifo"
                 : failed.getMessage();
         trouble = Optional.of("cannot listen to keepalived at " + path + ": " + why);
     }

@@ -42,7 +42,7 @@ class NetworkdChecksTest {
                 .isEqualTo(
                         advice == null
                                 ? null
-                                : "systemd-networkd manages eth0 and removes 192.0.2.80 when it restarts: write "
+                                : "systemd-networkd manages eth0 and may remove 192.0.2.80 when it restarts: write "
                                         + advice
                                         + " under [Network] in /etc/systemd/network/10-eth0.network.d/weir.conf");
         assertThat(networkd.of(vip, "eth1", moves)).isEmpty();

@@ -14,12 +14,12 @@ import org.junit.jupiter.api.Test;
 @LabTest
 class ServiceUserTest {
 
-    private static final String USER = "64321";
+    static final String USER = "64321";
 
     /** Those of the unit in the manual. The last one is for the test: the user can read this build, which may be root's alone. */
     private static final String CAPABILITIES = "-all,+bpf,+net_admin,+perfmon,+dac_read_search";
 
-    private static final List<String> AS_USER = List.of(
+    static final List<String> AS_USER = List.of(
             "setpriv",
             "--reuid=" + USER,
             "--regid=" + USER,
@@ -59,7 +59,7 @@ class ServiceUserTest {
     }
 
     /** A command that sees a directory as /run/weir, of which this host has only one. */
-    private static List<String> with(Path run, List<String> command) {
+    static List<String> with(Path run, List<String> command) {
         List<String> words = new ArrayList<>(List.of(
                 "unshare",
                 "--mount",

@@ -1,0 +1,178 @@
+package io.weir.lab;
+
+import static io.weir.lab.ServiceUserTest.AS_USER;
+import static io.weir.lab.ServiceUserTest.USER;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.lab.Site.Frames;
+import io.weir.testing.LabTest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+
+/** The service's user beside a keepalived that has started first and uses a virtual MAC address, on a host that does not route. */
+@LabTest
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class KeepalivedLabTest {
+
+    private static final String VIP = "192.0.2.90";
+
+    private static Site site;
+    private static Host lb;
+    private static Weir weir;
+    private static Program node;
+    private static Program keepalived;
+    private static Path run;
+
+    @BeforeAll
+    static void start() {
+        site = Site.twoArm(1, Frames.OFFLOADED);
+        lb = site.balancer();
+        weir = new Weir(lb, "weir");
+        run = site.lab().file("run");
+        lb.run("sysctl -qw net.ipv4.ip_forward=0; install -d -o " + USER + " " + run + " " + weir.pins());
+        site.lab().closes(Backend.start(lb, "local", 8088));
+        startKeepalived();
+        weir.write("""
+                {:proxies [{:name "web" :listen {:interfaces ["front"] :address "%s" :port 80}
+                            :default-target {:ip "10.80.1.2" :port 8080}}
+                           {:name "local" :listen {:interfaces ["front"] :address "%<s" :port 88}
+                            :default-target {:ip "127.0.0.1" :port 8088}}]
+                 :settings {:pin-path "%s" :max-connections 1000 :vrrp-notify-fifo "%s"
+                            :admin-api {:enabled true} :metrics {:enabled true}}}
+                """.formatted(VIP, weir.pins(), run.resolve("vrrp")));
+        node = weir.start(ServiceUserTest.with(run, AS_USER), "run", "-c", config());
+        node.await(line -> line.contains(" ready: "));
+    }
+
+    @AfterAll
+    static void stop() {
+        if (site != null) {
+            site.close();
+        }
+    }
+
+    @Test
+    @Order(1)
+    void the_kernel_forwards_and_delivers_what_arrives_by_the_macvlan() throws IOException {
+        assertServes();
+        assertThat(get("8081/api/v1/status")).contains("\"obstacles\":[]");
+    }
+
+    @Test
+    @Order(2)
+    void the_role_is_inferred_until_the_FIFO_can_be_read() {
+        node.await(line -> line.contains("outage role_unknown: ") && line.contains("chown"));
+        assertThat(get("8081/api/v1/status")).contains("{\"instance\":\"clients\",\"role\":\"master\",");
+        lb.run("chown " + USER + " " + run.resolve("vrrp"));
+        node.await(line -> line.contains("outage role_unknown is over"));
+    }
+
+    @Test
+    @Order(3)
+    void the_macvlan_of_the_next_keepalived_forwards_too() throws IOException {
+        keepalived.stop();
+        Await.until("the macvlan is gone", () -> !lb.run("ip -br link").contains("vrrp.90"));
+        lb.run("mkfifo -m 666 " + run.resolve("vrrp") + " || true"); // the node may have made it
+        startKeepalived();
+        Await.until(
+                "it is prepared",
+                () -> lb.run("cat /proc/sys/net/ipv4/conf/vrrp.90/route_localnet")
+                        .startsWith("1"));
+        assertServes();
+    }
+
+    @Test
+    @Order(4)
+    void a_lost_VIP_forwarding_that_is_off_and_a_failed_reload_are_named_everywhere() throws IOException {
+        Await.until(
+                "it has seen the VIP as the master",
+                () -> get("8081/api/v1/status")
+                        .matches("(?s).*\"role\":\"master\",\"since-ms\":([2-9][0-9]{3}|[0-9]{5,}).*"));
+        lb.run("ip address del " + VIP + "/32 dev vrrp.90; sysctl -qw net.ipv4.conf.back1.forwarding=0");
+        String good = Files.readString(Path.of(config()));
+        weir.write(good.replace(":max-connections", ":max-conections"));
+        assertThat(command("reload").status()).isEqualTo(2);
+        node.await(line -> line.contains("outage vip_missing: the VIP " + VIP + " was removed from vrrp.90"));
+
+        weir.write(good);
+        assertThat(String.join("\n", command("status").output()))
+                .containsPattern("outage for .*: the VIP " + VIP)
+                .containsPattern("outage for .*: .*net/ipv4/conf/back1/forwarding=1")
+                .containsPattern("outage for .*: the last reload failed.*max-conections")
+                .doesNotContain("warning: somebody");
+        assertThat(get("8081/ready")).contains("not-ready", VIP);
+        assertThat(get("9090/metrics"))
+                .contains(
+                        "lb_outages{kind=\"vip_missing\"} 1",
+                        "lb_outages{kind=\"forwarding_off\"} 1",
+                        "lb_outages{kind=\"reload_failed\"} 1",
+                        "lb_config_last_reload_successful 0");
+
+        lb.run("ip address add " + VIP + "/32 dev vrrp.90; sysctl -qw net.ipv4.conf.back1.forwarding=1");
+        get("8081/api/v1/reload -X POST");
+        List.of("vip_missing", "forwarding_off", "reload_failed")
+                .forEach(kind -> node.await(line -> line.matches(".*outage " + kind + " .*is over .*")));
+        assertThat(get("8081/ready")).contains("\"ready\":true");
+    }
+
+    /** The datagram is larger than the route allows, so the data path leaves it to the kernel. */
+    private static void assertServes() throws IOException {
+        lb.run("ip route replace 10.80.1.2/32 dev back1 mtu 1300");
+        site.client().run("sysctl -qw net.ipv4.ip_no_pmtu_disc=1");
+        try (Conversation large = Conversation.udp(site.client(), VIP, 80);
+                Conversation local = Conversation.tcp(site.client(), VIP, 88)) {
+            assertThat(large.ask("x".repeat(1350))).isEqualTo("web1");
+            assertThat(local.ask()).isEqualTo("local");
+        }
+    }
+
+    /** With {@code no_track}, keepalived does not notice that its address is removed. */
+    private static void startKeepalived() {
+        Lab lab = site.lab();
+        Path file = lab.write("keepalived.conf", """
+                global_defs {
+                    vrrp_version 3
+                    vrrp_notify_fifo %s
+                }
+                vrrp_instance clients {
+                    interface front
+                    use_vmac
+                    virtual_router_id 90
+                    advert_int 0.05
+                    virtual_ipaddress {
+                        %s/32 no_track
+                    }
+                }
+                """.formatted(run.resolve("vrrp"), VIP));
+        keepalived = lb.start(
+                "keepalived",
+                "--dont-fork",
+                "--no-syslog",
+                "--vrrp",
+                "--use-file=" + file,
+                "--pid=" + lab.file("keepalived.pid"),
+                "--vrrp_pid=" + lab.file("vrrp.pid"));
+        Await.until("keepalived is the master", () -> lb.run("ip -br address").contains(VIP));
+    }
+
+    private static String config() {
+        return site.lab().file("weir.edn").toString();
+    }
+
+    private static Program.End command(String verb) {
+        return weir.start(ServiceUserTest.with(run, List.of()), verb, "-c", config())
+                .end();
+    }
+
+    private static String get(String portAndPath) {
+        return lb.run("curl -sS --noproxy '*' http://127.0.0.1:" + portAndPath);
+    }
+}
