@@ -134,6 +134,11 @@ final class Reconciliation {
             fold(facts, now);
             tellNetworkChanged(now);
             letters = isReady() ? mailbox.takeLetters(BATCH) : List.of();
+            List<Fact> late = letters.isEmpty() ? List.of() : mailbox.takeFacts();
+            if (!late.isEmpty()) { // a command relies on the facts that its caller has told before it
+                tellPeers();
+                fold(late, now);
+            }
             turn(letters, count(now) || !facts.isEmpty(), now);
         } catch (RuntimeException broken) {
             LOG.error("the engine goes on after an error of its own", broken);

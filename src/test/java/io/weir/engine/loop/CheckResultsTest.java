@@ -8,6 +8,8 @@ import io.weir.engine.Snapshot;
 import io.weir.engine.Tally;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Event.HealthChanged.Checked;
+import io.weir.engine.image.Dataplane;
+import io.weir.engine.image.Tallies;
 import io.weir.model.CircuitBreaker;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
@@ -230,6 +232,28 @@ class CheckResultsTest {
         assertThat(weights()).containsExactly(0, 0, 100);
         assertThat(rig.decisions).isEmpty();
         assertThat(rig.forced).isEmpty();
+    }
+
+    @Test
+    void a_restored_state_comes_before_the_first_configuration_also_when_both_arrive_during_a_turn() {
+        Engine[] engine = new Engine[1];
+        Dataplane interrupted = (Dataplane) java.lang.reflect.Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {Dataplane.class}, (_, method, arguments) -> {
+                    if (method.getName().equals("networkChanged")) {
+                        Conditions stored = Conditions.NONE.withForced(Map.of(target(1), false));
+                        engine[0].tell(new Event.Restored(stored, Map.of(), Map.of(), Map.of(), Set.of()));
+                        engine[0].submit(new Event.Apply(
+                                new Desired(List.of(ProxyText.proxy("web: eth0 80" + TWO)), Settings.DEFAULT)));
+                    }
+                    return method.invoke(rig.dataplane, arguments);
+                });
+        engine[0] = new Engine(interrupted, _ -> 0, Tallies.NONE, () -> rig.now, Outbox.NONE);
+        rig.engine = engine[0];
+        rig.links("eth0=2");
+
+        rig.tell(new Event.NetworkChanged());
+
+        assertThat(weights()).containsExactly(0, 100);
     }
 
     private void healthy(String proxy) {
