@@ -21,7 +21,7 @@ final class ManyTargets implements Part {
     private static final String SCRAPE = "curl -sf http://127.0.0.1:9090/metrics";
 
     /** What a node with a fixed heap of 128 MB takes for {@link #FEW} targets, measured in the same way. */
-    private static final int FEW_MEGABYTES = 160;
+    private static final int FEW_MEGABYTES = 144;
 
     @Override
     public String name() {

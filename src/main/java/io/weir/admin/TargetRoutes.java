@@ -1,6 +1,5 @@
 package io.weir.admin;
 
-import io.weir.model.MappedList;
 import io.weir.admin.TargetViews.CircuitView;
 import io.weir.admin.TargetViews.DrainView;
 import io.weir.admin.TargetViews.HealthView;
@@ -10,6 +9,7 @@ import io.weir.api.DrainReport;
 import io.weir.api.TargetHealth;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.Endpoint;
+import io.weir.model.MappedList;
 import io.weir.model.ProxyTarget;
 import java.time.Duration;
 import java.util.ArrayList;

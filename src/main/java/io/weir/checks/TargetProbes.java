@@ -121,7 +121,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         return hasFirstResults ? Optional.empty() : Optional.of("the first health checks have no results yet");
     }
 
-    /** Waits until {@link #firstChecks} is empty, for a minute at most: systemd gives a start 90 s. */
+    /** Waits until {@link #firstChecks} is empty, for a minute at most, so that silent targets never make a start fail. */
     public void awaitFirstChecks() {
         try {
             long deadline = engine.now() + Duration.ofMinutes(1).toMillis();

@@ -75,7 +75,8 @@ final class Table {
     List<String> lines() {
         int columns = rows.getFirst().size();
         int[] widths = IntStream.range(0, columns).map(this::width).toArray();
-        List<Boolean> numeric = IntStream.range(0, columns).mapToObj(this::isNumeric).toList();
+        List<Boolean> numeric =
+                IntStream.range(0, columns).mapToObj(this::isNumeric).toList();
         List<String> lines = new ArrayList<>();
         for (List<String> row : rows) {
             StringBuilder line = new StringBuilder();
@@ -99,7 +100,8 @@ final class Table {
                 .map(row -> row.get(column))
                 .filter(cell -> !cell.isEmpty() && !cell.equals("-"))
                 .toList();
-        return !cells.isEmpty() && cells.stream().allMatch(cell -> NUMBER.matcher(cell).matches());
+        return !cells.isEmpty()
+                && cells.stream().allMatch(cell -> NUMBER.matcher(cell).matches());
     }
 
     private static void pad(StringBuilder line, String text, int width, boolean right) {

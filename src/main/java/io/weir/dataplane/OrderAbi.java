@@ -1,6 +1,5 @@
 package io.weir.dataplane;
 
-
 /** The structs of {@code bpf/abi.h} for orders of the node, and for flows that peers carry. */
 public final class OrderAbi {
 

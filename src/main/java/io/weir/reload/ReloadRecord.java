@@ -98,7 +98,7 @@ public final class ReloadRecord {
 
     /** Records the configuration that applies from now on, for processes that cannot ask the node. */
     public void recordConfiguration(Desired desired) {
-        write(configuration(file), List.of(ConfigText.of(desired)));
+        write(configuration(file), List.of(ConfigText.compact(desired)));
     }
 
     /** The file with the configuration that the node was started with, or loaded last. */
