@@ -80,8 +80,12 @@ final class Daemon implements CommandServices.RunningNode {
         Thread.ofVirtual().name("weir-obstacles").start(this::lookAtHost);
         watch.ifPresent(ConfigWatch::start);
         source.filter(_ -> request.watch()).ifPresent(this::reloadIfChanged);
+    }
+
+    @Override
+    public void awaitReady() {
         loadBalancer.awaitFirstChecks();
-        this.systemd = SystemdNotifier.ofThisProcess(() -> NodeSummary.of(loadBalancer.status()), loadBalancer::works);
+        systemd = SystemdNotifier.ofThisProcess(() -> NodeSummary.of(loadBalancer.status()), loadBalancer::works);
     }
 
     private void reloadEnded() {

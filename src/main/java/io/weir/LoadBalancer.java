@@ -161,7 +161,7 @@ public final class LoadBalancer implements Operations {
     /**
      * Starts a load balancer on this host. If a data path already forwards here, it continues, and only the differences
      * are changed. Drains and forced health of the earlier process hold again. With health checks, the call returns when each
-     * target has a result. If the start fails, this host is left as it was before.
+     * target has a result, or after a minute. If the start fails, this host is left as it was before.
      *
      * @throws ConfigException if the configuration is not safe, or the data path has no room for it
      * @throws IllegalStateException if another load balancer uses the same pin path, in this or another process
@@ -408,10 +408,10 @@ public final class LoadBalancer implements Operations {
     }
 
     private void requireListening() {
+        // Interfaces that the operator has detached are no failure.
         Map<String, Boolean> overrides = engine.state().overrides();
         List<HookStatus> hooks = listeningHooks(status())
-                .filter(hook ->
-                        overrides.getOrDefault(hook.interfaceName(), true)) // the operator has detached the others
+                .filter(hook -> overrides.getOrDefault(hook.interfaceName(), true))
                 .toList();
         if (!hooks.isEmpty() && hooks.stream().allMatch(hook -> hook.attached().isEmpty())) {
             HookStatus first = hooks.getFirst();

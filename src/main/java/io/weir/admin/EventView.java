@@ -4,6 +4,7 @@ import io.weir.engine.Notice;
 import io.weir.engine.RouteChange;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
+import io.weir.model.NodeId;
 import io.weir.model.Plural;
 import io.weir.model.ProxyTarget;
 import io.weir.model.Target;
@@ -12,6 +13,7 @@ import io.weir.stats.FlowEvent;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -64,7 +66,7 @@ record EventView(
         this(kind, type, time, proxy, targetId, state, detail, Optional.empty(), Optional.empty());
     }
 
-    static EventView of(Notice notice) {
+    static EventView of(Notice notice, Function<NodeId, String> names) {
         return switch (notice) {
             case Notice.HealthNotice(var target, var status, var error) ->
                 of("health", "target-" + Refusals.kebab(status), target, Refusals.kebab(status), error);
@@ -92,7 +94,7 @@ record EventView(
                         Optional.empty(),
                         role.word(),
                         "VRRP instance " + instance + (why.isEmpty() ? "" : ", " + why));
-            case Notice.MemberNotice(var node, var change, var detail, var name) ->
+            case Notice.MemberNotice(var node, var change, var detail) ->
                 new EventView(
                         "cluster",
                         "node-" + Refusals.kebab(change),
@@ -102,7 +104,7 @@ record EventView(
                         state(change),
                         detail.isEmpty() ? node.name() : node + ", " + detail,
                         Optional.empty(),
-                        Optional.of(name));
+                        Optional.of(names.apply(node)));
         };
     }
 

@@ -47,11 +47,13 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     private final Thread follower =
             Thread.ofPlatform().name("weir-probing").daemon().unstarted(this::followConfiguration);
 
+    private volatile CheckResults updatedFor;
     private volatile boolean hasFirstResults;
 
     /** @param dnsCache the cache file for the last addresses of names, if there is one */
     public TargetProbes(Engine engine, NameResolver resolver, Optional<Path> dnsCache) {
         this.engine = engine;
+        this.updatedFor = engine.state().checks();
         this.checks = new TargetChecks(engine);
         this.names = new NameLookups(engine, resolver, dnsCache);
     }
@@ -96,6 +98,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
 
     /** Reads the latest snapshot under the lock, so that a slow caller cannot bring an old configuration back. */
     private synchronized void update() {
+        CheckResults results = engine.state().checks();
         Snapshot snapshot = engine.snapshot();
         if (snapshot.settings().isEmpty()) {
             return; // no configuration is applied yet
@@ -103,6 +106,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         try {
             names.update(snapshot.proxies());
             checks.update(snapshot, snapshot.settings().get().control().health(), names.remembered(snapshot.proxies()));
+            updatedFor = results;
         } catch (RuntimeException broken) {
             LOG.error("checks and names stay as they were", broken);
         }
@@ -154,6 +158,9 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
 
     @Override
     public Map<ProxyTarget, HealthProber.Standing> standings() {
+        if (engine.state().checks() != updatedFor) {
+            update(); // a target that was added a moment ago must not look like one without checks
+        }
         return checks.standings();
     }
 

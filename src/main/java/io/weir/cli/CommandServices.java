@@ -112,6 +112,9 @@ public interface CommandServices {
     /** A running node. */
     interface RunningNode extends AutoCloseable {
 
+        /** Waits for the first health checks, and tells systemd that the node is ready. The node may be stopped meanwhile. */
+        void awaitReady();
+
         /** The interfaces and how the data path is attached to each, one line each. */
         List<String> attachments();
 

@@ -67,8 +67,8 @@ record NodeStatus(String url, JsonNode general, JsonNode targets, JsonNode circu
 
     private void printOutages(PrintWriter out) {
         JsonNode outages = general.path("outages");
-        outages.forEach(outage -> out.println("outage for " + since(outage.path("since-ms")) + ": "
-                + outage.path("message").asText()));
+        outages.forEach(outage -> out.println("outage for " + since(outage.path("since-ms")) + " ("
+                + outage.path("kind").asText() + "): " + outage.path("message").asText()));
         List<String> said = outages.findValuesAsText("message");
         general.path("obstacles")
                 .valueStream()

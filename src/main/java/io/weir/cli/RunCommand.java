@@ -8,6 +8,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
@@ -47,12 +48,18 @@ final class RunCommand implements Callable<Integer> {
         Logger log = LoggerFactory.getLogger(RunCommand.class);
         CompletableFuture<CommandServices.RunningNode> started = new CompletableFuture<>();
         Signals.onHangup(() -> started.thenAccept(CommandServices.RunningNode::onHangup));
+        AtomicBoolean stopping = new AtomicBoolean();
         CountDownLatch stopped = new CountDownLatch(1);
         Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> {
+            stopping.set(true);
             stop(started, log, stopped(desired.settings()));
             stopped.countDown();
         }));
         CommandServices.RunningNode node = start(services, request, started);
+        node.awaitReady();
+        if (stopping.get()) {
+            return ExitCode.DONE; // the hook ends the process
+        }
         node.attachments().forEach(log::info);
         int proxies = desired.proxies().size();
         log.info(

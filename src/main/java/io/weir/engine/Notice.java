@@ -40,14 +40,8 @@ public sealed interface Notice {
      * A change of another node of the cluster.
      *
      * @param detail for people; may be empty
-     * @param name what people call the node
      */
-    record MemberNotice(NodeId node, MemberChange change, String detail, String name) implements Notice {
-        /** Of a node that goes by its id. */
-        public MemberNotice(NodeId node, MemberChange change, String detail) {
-            this(node, change, detail, node.name());
-        }
-    }
+    record MemberNotice(NodeId node, MemberChange change, String detail) implements Notice {}
 
     enum MemberChange {
         /** The node joined. */

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Keeps the heap small by starting garbage collections. The serial collector collects old objects only when the heap is
- * full, so a heap with 20 MB in use would grow to 128 MB and stay there. A collection takes less than a tenth of a
+ * full, so a heap with 20 MB in use would grow to its limit and stay there. A collection takes less than a tenth of a
  * second, and packets do not wait for it.
  */
 public final class HeapWatch implements AutoCloseable {

@@ -20,8 +20,7 @@ public final class MembershipNotifier implements AutoCloseable {
 
     public MembershipNotifier(Membership membership, Consumer<MemberNotice> listener) {
         this.events = membership.subscribe(WAITING);
-        this.listener = notice -> listener.accept(
-                new MemberNotice(notice.node(), notice.change(), notice.detail(), membership.nameOf(notice.node())));
+        this.listener = listener;
         this.thread = Thread.ofVirtual().name("weir-members").start(this::run);
     }
 

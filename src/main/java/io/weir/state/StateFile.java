@@ -157,6 +157,11 @@ final class StateFile {
         return failure.or(() -> loss.filter(_ -> Files.exists(aside(), LinkOption.NOFOLLOW_LINKS)));
     }
 
+    /** Why the file does not hold the state. */
+    Optional<String> failure() {
+        return failure;
+    }
+
     /** Why nothing was read from a file that exists. */
     Optional<String> loss() {
         return loss;

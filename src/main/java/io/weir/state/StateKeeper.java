@@ -202,7 +202,7 @@ public final class StateKeeper implements AutoCloseable {
 
     /** Why a restart would forget something, or why this one has. */
     public Optional<String> trouble() {
-        return decisions.trouble().or(observations::trouble);
+        return decisions.trouble().or(observations::failure);
     }
 
     /** Stores the last state. After a failed start it leaves the files as they were. */

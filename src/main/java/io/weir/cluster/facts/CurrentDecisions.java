@@ -32,7 +32,7 @@ final class CurrentDecisions {
         });
         conditions.circuits().forEach((target, circuit) -> {
             if (circuit instanceof Circuit.Open open && open.held()) { // failed checks may have opened the others
-                decisions.add(new Decision.Opened(target, open.held(), open.why()));
+                decisions.add(new Decision.Opened(target, true, open.why()));
             }
         });
         conditions.drains().forEach((target, drain) -> {

@@ -172,7 +172,7 @@ public sealed interface Event {
     }
 
     /** What was decided elsewhere or earlier. The peers are not told of the changes that it makes. */
-    sealed interface Hearsay extends Fact {}
+    sealed interface ExternalFact extends Fact {}
 
     /**
      * What an earlier process knew. Comes before the first configuration.
@@ -189,7 +189,7 @@ public sealed interface Event {
             Map<ProxyTarget, SharedFact.Circuit> circuits,
             Map<ProxyTarget, SharedFact.Drain> drains,
             Set<NodeId> draining)
-            implements Hearsay {}
+            implements ExternalFact {}
 
     /** All interfaces of the host, by name. */
     record LinksChanged(Map<String, Link> links) implements Fact {
@@ -278,7 +278,7 @@ public sealed interface Event {
             Optional<Set<NodeId>> draining,
             Set<Kind> unshared,
             Function<NodeId, String> names)
-            implements Hearsay {
+            implements ExternalFact {
 
         /** Without forced health, and with all kinds still shared. */
         public PeerNews(

@@ -164,14 +164,14 @@ final class Reconciliation {
     private void fold(List<Fact> facts, long now) {
         mail.begin(state.conditions());
         for (Fact fact : facts) {
-            if (fact instanceof Event.Hearsay) {
+            if (fact instanceof Event.ExternalFact) {
                 state = Fold.fold(
                         state, fact instanceof Event.PeerNews news ? news.counting(connections(news)) : fact, now);
             }
         }
         mail.begin(state.conditions());
         for (Fact fact : facts) {
-            if (!(fact instanceof Event.Hearsay)) {
+            if (!(fact instanceof Event.ExternalFact)) {
                 state = Fold.fold(state, fact, now);
                 mail.folded(fact);
                 networkChanged |= fact instanceof Event.NetworkChanged;
