@@ -60,10 +60,16 @@ final class InheritedWeights {
                                             new CheckResult.Passed(Duration.ZERO, "not checked"))));
             results.forEach((target, result) -> {
                 switch (result.join()) {
-                    case CheckResult.Failed failed ->
+                    case CheckResult.Failed failed -> {
+                        LOG.warn(
+                                "target {} fails its check, and gets connections when it recovers. If the earlier version had drained it, run 'weir drain {}' again",
+                                target,
+                                target.endpoint());
                         state.health()
                                 .put(target, new HealthStatus(HealthTrack.Status.UNHEALTHY, failed.message(), now));
+                    }
                     case CheckResult.Passed _ -> {
+                        state.inherited().add(target);
                         state.drains()
                                 .put(
                                         target,
@@ -72,7 +78,7 @@ final class InheritedWeights {
                                                         control.drains().timeout(), 0),
                                                 now));
                         LOG.warn(
-                                "target {} got no connections from the earlier version, which has not stored why. It stays drained: 'weir undrain {}' gives it its weight back",
+                                "target {} got no connections from the earlier version, which has not stored why. It stays drained on this node: 'weir undrain {}' gives it its weight back",
                                 target,
                                 target.endpoint());
                     }

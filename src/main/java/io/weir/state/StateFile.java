@@ -115,12 +115,16 @@ final class StateFile {
         return path.resolveSibling(path.getFileName() + ".unread");
     }
 
+    private String repeat() {
+        return ": repeat the drains and overrides that " + aside() + " lists, then remove that file";
+    }
+
     /** Keeps the file from being overwritten, and says what the operator must do. */
     private String setAside() {
         try {
             OwnFiles.require(path.resolveSibling("."));
             Files.move(path, aside(), StandardCopyOption.REPLACE_EXISTING);
-            return ": repeat the drains and overrides that " + aside() + " lists, then remove that file";
+            return repeat();
         } catch (IOException stays) {
             return ": repeat the drains and overrides that it lists, and let weir's user write to its directory";
         }
@@ -154,7 +158,9 @@ final class StateFile {
 
     /** Why the file does not hold the state, or why its earlier content was lost, until the operator has seen to that. */
     Optional<String> trouble() {
-        return failure.or(() -> loss.filter(_ -> Files.exists(aside(), LinkOption.NOFOLLOW_LINKS)));
+        return failure.or(() -> Files.exists(aside(), LinkOption.NOFOLLOW_LINKS)
+                ? loss.or(() -> Optional.of("an earlier start could not read " + path + repeat()))
+                : Optional.empty());
     }
 
     /** Why the file does not hold the state. */

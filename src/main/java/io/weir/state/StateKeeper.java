@@ -2,7 +2,6 @@ package io.weir.state;
 
 import io.weir.cluster.SharedFacts;
 import io.weir.engine.Snapshot;
-import io.weir.engine.facts.Event;
 import io.weir.engine.facts.State;
 import io.weir.engine.image.Image;
 import io.weir.engine.loop.Engine;
@@ -11,14 +10,17 @@ import io.weir.host.PinLock;
 import io.weir.host.StateDirectory;
 import io.weir.model.Desired;
 import io.weir.model.IpAddress;
+import io.weir.model.ProxyTarget;
 import io.weir.policy.HealthTrack;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -49,6 +51,7 @@ public final class StateKeeper implements AutoCloseable {
     private final StateFile observations;
     private final boolean wasKept;
     private final CountDownLatch closed = new CountDownLatch(1);
+    private final Set<ProxyTarget> inheritedDrains = new HashSet<>();
     private volatile boolean isStarted;
 
     /**
@@ -139,9 +142,9 @@ public final class StateKeeper implements AutoCloseable {
         if (cluster.isEmpty()) {
             state.draining().clear();
         }
-        Event.Restored restored = state.event();
-        engine.tell(restored);
-        cluster.ifPresent(peers -> peers.restore(state.facts(), restored.conditions(), state.draining()));
+        inheritedDrains.addAll(state.inherited());
+        engine.tell(state.event());
+        cluster.ifPresent(peers -> peers.restore(state.facts(), state.shareable(), state.draining()));
         if (!wasKept) {
             observations.write(
                     state); // if this process dies early, the next one must not take its weights for inherited ones
@@ -174,14 +177,18 @@ public final class StateKeeper implements AutoCloseable {
             return;
         }
         State state = engine.state();
-        observations.write(StoredState.observations(state));
+
         StoredState decided =
                 StoredState.decisions(state, cluster.map(SharedFacts::lasting).orElse(Map.of()));
+        inheritedDrains.retainAll(decided.drains().keySet());
+        decided.inherited().addAll(inheritedDrains);
         if (decided.equals(StoredState.empty()) && !decisions.exists()) {
             decisions.needless(); // a node that has nothing to keep needs no directory that it can write to
         } else {
             decisions.write(decided);
         }
+        // This comes last, because until now this file may have held the only copy of inherited drains.
+        observations.write(StoredState.observations(state));
     }
 
     /** Returns when the present state is stored, or cannot be; {@link #trouble} says so then. */

@@ -32,6 +32,7 @@ import java.util.StringJoiner;
  * circuit TARGET TIME usual open text… | held text… | half-open share
  * interface name attached|detached
  * peer id
+ * inherited TARGET
  * shared-drain TARGET STAMP timeout [STAMP]
  * shared-forced TARGET STAMP up|down|auto
  * shared-circuit TARGET STAMP epoch closed|open|held text…
@@ -52,6 +53,7 @@ record StateLines(long offset, long started) {
         state.interfaces()
                 .forEach((name, attached) -> lines.add(line("interface", name, attached ? "attached" : "detached")));
         state.draining().forEach(peer -> lines.add(line("peer", peer)));
+        state.inherited().forEach(target -> lines.add(line("inherited", target)));
         state.facts().forEach((key, fact) -> lines.add(fact(key.target(), fact)));
         state.health()
                 .forEach((target, health) -> lines.add(line(
@@ -141,6 +143,7 @@ record StateLines(long offset, long started) {
                 into.interfaces()
                         .put(words.next(), words.oneOf("attached", "detached").equals("attached"));
             case "peer" -> into.draining().add(new NodeId(words.next()));
+            case "inherited" -> into.inherited().add(words.target());
             case "shared-drain" -> add(into, words.target(), sharedDrain(words));
             case "shared-forced" -> add(into, words.target(), sharedForced(words));
             case "shared-circuit" -> add(into, words.target(), sharedCircuit(words));

@@ -26,6 +26,7 @@ import java.util.stream.Collectors;
  * @param interfaces those that the operator has attached (true) or detached (false)
  * @param facts the cluster's, with the times by which peers decide what is newer
  * @param draining the peers whose connections drains wait for
+ * @param inherited the targets whose drains {@link InheritedWeights} has guessed; peers are never told of them
  */
 record StoredState(
         Map<ProxyTarget, Drain> drains,
@@ -34,6 +35,7 @@ record StoredState(
         Map<String, Boolean> interfaces,
         Map<FactKey, SharedFact> facts,
         Set<NodeId> draining,
+        Set<ProxyTarget> inherited,
         Map<ProxyTarget, HealthStatus> health,
         Map<ProxyTarget, Long> backSince) {
 
@@ -45,6 +47,7 @@ record StoredState(
                 new TreeMap<>(),
                 new TreeMap<>(),
                 new TreeMap<>(),
+                new TreeSet<>(),
                 new TreeSet<>(),
                 new HashMap<>(),
                 new HashMap<>());
@@ -85,6 +88,7 @@ record StoredState(
         interfaces.putAll(other.interfaces);
         facts.putAll(other.facts);
         draining.addAll(other.draining);
+        inherited.addAll(other.inherited);
         health.putAll(other.health);
         backSince.putAll(other.backSince);
     }
@@ -92,6 +96,15 @@ record StoredState(
     /** Whether a decision is known that may keep the target out. */
     boolean explains(ProxyTarget target) {
         return drains.containsKey(target) || forced.containsKey(target) || circuits.containsKey(target);
+    }
+
+    /** The decisions that peers may be told of. */
+    Conditions shareable() {
+        Map<ProxyTarget, Drain> certain = new HashMap<>(drains);
+        certain.keySet()
+                .removeIf(target ->
+                        inherited.contains(target) && !facts.containsKey(new FactKey(target, SharedFact.Kind.DRAIN)));
+        return event().conditions().withDrains(certain);
     }
 
     Event.Restored event() {

@@ -246,6 +246,7 @@ class TargetProbesTest {
 
     private void start(Desired desired) {
         start(desired, this::answer);
+        probes.awaitFirstChecks();
     }
 
     private void start(Desired desired, NameResolver resolver) {

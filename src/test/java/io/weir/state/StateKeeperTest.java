@@ -65,6 +65,7 @@ class StateKeeperTest {
             circuit web 127.0.0.1:5 50000 12 half-open 0.25
             interface eth1 detached
             peer lb-2
+            inherited web 127.0.0.1:2
             shared-drain web 127.0.0.1:1 1000 0 lb-2 30000
             shared-forced web 127.0.0.1:3 1000 1 lb-1 down
             shared-circuit web 127.0.0.1:4 1000 2 lb-1 3 held opened by the operator
@@ -287,6 +288,8 @@ class StateKeeperTest {
 
         assertThat(node.keeper.trouble().orElseThrow()).contains(why, aside.toString());
         assertThat(aside).hasContent(text);
+        assertThat(new Node(RESTART, ten(Settings.DEFAULT)).keeper.trouble().orElseThrow())
+                .contains(aside.toString());
         Files.delete(aside);
         assertThat(node.keeper.trouble()).isEmpty();
     }
@@ -328,6 +331,12 @@ class StateKeeperTest {
                             "unhealthy: connection refused",
                             "unhealthy: not checked yet",
                             "took over from drained and unhealthy targets");
+            node.keeper.flush();
+            StoredState stored = new StateFile(decisions(), RESTART, new StateLines(0, Long.MAX_VALUE)).read();
+            assertThat(stored.drains()).containsOnlyKeys(target(port));
+            assertThat(stored.shareable().drains())
+                    .as("a guess is not told to peers")
+                    .isEmpty();
         }
     }
 }
