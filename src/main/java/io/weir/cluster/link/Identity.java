@@ -21,13 +21,14 @@ import java.util.regex.Pattern;
  * @param address address where peers reach it
  * @param age time since its start; an age and no timestamp, because the clocks of hosts differ
  * @param holdsSplices whether it reads frames with spliced flows. Sent as the lowest bit of a byte that earlier versions lack
- * @param hostName what people call a node whose id is generated. Follows that byte. A name that is not fit for a log or a terminal
- *     is left out
+ * @param hostName what people call a node whose id is generated. Follows that byte if its second bit is set. A name that is not
+ *     fit for a log or a terminal is left out
  */
 public record Identity(
         NodeId node, UUID boot, PeerAddress address, Duration age, boolean holdsSplices, Optional<String> hostName) {
 
     private static final int SPLICES = 1;
+    private static final int NAMED = 2;
 
     private static final Pattern HOST_NAME = Pattern.compile("[A-Za-z0-9._-]{1,64}");
 
@@ -55,7 +56,7 @@ public record Identity(
             out.writeShort(address.port());
             out.writeLong(age.toMillis());
             if (holdsSplices || hostName.isPresent()) {
-                out.writeByte(holdsSplices ? SPLICES : 0);
+                out.writeByte((holdsSplices ? SPLICES : 0) | (hostName.isPresent() ? NAMED : 0));
             }
             if (hostName.isPresent()) {
                 out.writeUTF(hostName.get());
@@ -73,7 +74,7 @@ public record Identity(
             PeerAddress address = new PeerAddress(in.readUTF(), in.readUnsignedShort());
             Duration age = Duration.ofMillis(Math.max(0, in.readLong()));
             int abilities = in.available() > 0 ? in.readUnsignedByte() : 0;
-            Optional<String> hostName = in.available() > 0 ? Optional.of(in.readUTF()) : Optional.empty();
+            Optional<String> hostName = (abilities & NAMED) != 0 ? Optional.of(in.readUTF()) : Optional.empty();
             return new Identity(node, boot, address, age, (abilities & SPLICES) != 0, hostName);
         } catch (IOException | IllegalArgumentException malformed) {
             throw new RefusedLinkException(LinkRefusal.MALFORMED);
