@@ -10,7 +10,7 @@
 compile_bpf() {
     local stamp=$TARGET/.bpf
     [[ ! -e $stamp || -n $(find "$ROOT/bpf" "$ROOT/src/bench/bpf" "$ROOT/src/launcher/bpf.sh" -newer "$stamp" -print -quit) ]] || return 0
-    llvm_tool clang >/dev/null || die "needs clang: install the package clang-19 or clang"
+    find_clang >/dev/null || die "needs clang 18 to 22, whose programs kernels accept: install the package $(llvm_package clang)"
     say "building the data path"
     mkdir -p "$TARGET"
     touch "$stamp.new" # a source saved meanwhile must count as newer
@@ -52,7 +52,7 @@ compile_bpf_directory() {
 # their sources as seen from the tree, so that they are the same wherever it stands; there clang looks for the lines that it puts beside
 # the code for the verifier's text.
 bpf_clang() {
-    (cd "$ROOT" && "$(llvm_tool clang)" -target bpf -Wall -Wextra -Werror -I "$ROOT/bpf" -I "/usr/include/$(uname -m)-linux-gnu" \
+    (cd "$ROOT" && "$(find_clang)" -target bpf -Wall -Wextra -Werror -I "$ROOT/bpf" -I "/usr/include/$(uname -m)-linux-gnu" \
         -ffile-prefix-map="$ROOT=." -fdebug-compilation-dir=. "$@")
 }
 

@@ -149,10 +149,10 @@ run_format() {
     local sources=() MAVEN_LOG=format.log
     mapfile -t sources < <(find "$ROOT/bpf" "$ROOT/src/bench" "$ROOT/src/test/kernels" -name '*.[ch]' 2>/dev/null)
     if [[ ${1:-} == --check ]]; then
-        "$(llvm_tool clang-format)" --dry-run --Werror "${sources[@]}" || die "C files are not formatted: run ./weir format"
+        "$(find_clang_format)" --dry-run --Werror "${sources[@]}" || die "C files are not formatted: run ./weir format"
         maven spotless:check
     else
-        "$(llvm_tool clang-format)" -i "${sources[@]}"
+        "$(find_clang_format)" -i "${sources[@]}"
         maven spotless:apply
     fi
 }

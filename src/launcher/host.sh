@@ -23,16 +23,40 @@ is_installed() { [[ $(dpkg-query -W -f '${db:Status-Abbrev}' "$1" 2>/dev/null) =
 
 is_offered() { [[ -n $(apt-cache madison "$1" 2>/dev/null) ]]; }
 
-# The newest of a versioned LLVM tool that is there: clang, clang-format. At least 14, which compiles for BPF as we need it.
-llvm_tool() {
-    local version
-    for version in 19 20 21 18 17 16 15 14; do
-        if command -v "$1-$version" >/dev/null; then
-            command -v "$1-$version"
+# The versions of clang whose programs load on every supported kernel (src/test/kernels/load-on.sh), the best tested first.
+CLANG_VERSIONS=(19 20 21 22 18)
+
+# Prints the compiler for the data path. Kernels refuse what older ones make of it, and newer ones are not tried yet.
+find_clang() {
+    local name version
+    for name in "${CLANG_VERSIONS[@]/#/clang-}" clang; do
+        version=$("$name" -dumpversion 2>/dev/null) || continue
+        if [[ " ${CLANG_VERSIONS[*]} " == *" ${version%%.*} "* ]]; then
+            command -v "$name"
             return
         fi
     done
-    command -v "$1"
+    return 1
+}
+
+find_clang_format() {
+    local name
+    for name in "${CLANG_VERSIONS[@]/#/clang-format-}" clang-format; do
+        ! command -v "$name" || return 0
+    done
+    return 1
+}
+
+# The package of clang or clang-format to install.
+llvm_package() {
+    local version
+    for version in "${CLANG_VERSIONS[@]}"; do
+        if is_offered "$1-$version"; then
+            echo "$1-$version"
+            return
+        fi
+    done
+    echo "$1-${CLANG_VERSIONS[0]}"
 }
 
 # Prints the packages of the list that are missing, one a line.
@@ -40,8 +64,8 @@ missing_packages() {
     local entry
     for entry in "$@"; do
         case $entry in
-            clang | clang-format)
-                llvm_tool "$entry" >/dev/null || { is_offered "$entry-19" && echo "$entry-19" || echo "$entry"; } ;;
+            clang) find_clang >/dev/null || llvm_package clang ;;
+            clang-format) find_clang_format >/dev/null || llvm_package clang-format ;;
             *=*) command -v "${entry%%=*}" >/dev/null || echo "${entry#*=}" ;;
             *) is_installed "$entry" || echo "$entry" ;;
         esac

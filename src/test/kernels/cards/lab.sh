@@ -223,7 +223,7 @@ trap 'exit 130' INT TERM # the first process of a namespace has no other end by 
 exec {ROWS}>&1 1>&2
 find_java
 "$JAVA_HOME/bin/javac" -d "$LAB/classes" "$HERE/Traffic.java"
-compile_vlan() { "$(llvm_tool clang)" -O2 -g -Wall -Wextra -target bpf -I "/usr/include/$(uname -m)-linux-gnu" -c "$HERE/vlan.bpf.c" -o "$LAB/vlan.bpf.o"; }
+compile_vlan() { "$(find_clang)" -O2 -g -Wall -Wextra -target bpf -I "/usr/include/$(uname -m)-linux-gnu" -c "$HERE/vlan.bpf.c" -o "$LAB/vlan.bpf.o"; }
 compile_vlan
 build_initramfs
 boot

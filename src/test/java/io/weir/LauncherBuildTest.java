@@ -37,7 +37,7 @@ class LauncherBuildTest {
     @Test
     void the_trials_on_other_kernels_find_all_that_they_call_of_the_launcher(@TempDir Path directory) throws Exception {
         String script = """
-                bash -c '. src/launcher/host.sh; llvm_tool clang >/dev/null && missing_packages clang'
+                bash -c '. src/launcher/host.sh; find_clang >/dev/null && missing_packages clang'
                 bash -c '. src/launcher/host.sh; . src/launcher/build.sh; type -t compile_bpf_directory test_class_path'
                 """;
         assertThat(bash(script, directory)).isEqualTo("function\nfunction\n");
@@ -47,11 +47,28 @@ class LauncherBuildTest {
     void without_clang_it_is_clang_that_is_missed(@TempDir Path directory) throws Exception {
         String script = """
                 ROOT=$1 TARGET=$1/target
-                llvm_tool() { return 1; }
+                find_clang() { return 1; }
+                is_offered() { [[ $1 == clang-14 || $1 == clang-21 ]]; }
                 mkdir -p $1/bpf $1/src/bench/bpf
                 compile_bpf
                 """;
-        assertThat(bash(script, directory)).isEqualTo("needs clang: install the package clang-19 or clang\n");
+        assertThat(bash(script, directory))
+                .isEqualTo("needs clang 18 to 22, whose programs kernels accept: install the package clang-21\n");
+    }
+
+    @Test
+    void only_clang_18_to_22_is_taken(@TempDir Path directory) throws Exception {
+        String script = """
+                for version in 14 17 18 22 23; do
+                    printf '#!/bin/sh\\necho %s.1.0\\n' $version >$1/clang
+                    chmod +x $1/clang
+                    cp $1/clang $1/clang-$version
+                    (PATH=$1; find_clang || echo none)
+                    rm $1/clang-$version
+                    (PATH=$1; find_clang || echo none)
+                done | sed 's,.*/,,' | paste -sd ' '
+                """;
+        assertThat(bash(script, directory)).isEqualTo("none none none none clang-18 clang clang-22 clang none none\n");
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.weir.bench;
 
+import io.weir.testing.Clang;
 import io.weir.testing.Run;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,7 +22,7 @@ final class Machine {
         facts.put("virtual", firstLine("grep -qw hypervisor /proc/cpuinfo && echo yes || echo no"));
         facts.put("kernel", firstLine("uname -r"));
         facts.put("bpf jit", firstLine("cat /proc/sys/net/core/bpf_jit_enable"));
-        facts.put("clang", firstLine("(clang-19 --version || clang --version) 2>/dev/null"));
+        facts.put("clang", firstLine(Clang.compiler() + " --version"));
         facts.put("libbpf", firstLine("readlink -f /usr/lib/*-linux-gnu/libbpf.so.1 | sed s/.*libbpf.so.//"));
         facts.put("jdk", Runtime.version().toString());
         facts.put("nftables", firstLine("nft --version"));

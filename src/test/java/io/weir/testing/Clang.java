@@ -10,6 +10,10 @@ import java.util.List;
 /** Compiles C code for tests with the same flags as the launcher. */
 public final class Clang {
 
+    private static final String COMPILER = Run.command(
+                    "bash", "-c", ". \"$0/src/launcher/host.sh\"; find_clang", System.getProperty("weir.root", "."))
+            .strip();
+
     private Clang() {}
 
     /** Compiles source text to a BPF object. {@code bpf/} is on the include path. */
@@ -60,8 +64,8 @@ public final class Clang {
         }
     }
 
-    /** The command. */
+    /** The command, as the launcher chooses it. */
     public static String compiler() {
-        return Run.status("sh", "-c", "command -v clang-19") == 0 ? "clang-19" : "clang";
+        return COMPILER;
     }
 }
