@@ -5,7 +5,7 @@
  *
  *   guest DIRECTORY INTERFACE PEER
  *
- * INTERFACE and PEER are the ends of a veth pair; see load-on.sh for their addresses and neighbours.
+ * INTERFACE and PEER are the ends of a veth pair; see trials.sh for their addresses and neighbours.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -25,10 +25,11 @@
 #define TCX_INGRESS 46
 #define LOG_SIZE (16 << 20) /* the most that 5.15 takes */
 #define LOG_STATISTICS 4
-#define LOG_REASONS 1
 
-static const char *const object_names[] = { "weir_xdp", "weir_tc", "weir_expire", "weir_order", "weir_hello" };
-#define OBJECTS 5
+static const char *const object_names[] = { "weir_xdp",   "weir_tc",    "weir_expire",
+					    "weir_order", "weir_hello", "weir_lost" };
+#define OBJECTS 6
+#define PROGRAMS 8 /* at most, of one object */
 static struct bpf_object *objects[OBJECTS];
 static char log_text[LOG_SIZE];
 static int failures;
@@ -78,19 +79,7 @@ static void print_log_end(void)
 	printf("%s\n", at);
 }
 
-/* The verifier's "processed 1234 insns (limit ...)", or an empty text. */
-static void print_verdict(const char *program, bool loaded)
-{
-	char *statistics = strstr(log_text, "processed ");
-	char line[256];
-
-	if (statistics)
-		statistics[strcspn(statistics, "\n")] = 0;
-	snprintf(line, sizeof(line), "verifier: %s %s", program, statistics ? statistics : "(no statistics)");
-	check(loaded, line);
-}
-
-/* One object at a time; the second and third take the maps of the one before that has them. */
+/* One object at a time; each takes the maps of an earlier one that has them. */
 static struct bpf_object *open_object(const char *directory, const char *name)
 {
 	struct bpf_object *object;
@@ -110,46 +99,66 @@ static struct bpf_object *open_object(const char *directory, const char *name)
 	return object;
 }
 
-static struct bpf_object *load_with_log(const char *directory, const char *name, const char *only, int level)
+/* Loads all programs of an object, and prints the verifier's "processed 1234 insns (limit ...)" of each. */
+static struct bpf_object *load_object(const char *directory, const char *name)
 {
 	struct bpf_object *object = open_object(directory, name);
 	struct bpf_program *program;
+	static char logs[PROGRAMS][LOG_SIZE / PROGRAMS];
+	const char *statistics;
+	int count = 0;
 
 	if (!object)
 		return NULL;
-	log_text[0] = 0;
 	bpf_object__for_each_program(program, object)
 	{
-		bpf_program__set_autoload(program, !only || !strcmp(only, bpf_program__name(program)));
-		bpf_program__set_log_buf(program, log_text, sizeof(log_text));
-		bpf_program__set_log_level(program, level);
+		bpf_program__set_log_buf(program, logs[count++ % PROGRAMS], sizeof(logs[0]));
+		bpf_program__set_log_level(program, LOG_STATISTICS);
 	}
 	if (bpf_object__load(object)) {
 		bpf_object__close(object);
 		return NULL;
 	}
+	count = 0;
+	bpf_object__for_each_program(program, object)
+	{
+		statistics = strstr(logs[count++ % PROGRAMS], "processed ");
+		printf("ok verifier: %s %s", bpf_program__name(program), statistics ? statistics : "\n");
+	}
 	return object;
 }
 
-/* What the verifier says of each program alone; libbpf gives all programs of an object one log. */
-static void ask_verifier(const char *directory, const char *name)
+/* Loads one program, and prints why the verifier refuses it, if it does. */
+static void explain_program(const char *directory, const char *name, const char *only)
 {
-	struct bpf_object *object = open_object(directory, name), *loaded;
+	struct bpf_object *object = open_object(directory, name);
 	struct bpf_program *program;
 
-	if (!object) {
-		check(false, "opening an object");
-		return;
-	}
+	log_text[0] = 0;
 	bpf_object__for_each_program(program, object)
 	{
-		loaded = load_with_log(directory, name, bpf_program__name(program), LOG_STATISTICS);
-		print_verdict(bpf_program__name(program), loaded);
-		if (!loaded) {
-			load_with_log(directory, name, bpf_program__name(program), LOG_REASONS);
-			print_log_end();
-		}
-		bpf_object__close(loaded);
+		bpf_program__set_autoload(program, !strcmp(only, bpf_program__name(program)));
+		/* At level 0, libbpf asks for the reasons only after a refusal. */
+		bpf_program__set_log_buf(program, log_text, sizeof(log_text));
+	}
+	if (bpf_object__load(object)) {
+		printf("FAIL verifier: %s\n", only);
+		print_log_end();
+	}
+	bpf_object__close(object);
+}
+
+/* libbpf stops at the first program that is refused, so each is loaded alone. */
+static void explain_object(const char *directory, const char *name)
+{
+	struct bpf_object *object = open_object(directory, name);
+	struct bpf_program *program;
+
+	if (!object)
+		return;
+	bpf_object__for_each_program(program, object)
+	{
+		explain_program(directory, name, bpf_program__name(program));
 	}
 	bpf_object__close(object);
 }
@@ -160,8 +169,9 @@ static bool load(const char *directory)
 	int fine = 0;
 
 	for (int i = 0; i < OBJECTS; i++) {
-		ask_verifier(directory, object_names[i]);
-		objects[i] = load_with_log(directory, object_names[i], NULL, 0);
+		objects[i] = load_object(directory, object_names[i]);
+		if (!objects[i])
+			explain_object(directory, object_names[i]);
 		snprintf(line, sizeof(line), "load: %s", object_names[i]);
 		fine += check(objects[i], line);
 	}

@@ -2,10 +2,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # Boots a kernel under qemu and runs the data path on it: does its verifier take the programs, do packets come out right?
 #
-#   load-on.sh [--test CLASS]... KERNEL...
+#   load-on.sh [--clang=COMMAND]... [--test CLASS]... KERNEL...
 #
 # KERNEL is a Debian kernel package (a file), or the beginning of a version that apt offers (6.1, 6.12); with arm64: or amd64:
-# in front it is for that architecture, otherwise for this machine's.
+# in front it is for that architecture, otherwise for this machine's. "running" is this machine's kernel, which takes root.
+# COMMAND is a clang of any version; one boot tries the programs of each. Without one, those of the build are tried.
 # CLASS is one of the node's test classes, by its full name; they run in the guest too, as ./weir test last built them.
 # Ends with one line a kernel; exit code 1 when one failed, 2 when something needed is missing.
 set -euo pipefail
@@ -54,16 +55,18 @@ choose_architecture() {
 need() {
     local lacking
     mapfile -t lacking < <(missing_packages "${KERNEL_PACKAGES[@]}" "${MACHINE[0]}=$PACKAGE" \
-        "$TRIPLET-ld=binutils-${TRIPLET//_/-}" readelf=binutils dpkg=dpkg libbpf-dev clang)
+        "$TRIPLET-ld=binutils-${TRIPLET//_/-}" readelf=binutils dpkg=dpkg libbpf-dev clang busybox-static ip=iproute2)
     ((${#lacking[@]} == 0)) || die "lacks ${lacking[*]}: run 'sudo apt-get install ${lacking[*]}'"
     [[ ${#tests[@]} == 0 || $ARCHITECTURE == "$(dpkg --print-architecture)" ]] ||
         die "--test runs this machine's Java, which no kernel for $ARCHITECTURE can run"
 }
 
-# An apt for the architecture, which knows nothing as installed: this machine's own lists and packages stay as they are.
-# Then what the guest is made of: unpacked, not installed.
+# A guest is made of this machine's programs. For another architecture, they are fetched and unpacked by an apt that knows
+# nothing as installed: this machine's own lists and packages stay as they are.
 prepare_sysroot() {
     local state=$WORK/apt-$ARCHITECTURE libgcc package
+    SYSROOT=/
+    [[ $ARCHITECTURE != "$(dpkg --print-architecture)" ]] || return 0
     SYSROOT=$WORK/sysroot-$ARCHITECTURE
     export APT_CONFIG=$state/apt.conf
     [[ ! -d $SYSROOT ]] || return 0
@@ -96,23 +99,45 @@ install_program() {
     install -D "$from" "$to"
     while read -r library; do
         [[ -e $GUEST/lib/$library ]] ||
-            install_program "$(find "$SYSROOT/usr/lib" -name "$library" -print -quit)" "$GUEST/lib/$library"
+            install_program "$(find "$SYSROOT/usr/lib/$TRIPLET" -maxdepth 1 -name "$library" -print -quit)" "$GUEST/lib/$library"
     done < <(readelf -d "$from" | sed -n 's/.*(NEEDED).*\[\(.*\)\]/\1/p')
 }
 
-build_guest() {
-    local clang modules=(veth sch_ingress cls_bpf)
-    clang=$(llvm_tool clang)
-    compile_bpf_directory "$ROOT/bpf" "$GUEST/objects"
-    "$clang" --target="$TRIPLET" --sysroot="$SYSROOT" -O1 -g -Wall -Wextra -Werror -I "$ROOT/bpf" "$HERE"/*.c -lbpf \
+# A directory for each compiler, for all kernels: the objects are the same on each architecture.
+compile_objects() {
+    local compiler
+    mkdir "$WORK/objects"
+    if ((${#compilers[@]} == 0)); then
+        alone compile_bpf
+        cp -r "$TARGET/bpf" "$WORK/objects/clang-$("$(find_clang)" -dumpversion)"
+    fi
+    for compiler in "${compilers[@]}"; do
+        command -v "$compiler" >/dev/null || die "there is no compiler $compiler"
+        say "compiling with $compiler"
+        (
+            compiler=$(realpath -s "$(command -v "$compiler")")
+            # shellcheck disable=SC2317,SC2329 # the launcher's functions call it
+            find_clang() { echo "$compiler"; }
+            compile_bpf_directory "$ROOT/bpf" "$WORK/objects/clang-$("$compiler" -dumpversion)"
+        )
+    done
+}
+
+compile_guest() {
+    "$(find_clang)" --target="$TRIPLET" --sysroot="$SYSROOT" -O1 -g -Wall -Wextra -Werror -I "$ROOT/bpf" "$HERE"/*.c -lbpf \
         -o "$KERNEL/guest"
+}
+
+build_guest() {
+    local modules=(veth sch_ingress cls_bpf)
+    cp -r "$WORK/objects" "$GUEST/objects"
     mkdir "$GUEST/lib"
     ln -s lib "$GUEST/lib64" # where x86-64 looks for what loads the libraries
     install_program "$KERNEL/guest" "$GUEST/guest"
     install_program "$SYSROOT/bin/ip" "$GUEST/sbin/ip"
     install_program "$SYSROOT/bin/busybox" "$GUEST/bin/busybox"
     install -D "$HERE/init.sh" "$GUEST/init"
-    install "$HERE/enter-host.sh" "$GUEST/enter-host.sh"
+    install "$HERE/enter-host.sh" "$HERE/trials.sh" "$GUEST"
     if ((${#tests[@]})); then
         test_command >"$GUEST/tests"
         modules+=("${HOST_MODULES[@]}" dummy tun 8021q)
@@ -145,7 +170,6 @@ boot() {
 
 try_kernel() {
     local directory kernel
-    KERNEL=$(mktemp -d "$WORK/kernel.XXXXXX")
     GUEST=$KERNEL/guest-root
     mkdir "$GUEST"
     directory=$(kernel_directory "$1")
@@ -158,31 +182,47 @@ try_kernel() {
     grep -q '^guest: passed on' "$KERNEL/said" && ! grep -q '^FAIL' "$KERNEL/said"
 }
 
-tests=()
-while [[ ${1:-} == --test && -n ${2:-} ]]; do
-    tests+=("$2")
-    shift 2
+try_running_kernel() {
+    say "trying $(uname -r)"
+    unshare --net "$HERE/trials.sh" "$KERNEL/guest" "$WORK/objects" | tee "$KERNEL/said"
+}
+
+tests=() compilers=() verdicts=()
+while (($# > 1)); do
+    case $1 in
+        --test) tests+=("$2") && shift ;;
+        --clang=*) compilers+=("${1#*=}") ;;
+        *) break ;;
+    esac
+    shift
 done
-[[ $# -gt 0 && $1 != -* ]] || die "usage: $0 [--test CLASS]... KERNEL...: a Debian kernel package, or a version such as 6.1 or arm64:6.1"
+[[ $# -gt 0 && $1 != -* ]] || die "usage: $0 [--clang=COMMAND]... [--test CLASS]... KERNEL...: a Debian kernel package," \
+    "a version such as 6.1 or arm64:6.1, or running"
 WORK=$(mktemp -d "${TMPDIR:-/tmp}/load-on.XXXXXX")
 trap 'rm -rf "$WORK"' EXIT
 for asked in "$@"; do
     choose_architecture "$asked"
+    [[ $asked != running ]] || ((EUID == 0)) || die "the running kernel takes root"
 done
+compile_objects
 failed=0
 for asked in "$@"; do
+    KERNEL=$(mktemp -d "$WORK/kernel.XXXXXX")
+    touch "$KERNEL/said"
     set +e # in a condition, the subshell would go on after an error
     (
         set -e
         choose_architecture "$asked"
         prepare_sysroot
-        try_kernel "$asked"
+        compile_guest
+        if [[ $asked == running ]]; then try_running_kernel; else try_kernel "$asked"; fi
     )
     status=$?
     set -e
+    trials=$(sed -n 's/^trial: //p' "$KERNEL/said" | paste -sd ,)
     case $status in
-        0) verdicts+=("$asked: passed") ;;
-        *) verdicts+=("$asked: FAILED") failed=1 ;;
+        0) verdicts+=("$asked: passed (${trials//,/, })") ;;
+        *) verdicts+=("$asked: FAILED (${trials//,/, })") failed=1 ;;
     esac
 done
 printf 'load-on: %s\n' "${verdicts[@]}"
