@@ -7,6 +7,7 @@ import static io.weir.cli.Finding.warning;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.Configuration;
 import io.weir.cli.Finding;
+import io.weir.dataplane.TrialLoad;
 import io.weir.doctor.BackendChecks;
 import io.weir.doctor.DataPathChecks;
 import io.weir.doctor.KernelChecks;
@@ -111,6 +112,7 @@ final class Doctor {
         BackendChecks backends = new BackendChecks(desired, network);
         VipChecks vips = new VipChecks(desired, network.addresses());
         if (seesAll) {
+            look("the programs", () -> programs(HostRequirements.programs(desired)));
             check(
                     "the data path",
                     () -> DataPathChecks.examine(desired, attached -> HostObstacles.of(desired, attached)));
@@ -127,6 +129,11 @@ final class Doctor {
             look("peers", () -> peers(desired));
             check("the clock", () -> List.of(KernelChecks.clock(KernelClock.isSynchronised())));
         }
+    }
+
+    private void programs(TrialLoad trial) {
+        trial.stoppers().forEach(line -> findings.add(problem(line)));
+        trial.losses().forEach(line -> findings.add(problem(line)));
     }
 
     private void host(Desired desired) {

@@ -2,7 +2,10 @@ package io.weir;
 
 import io.weir.admin.AdminServer;
 import io.weir.cluster.Membership;
+import io.weir.dataplane.ObjectFiles;
+import io.weir.dataplane.TrialLoad;
 import io.weir.doctor.ServiceChecks;
+import io.weir.engine.DataplaneException;
 import io.weir.files.OwnFiles;
 import io.weir.files.UntrustedFileException;
 import io.weir.host.ListeningAddress;
@@ -66,6 +69,16 @@ final class HostRequirements {
             stoppers.addAll(refusedKeys(control));
         }
         return stoppers;
+    }
+
+    /** What the kernel says to the programs. Takes a second or two. */
+    static TrialLoad programs(Desired desired) {
+        try {
+            return TrialLoad.of(desired, ObjectFiles.shipped());
+        } catch (DataplaneException failed) {
+            String why = String.valueOf(failed.getMessage()).lines().findFirst().orElse("");
+            return new TrialLoad(List.of(), List.of("cannot try whether the kernel takes the programs: " + why));
+        }
     }
 
     /** Why there is no place for the pins or for a socket. */

@@ -13,6 +13,7 @@ import io.weir.config.Flags;
 import io.weir.dataplane.DataPathLocations;
 import io.weir.dataplane.Detach;
 import io.weir.dataplane.PinnedDataplane;
+import io.weir.dataplane.TrialLoad;
 import io.weir.doctor.ServiceChecks;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.RefusedException;
@@ -36,6 +37,7 @@ import io.weir.state.StateKeeper;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -52,6 +54,7 @@ import java.util.stream.Stream;
 final class Wiring implements CommandServices {
 
     private final WarmUp warmUp = new WarmUp();
+    private final Map<Desired, TrialLoad> trials = new IdentityHashMap<>();
 
     @Override
     public void expectStart() {
@@ -119,9 +122,12 @@ final class Wiring implements CommandServices {
 
     @Override
     public List<String> missingOnHost(Desired desired) {
-        return Stream.concat(
-                        HostRequirements.missing(desired).stream(),
-                        new ServiceChecks().obstacles(desired.settings()).stream())
+        return Stream.of(
+                        programs(desired).stoppers(),
+                        programs(desired).losses(),
+                        HostRequirements.missing(desired),
+                        new ServiceChecks().obstacles(desired.settings()))
+                .flatMap(List::stream)
                 .toList();
     }
 
@@ -134,11 +140,17 @@ final class Wiring implements CommandServices {
     public List<String> stopsService(Path file, Desired desired) {
         ServiceChecks service = new ServiceChecks();
         return service.runs(file)
-                ? Stream.concat(
-                                HostRequirements.stoppers(desired).stream(),
-                                service.stoppers(file, desired.settings()).stream())
+                ? Stream.of(
+                                programs(desired).stoppers(),
+                                HostRequirements.stoppers(desired),
+                                service.stoppers(file, desired.settings()))
+                        .flatMap(List::stream)
                         .toList()
                 : List.of();
+    }
+
+    private TrialLoad programs(Desired desired) {
+        return trials.computeIfAbsent(desired, HostRequirements::programs);
     }
 
     @Override

@@ -17,6 +17,7 @@ import picocli.CommandLine.Option;
             "",
             "What this host lacks for it is a warning: the file may be meant for another."
                     + " Keys and certificates that it names are checked if they can be read."
+                    + " As root, it also tries whether the kernel takes the programs."
                     + " If this host's service runs the file, what would stop its next start is an error.",
             "",
             "With --diff, also say what a reload with it would change of the weir that runs: a line a value, as in"

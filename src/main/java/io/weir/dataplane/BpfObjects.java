@@ -17,12 +17,16 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The loaded data path: the programs of all objects with one shared set of maps. Does not attach or pin anything. For one thread;
  * another one may close it, which waits for a program that is being loaded. Closing it does not affect attached programs or pins.
  */
 public final class BpfObjects implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(BpfObjects.class);
 
     public static final String XDP = "weir_xdp";
     public static final String XDP_LOCAL = "weir_xdp_local";
@@ -61,6 +65,7 @@ public final class BpfObjects implements AutoCloseable {
     private final Map<String, BpfMap> maps = new ConcurrentHashMap<>();
     private final Map<String, List<Btf.MapDeclaration>> declarations = new ConcurrentHashMap<>();
     private final Map<String, Verification> programs = new HashMap<>();
+    private final Map<String, String> refusals = new HashMap<>();
     private final ObjectFiles files;
     private final Sizes sizes;
     private boolean isClosed;
@@ -121,7 +126,7 @@ public final class BpfObjects implements AutoCloseable {
         alwaysNeeded().forEach(this::program);
     }
 
-    private List<String> alwaysNeeded() {
+    List<String> alwaysNeeded() {
         return files.elf().keySet().stream()
                 .filter(object -> !BY_NEED.contains(object))
                 .flatMap(object -> programs(object).stream())
@@ -155,6 +160,23 @@ public final class BpfObjects implements AutoCloseable {
             programs.remove(name); // memory may be there the next time
             throw refused;
         }
+    }
+
+    /**
+     * Loads a program, and tells why this kernel will never run it, with what to do. It is not offered to the kernel again.
+     *
+     * @throws BpfException if it fails for another reason, such as missing memory
+     */
+    synchronized Optional<String> refusal(String name) {
+        if (!refusals.containsKey(name)) {
+            try {
+                program(name);
+            } catch (BpfException refused) {
+                refusals.put(name, KernelNeeds.ofThisHost().unmet(refused).orElseThrow(() -> refused));
+                LOG.debug("{}", refused.getMessage());
+            }
+        }
+        return Optional.ofNullable(refusals.get(name));
     }
 
     /** Begins to load a program that will be asked for, and does not wait. {@link #program} tells whether the kernel refused it. */

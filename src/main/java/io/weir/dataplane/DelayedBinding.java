@@ -4,6 +4,7 @@ import io.weir.libbpf.BpfMap;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.security.SecureRandom;
+import java.util.Optional;
 
 /**
  * The part of the data path that reads hellos for SNI routes, see {@code bpf/bind.h}. It is loaded with the first such route, and
@@ -20,9 +21,13 @@ public final class DelayedBinding {
     /**
      * Loads the program with its maps, and lets the others jump to it. A secret that is there stays: clients hold cookies of it.
      *
-     * @throws io.weir.libbpf.BpfException if the kernel refuses
+     * <p>If the kernel refuses the program, the others drop the packets that they would hand to it, so that no client reaches the
+     * targets of another name. The program of an earlier version cannot stay, because the scratch memory may have changed.
+     *
+     * @return why the kernel refuses the program
+     * @throws io.weir.libbpf.BpfException if loading fails for another reason
      */
-    public static void start(BpfObjects objects) {
+    public static Optional<String> start(BpfObjects objects) {
         BpfMap map = objects.map(MapShape.HELLO_STATE);
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment state = map.element(arena);
@@ -32,8 +37,14 @@ public final class DelayedBinding {
                 KEY.set(state, 1, random.nextLong());
                 map.update(arena.allocate(4, 4), state);
             }
+            Optional<String> refusal = objects.refusal(BpfObjects.HELLO);
+            if (refusal.isPresent()) {
+                objects.map(MapShape.HELLO_PROGRAM).delete(arena.allocate(4, 4));
+            } else {
+                objects.program(BpfObjects.HELLO).putInto(objects.map(MapShape.HELLO_PROGRAM), 0);
+            }
+            return refusal;
         }
-        objects.program(BpfObjects.HELLO).putInto(objects.map(MapShape.HELLO_PROGRAM), 0);
     }
 
     /** @param interfaceIndex by which the tick goes round; 0 if there is none */

@@ -50,6 +50,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
     private final ShadowTargets shadowTargets;
     private final List<String> hostChanges = new ArrayList<>();
     private boolean bindsLate;
+    private volatile Optional<String> delayedBindingRefusal = Optional.empty();
     private final StackedDevices stacked;
     private boolean balancesIpv6;
     private boolean balancesLoopback;
@@ -153,6 +154,19 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
             }
             return true;
         });
+    }
+
+    @Override
+    public Optional<String> loadDelayedBinding() {
+        return KernelErrors.translate(() -> {
+            bindLate();
+            return delayedBindingRefusal;
+        });
+    }
+
+    /** Why proxies with SNI routes accept no connection: the kernel has refused their program. For any thread. */
+    public Optional<String> delayedBindingRefusal() {
+        return delayedBindingRefusal;
     }
 
     /** Invalidates cached next hops. Without a node, the data path still renews them every second. */
@@ -271,7 +285,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
             return;
         }
         loaded.objects().expect(BpfObjects.TICK);
-        DelayedBinding.start(loaded.objects());
+        delayedBindingRefusal = DelayedBinding.start(loaded.objects());
         new PinDirectory(settings.pinPath()).sets().add(loaded.objects().maps());
         tick.open();
         bindsLate = true;

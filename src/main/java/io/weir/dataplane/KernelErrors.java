@@ -15,8 +15,12 @@ final class KernelErrors {
         try {
             return work.get();
         } catch (BpfException refused) {
-            throw translate(KernelNeeds.ofThisHost(), refused);
+            throw translate(refused);
         }
+    }
+
+    static DataplaneException translate(BpfException refused) {
+        return translate(KernelNeeds.ofThisHost(), refused);
     }
 
     static DataplaneException translate(KernelNeeds needs, BpfException refused) {

@@ -2,6 +2,7 @@ package io.weir.dataplane;
 
 import io.weir.libbpf.BpfException;
 import io.weir.libbpf.Errno;
+import io.weir.libbpf.PermissionAdvice;
 import java.util.Optional;
 
 /**
@@ -32,7 +33,16 @@ public record KernelNeeds(KernelVersion version, String architecture) {
         }
         return tooOld().or(() -> refused.log().contains(INTERPRETED)
                 ? Optional.of("this kernel's BPF JIT is off: run 'sysctl net.core.bpf_jit_enable=1'")
-                : Optional.empty());
+                : refusedProgram(refused));
+    }
+
+    /** Without CAP_PERFMON, every kernel's verifier refuses the programs. */
+    private Optional<String> refusedProgram(BpfException refused) {
+        return refused.program()
+                .filter(_ -> PermissionAdvice.hasCapabilities())
+                .map(program -> "this kernel, " + version + ", refuses the program " + program + " ("
+                        + refused.errorName()
+                        + "): install a newer weir, or boot another kernel; Linux 6.1 and 6.12 are tested");
     }
 
     /** What a kernel of this version lacks unless its distribution has added it, and what to do. */

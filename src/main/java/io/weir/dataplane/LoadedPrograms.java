@@ -2,7 +2,6 @@ package io.weir.dataplane;
 
 import io.weir.libbpf.BpfMap;
 import io.weir.model.Settings;
-import io.weir.model.Settings.XdpMode;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -57,7 +56,8 @@ record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffies jiffi
             adopted.keySet().removeAll(replaced);
             BpfObjects objects = BpfObjects.begin(how.files(), sizes, adopted);
             try {
-                expectXdp(objects, settings.xdpMode(), how.listening());
+                // The kernel verifies the listeners' XDP programs while the rest of the node starts.
+                ModeChoice.programs(how.listening(), settings.xdpMode()).forEach(objects::expect);
                 if (opened.stream().anyMatch(set -> !set.maps().isEmpty())) {
                     objects.awaitPrograms(); // a refusal must leave the earlier data path as it is
                 }
@@ -72,20 +72,6 @@ record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffies jiffi
             }
         } finally {
             opened.forEach(MapSets.Opened::close);
-        }
-    }
-
-    /** The kernel verifies the listeners' XDP programs while the rest of the node starts. */
-    private static void expectXdp(BpfObjects objects, XdpMode wanted, Set<String> listening) {
-        HostLinks host = HostLinks.read();
-        for (String name : listening) {
-            host.named(name).filter(ModeChoice::carriesEthernet).ifPresent(link -> {
-                XdpMode mode =
-                        ModeChoice.of(link, wanted, !host.ports(link).isEmpty()).mode();
-                if (mode != XdpMode.TC) {
-                    objects.expect(ModeChoice.program(link, mode));
-                }
-            });
         }
     }
 

@@ -6,9 +6,11 @@ import io.weir.libbpf.BpfException;
 import io.weir.libbpf.Interfaces;
 import io.weir.libbpf.NetworkLink;
 import io.weir.model.Settings.XdpMode;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -56,7 +58,7 @@ final class ModeChoice {
                         + ", whose packets come from this host or through another interface");
     }
 
-    static boolean carriesEthernet(NetworkLink link) {
+    private static boolean carriesEthernet(NetworkLink link) {
         return link.hardwareType() == Interfaces.ARPHRD_ETHER || link.hardwareType() == Interfaces.ARPHRD_LOOPBACK;
     }
 
@@ -68,6 +70,19 @@ final class ModeChoice {
         boolean isWire = link.isKind("bond")
                 || link.bus().filter(bus -> !SHARED.contains(bus)).isPresent();
         return isWire ? BpfObjects.XDP : BpfObjects.XDP_LOCAL;
+    }
+
+    /** The XDP programs that these interfaces get, as far as this host has them. */
+    static List<String> programs(Set<String> interfaces, XdpMode wanted) {
+        HostLinks host = HostLinks.read();
+        return interfaces.stream()
+                .flatMap(name -> host.named(name).filter(ModeChoice::carriesEthernet).stream())
+                .flatMap(link -> Stream.of(
+                                of(link, wanted, !host.ports(link).isEmpty()).mode())
+                        .filter(mode -> mode != XdpMode.TC)
+                        .map(mode -> program(link, mode)))
+                .distinct()
+                .toList();
     }
 
     /** TC, because the driver refused XDP. */
@@ -92,7 +107,10 @@ final class ModeChoice {
             objects.program(program);
             return chosen;
         } catch (BpfException refused) {
-            LOG.warn("the kernel refused the program {} for {}: {}", program, link.name(), refused.getMessage());
+            LOG.warn(
+                    "no XDP on {}: {}",
+                    link.name(),
+                    KernelErrors.translate(refused).getMessage());
             String why = "the kernel refused to load the program " + program + ": " + refused.errorName()
                     + ", the log says why";
             if (wanted != XdpMode.AUTO) {

@@ -106,7 +106,7 @@ final class Takeover {
         boolean binds = Stream.concat(Stream.of(own), sources.stream())
                 .anyMatch(set -> set.maps().containsKey(MapShape.HELLOS));
         if (binds) {
-            objects.program(BpfObjects.HELLO);
+            objects.refusal(BpfObjects.HELLO); // makes its maps; a refusal costs only the proxies with SNI routes
         }
         if (isNew) {
             sets.make(objects.maps());

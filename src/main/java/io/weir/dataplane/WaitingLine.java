@@ -87,7 +87,7 @@ final class WaitingLine {
             announce(pair.first());
         } catch (BpfException refused) {
             announce(0);
-            LOG.warn("{}: {}", use.without, refused.getMessage());
+            LOG.warn("{}: {}", use.without, KernelErrors.translate(refused).getMessage());
         }
     }
 

@@ -1,5 +1,8 @@
 package io.weir.libbpf;
 
+import java.util.Optional;
+import java.util.regex.Pattern;
+
 /**
  * A failed operation of the kernel or libbpf. The message has the operation, the errno, advice, and the output of
  * libbpf and the verifier.
@@ -10,6 +13,8 @@ public final class BpfException extends RuntimeException {
 
     /** The verifier writes the reason at the end of its output, before the statistics. */
     private static final int LINES_IN_MESSAGE = 24;
+
+    private static final Pattern FAILED_PROGRAM = Pattern.compile("prog '(\\w+)': BPF program load failed");
 
     private final int errno;
     private final String log;
@@ -46,6 +51,11 @@ public final class BpfException extends RuntimeException {
     /** The complete output of libbpf and the verifier; may be empty. */
     public String log() {
         return log;
+    }
+
+    /** The program that the kernel did not load, if that was the failure. */
+    public Optional<String> program() {
+        return FAILED_PROGRAM.matcher(log).results().findFirst().map(found -> found.group(1));
     }
 
     private static String advice(Errno error, String log) {

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** Advice for an EPERM of bpf(2). It depends on whether the calling thread has the necessary capabilities. */
-final class PermissionAdvice {
+public final class PermissionAdvice {
 
     static final String MISSING =
             "it takes CAP_BPF, CAP_NET_ADMIN and CAP_PERFMON, held on the host and not only within a container";
@@ -25,6 +25,11 @@ final class PermissionAdvice {
     private static final String HOST = "user:[4026531837]";
 
     private PermissionAdvice() {}
+
+    /** Whether the calling thread has all capabilities that loading and attaching programs takes. */
+    public static boolean hasCapabilities() {
+        return advice().equals(REFUSED);
+    }
 
     static String advice() {
         try {

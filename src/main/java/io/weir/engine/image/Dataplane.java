@@ -3,6 +3,7 @@ package io.weir.engine.image;
 import io.weir.engine.DataplaneException;
 import io.weir.model.Settings;
 import java.util.Map;
+import java.util.Optional;
 
 /** Port: the kernel's maps and hooks. Only the engine's thread calls it, so each map has one writer in user space. */
 public interface Dataplane extends AutoCloseable {
@@ -21,6 +22,17 @@ public interface Dataplane extends AutoCloseable {
      * @throws DataplaneException if the kernel refused; the engine then reads back, and tries again later
      */
     void apply(Write write);
+
+    /**
+     * Loads what SNI routes need, unless it is there. If the kernel refuses it, such routes can be written all the same, and
+     * their listeners accept no connection.
+     *
+     * @return why the kernel refuses it, and what to do
+     * @throws DataplaneException if loading fails for another reason
+     */
+    default Optional<String> loadDelayedBinding() {
+        return Optional.empty();
+    }
 
     /**
      * How the data path is attached, by interface name. {@link Write.Attach} may ask for {@code AUTO}; this is the mode that was

@@ -1,19 +1,25 @@
 package io.weir.engine.loop;
 
 import io.weir.engine.DataplaneException;
+import io.weir.engine.RefusedException;
 import io.weir.engine.image.Dataplane;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Image.Hook;
 import io.weir.engine.image.ImageDiff;
 import io.weir.engine.image.Write;
 import io.weir.engine.plan.Publication;
+import io.weir.model.Desired;
+import io.weir.model.Proxy;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /**
  * Writes images to the data path and remembers what is installed. A hook that cannot be attached (another program is there, or
@@ -39,6 +45,34 @@ final class Installer {
             installed = Optional.of(dataplane.read());
         }
         return installed.get();
+    }
+
+    /**
+     * A proxy that got its first SNI route would stop serving on a kernel that refuses delayed binding. The first configuration is
+     * taken all the same, so that its other proxies serve.
+     *
+     * @throws RefusedException if the change does that
+     */
+    void requireServable(Optional<Desired> before, Optional<Desired> after) {
+        if (before.isEmpty() || after.isEmpty()) {
+            return;
+        }
+        Set<String> gaining = withSniRoutes(after.get());
+        gaining.removeAll(withSniRoutes(before.get()));
+        if (!gaining.isEmpty()) {
+            dataplane.loadDelayedBinding().ifPresent(why -> {
+                throw new RefusedException(
+                        RefusedException.Reason.UNSUPPORTED,
+                        "no SNI routes can be added to " + String.join(", ", gaining) + ": " + why);
+            });
+        }
+    }
+
+    private static Set<String> withSniRoutes(Desired desired) {
+        return desired.proxies().stream()
+                .filter(proxy -> !proxy.sniRoutes().isEmpty())
+                .map(Proxy::name)
+                .collect(Collectors.toCollection(TreeSet::new));
     }
 
     /** Whether the data path is known to hold exactly this image. */

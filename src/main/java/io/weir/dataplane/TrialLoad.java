@@ -1,0 +1,76 @@
+package io.weir.dataplane;
+
+import io.weir.libbpf.PermissionAdvice;
+import io.weir.model.Desired;
+import io.weir.model.Proxy;
+import io.weir.model.Settings.XdpMode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * The programs that a configuration needs and this host's kernel refuses, one line each. They are loaded with maps of their own, and
+ * nothing is attached or pinned.
+ *
+ * @param stoppers refusals with which no node starts
+ * @param losses refusals with which a node starts, but does less
+ */
+public record TrialLoad(List<String> stoppers, List<String> losses) {
+
+    /** The verifier does not look at the size of the flow table. */
+    private static final Sizes SMALLEST = new Sizes(1);
+
+    /**
+     * Finds nothing for a user who may not load programs.
+     *
+     * @throws io.weir.engine.DataplaneException if the trial fails for another reason, such as missing memory
+     */
+    public static TrialLoad of(Desired desired, ObjectFiles files) {
+        if (!PermissionAdvice.hasCapabilities()) {
+            return new TrialLoad(List.of(), List.of());
+        }
+        return KernelErrors.translate(() -> {
+            try (BpfObjects objects = BpfObjects.begin(files, SMALLEST, Map.of())) {
+                return of(desired, objects);
+            }
+        });
+    }
+
+    private static TrialLoad of(Desired desired, BpfObjects objects) {
+        XdpMode mode = desired.settings().xdpMode();
+        Set<String> listening = desired.proxies().stream()
+                .flatMap(proxy -> proxy.listen().interfaces().stream())
+                .collect(Collectors.toSet());
+        List<String> xdp = ModeChoice.programs(listening, mode);
+        List<String> withNames = desired.proxies().stream()
+                .filter(proxy -> !proxy.sniRoutes().isEmpty())
+                .map(Proxy::name)
+                .toList();
+        List<String> stoppers = new ArrayList<>(refusals(objects, objects.alwaysNeeded(), "weir cannot start"));
+        List<String> losses = new ArrayList<>();
+        if (mode == XdpMode.AUTO) {
+            losses.addAll(refusals(objects, xdp, "cards get TC instead of XDP, which is slower"));
+        } else {
+            stoppers.addAll(refusals(objects, xdp, "weir starts only with :xdp-mode :auto or :tc"));
+        }
+        if (!withNames.isEmpty()) {
+            losses.addAll(refusals(
+                    objects,
+                    List.of(BpfObjects.HELLO, BpfObjects.TICK),
+                    "proxies with SNI routes cannot be served (" + String.join(", ", withNames) + ")"));
+        }
+        return new TrialLoad(List.copyOf(stoppers), List.copyOf(losses));
+    }
+
+    /** A kernel that is too old says the same of every program. */
+    private static List<String> refusals(BpfObjects objects, List<String> programs, String consequence) {
+        programs.forEach(objects::expect);
+        return programs.stream()
+                .flatMap(program -> objects.refusal(program).stream())
+                .distinct()
+                .map(refusal -> consequence + ": " + refusal)
+                .toList();
+    }
+}

@@ -1,0 +1,158 @@
+package io.weir.testing;
+
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+
+/** The functions of a compiled BPF object, read from its ELF file (elf(5), 64 bits, little-endian). */
+public final class BpfElf {
+
+    private static final int INSTRUCTION_BYTES = 8;
+    private static final int SECTION_BYTES = 64;
+    private static final int SYMBOL_BYTES = 24;
+    private static final int RELOCATION_BYTES = 16;
+    private static final int SHT_SYMTAB = 2;
+    private static final int SHT_REL = 9;
+    private static final int STT_FUNC = 2;
+
+    /** Opcodes of RFC 9669. */
+    private static final int CALL = 0x85;
+
+    private static final int LOAD_WIDE = 0x18;
+    private static final int MOVE_REGISTER = 0xbf;
+
+    /** The source of a call that goes to a function of the object, and not to a helper. */
+    private static final int PSEUDO_CALL = 1;
+
+    private final ByteBuffer file;
+    private final List<Section> sections;
+    private final List<Symbol> symbols = new ArrayList<>();
+
+    private record Section(int name, int type, int offset, int size, int link, int info) {}
+
+    private record Symbol(String name, int type, int section, int value, int size) {}
+
+    /** One slot of eight bytes, with the fields of RFC 9669. */
+    public record Instruction(int opcode, int destination, int source, int offset, int immediate) {}
+
+    /**
+     * @param isProgram whether the kernel calls it, and not another function
+     * @param start its offset in its section
+     */
+    public record Function(String name, boolean isProgram, int section, int start, int size) {}
+
+    public BpfElf(byte[] elf) {
+        file = ByteBuffer.wrap(elf).order(ByteOrder.LITTLE_ENDIAN);
+        sections = IntStream.range(0, file.getShort(0x3c))
+                .map(index -> file.getInt(0x28) + index * SECTION_BYTES)
+                .mapToObj(at -> new Section(
+                        file.getInt(at),
+                        file.getInt(at + 4),
+                        file.getInt(at + 24),
+                        file.getInt(at + 32),
+                        file.getInt(at + 40),
+                        file.getInt(at + 44)))
+                .toList();
+        Section table = sections.stream()
+                .filter(section -> section.type() == SHT_SYMTAB)
+                .findFirst()
+                .orElseThrow();
+        for (int at = table.offset(); at < table.offset() + table.size(); at += SYMBOL_BYTES) {
+            symbols.add(new Symbol(
+                    string(table.link(), file.getInt(at)),
+                    file.get(at + 4) & 0xf,
+                    file.getShort(at + 6),
+                    file.getInt(at + 8),
+                    file.getInt(at + 16)));
+        }
+    }
+
+    public List<Function> functions() {
+        return symbols.stream()
+                .filter(symbol -> symbol.type() == STT_FUNC)
+                .map(symbol -> new Function(
+                        symbol.name(), !isText(symbol.section()), symbol.section(), symbol.value(), symbol.size()))
+                .toList();
+    }
+
+    public List<Instruction> instructions(Function function) {
+        return IntStream.range(0, function.size() / INSTRUCTION_BYTES)
+                .map(index -> position(function) + index * INSTRUCTION_BYTES)
+                .mapToObj(at -> new Instruction(
+                        file.get(at) & 0xff,
+                        file.get(at + 1) & 0xf,
+                        file.get(at + 1) >> 4 & 0xf,
+                        file.getShort(at + 2),
+                        file.getInt(at + 4)))
+                .toList();
+    }
+
+    /** The functions that one calls, and those whose address it takes for a callback. */
+    public List<Function> callees(Function function) {
+        List<Instruction> code = instructions(function);
+        List<Function> callees = new ArrayList<>();
+        for (int index = 0; index < code.size(); index++) {
+            Instruction one = code.get(index);
+            int at = function.start() + index * INSTRUCTION_BYTES;
+            if (one.opcode() == CALL && one.source() == PSEUDO_CALL) {
+                // Without a relocation, the distance counts from the call itself.
+                Symbol base = relocation(function.section(), at).orElse(new Symbol("", 0, function.section(), at, 0));
+                callees.add(functionAt(base.section(), base.value() + (one.immediate() + 1) * INSTRUCTION_BYTES));
+            } else if (one.opcode() == LOAD_WIDE) {
+                relocation(function.section(), at)
+                        .filter(base -> isText(base.section()))
+                        .ifPresent(base -> callees.add(functionAt(base.section(), base.value() + one.immediate())));
+            }
+        }
+        return callees.stream().distinct().toList();
+    }
+
+    /** The object with a program that every verifier refuses: it begins with a read of r9, which nothing has written. */
+    public byte[] withRefused(String name) {
+        Function program = functions().stream()
+                .filter(function -> function.name().equals(name))
+                .findFirst()
+                .orElseThrow();
+        return ByteBuffer.wrap(file.array().clone())
+                .put(position(program), new byte[] {(byte) MOVE_REGISTER, (byte) 0x90, 0, 0, 0, 0, 0, 0})
+                .array();
+    }
+
+    private int position(Function function) {
+        return sections.get(function.section()).offset() + function.start();
+    }
+
+    private Function functionAt(int section, int start) {
+        return functions().stream()
+                .filter(function -> function.section() == section && function.start() == start)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private Optional<Symbol> relocation(int section, int offset) {
+        return sections.stream()
+                .filter(table -> table.type() == SHT_REL && table.info() == section)
+                .flatMapToInt(table -> IntStream.iterate(
+                        table.offset(), at -> at < table.offset() + table.size(), at -> at + RELOCATION_BYTES))
+                .filter(at -> file.getInt(at) == offset)
+                .mapToObj(at -> symbols.get(file.getInt(at + 12)))
+                .findFirst();
+    }
+
+    private boolean isText(int section) {
+        return string(file.getShort(0x3e), sections.get(section).name()).equals(".text");
+    }
+
+    private String string(int table, int index) {
+        int start = sections.get(table).offset() + index;
+        int end = start;
+        while (file.get(end) != 0) {
+            end++;
+        }
+        return new String(file.array(), start, end - start, StandardCharsets.US_ASCII);
+    }
+}
