@@ -162,8 +162,10 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.6.1</version>
         <configuration>
-          <!-- Most of a lab's time is waiting. Every name on the host has the process's number in it. -->
-          <forkCount>2</forkCount>
+          <!-- Labs wait for a third of their time, so three fill two processors. Every name on the host has the process's number in it. -->
+          <forkCount>3</forkCount>
+          <!-- The same order everywhere, in which the longest test, PackageTest, begins early. -->
+          <runOrder>reversealphabetical</runOrder>
           <reuseForks>true</reuseForks>
           <argLine>--enable-native-access=ALL-UNNAMED -Xmx1g -XX:+UseSerialGC</argLine>
           <excludedGroups>${weir.excluded}</excludedGroups>

@@ -15,23 +15,32 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Random;
 import java.util.concurrent.atomic.LongAdder;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests shared facts with random faults in a simulated cluster, from ten thousand seeds. */
+/** Tests shared facts with random faults in a simulated cluster. */
 class FactSimulationTest {
-
-    private static final int SEEDS = Integer.getInteger("sim.seeds", 10_000);
 
     @Test
     void whatever_happens_all_agree_once_it_is_quiet() {
+        storms(1_000);
+    }
+
+    @Test
+    @Tag("slow")
+    void so_they_do_after_ten_thousand_storms() {
+        storms(Integer.getInteger("sim.seeds", 10_000));
+    }
+
+    private static void storms(int seeds) {
         LongAdder steps = new LongAdder();
         long began = System.nanoTime();
-        Seed.timesInParallel(SEEDS, random -> {
+        Seed.timesInParallel(seeds, random -> {
             FactCluster cluster = storm(random);
             cluster.assertAllAgree();
             steps.add(cluster.world().steps());
         });
-        System.out.printf("%,d seeds, %,d steps, %.1f s%n", SEEDS, steps.sum(), (System.nanoTime() - began) / 1e9);
+        System.out.printf("%,d seeds, %,d steps, %.1f s%n", seeds, steps.sum(), (System.nanoTime() - began) / 1e9);
     }
 
     private static FactCluster storm(Random random) {
