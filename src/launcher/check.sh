@@ -2,23 +2,25 @@
 # shellcheck shell=bash
 # Runs and counts the tests, and formats the sources. Sourced by weir.
 
-# Those with the tag "alone". An emulated machine needs the processors that tests of races keep busy.
-TESTS_ALONE=CardsTest
+# Those with the tag "alone". Emulated machines need the processors that tests of races keep busy.
+TESTS_ALONE=CardsTest,OldestKernelTest
 
 run_tests() {
-    local arguments=() names=() excluded=slow
+    local arguments=() names=() excluded=slow quick=0
     while (($#)); do
         case $1 in
-            --slow) excluded= ;;
+            --slow) excluded='' quick=0 ;;
+            --quick) excluded=slow,kernel,lab,browser quick=1 ;;
             --seed)
                 [[ ${2:-} =~ ^-?[0-9]+$ ]] || die "test: --seed takes a number, as a random test says it when it fails"
                 arguments+=("-Dseed=$2")
                 shift ;;
-            -*) die "test: unknown option '$1': it takes --slow, --seed N and names of test classes" ;;
+            -*) die "test: unknown option '$1': it takes --quick, --slow, --seed N and names of test classes" ;;
             *) names+=("$1") ;;
         esac
         shift
     done
+    ((quick == 0)) || arguments+=(-Dweir.quick=true)
     require_tests "${names[@]}"
     need_packages "${RUNTIME_PACKAGES[@]}" "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}"
     find_java
@@ -30,7 +32,7 @@ run_tests() {
     rm -rf "$TARGET/surefire-reports"
     say "running the tests"
     local status=0
-    if ((${#names[@]})); then
+    if ((${#names[@]} || quick)); then
         maven_test -Dweir.excluded="$excluded" "${arguments[@]}" || status=$?
     else
         maven_test -Dweir.excluded="${excluded:+$excluded,}alone" "${arguments[@]}" || status=$?

@@ -15,6 +15,9 @@ public final class Seed {
     private static final String PROPERTY = "seed";
     private static final long IN_CI = 1;
 
+    /** {@code ./weir test --quick} runs one case in so many. */
+    private static final int THINNING = Boolean.getBoolean("weir.quick") ? 10 : 1;
+
     private Seed() {}
 
     /** Whether a seed was given, to repeat an earlier run. */
@@ -50,7 +53,7 @@ public final class Seed {
      */
     public static void times(int cases, Case one) {
         long first = pick();
-        for (long seed = first; seed < first + cases; seed++) {
+        for (long seed = first; seed < first + Math.ceilDiv(cases, THINNING); seed++) {
             run(one, seed);
         }
     }
@@ -61,7 +64,7 @@ public final class Seed {
         if (isGiven()) {
             run(one, first);
         }
-        Optional<AssertionError> failure = LongStream.range(first, first + cases)
+        Optional<AssertionError> failure = LongStream.range(first, first + Math.ceilDiv(cases, THINNING))
                 .parallel()
                 .mapToObj(seed -> failure(one, seed))
                 .flatMap(Optional::stream)

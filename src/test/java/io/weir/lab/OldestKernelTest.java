@@ -1,0 +1,20 @@
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.testing.Run;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Debian 12's kernel in qemu: the oldest that is supported, whose verifier refuses the most. */
+@Tag("lab")
+@Tag("alone")
+class OldestKernelTest {
+
+    @Test
+    void linux_6_1_loads_all_programs_and_forwards_with_them() {
+        String said = Run.command("bash", "src/test/kernels/load-on.sh", "6.1");
+        assertThat(said).contains("guest: passed on 6.1.");
+        Proof.say("the oldest kernel: %s", said);
+    }
+}
