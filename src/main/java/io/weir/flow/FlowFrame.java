@@ -35,7 +35,7 @@ sealed interface FlowFrame {
 
     /**
      * Starts a stream. The owner sends nothing more until this is acknowledged, so a peer that does not listen costs
-     * nothing.
+     * nothing. It is repeated in the same stream each second while the stream waits for its walk.
      *
      * @param table identifies the owner's flow table, see {@link OwnFlows#table}
      * @param secret key of the fingerprints in digests

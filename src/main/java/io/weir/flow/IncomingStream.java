@@ -31,9 +31,6 @@ final class IncomingStream {
     private static final long ASK_AGAIN_NANOS = Duration.ofSeconds(10).toNanos();
     private static final long RESTART_RETRY_NANOS = Duration.ofSeconds(1).toNanos();
 
-    /** A peer that has begun to send all of its flows more often than this is not getting anywhere. */
-    static final int ATTEMPTS = 5;
-
     private final NodeId owner;
     private final FlowOwners owners;
     private final ReplicatedFlows flows;
@@ -54,9 +51,8 @@ final class IncomingStream {
         long bytes;
         long repairs;
         long restarts;
-        long attempts;
 
-        /** Frames of the first {@link #ATTEMPTS} to send all flows. */
+        /** Frames that send all flows, or tell that they wait for their walk. */
         long progress;
     }
 
@@ -143,7 +139,7 @@ final class IncomingStream {
             return;
         }
         applied++;
-        if (state == State.SYNCING && counts.attempts <= ATTEMPTS) {
+        if (state == State.SYNCING) {
             counts.progress++;
         }
         long late = delay.of(frame.head().millis(), now / 1_000_000);
@@ -174,6 +170,9 @@ final class IncomingStream {
     }
 
     private void onHello(FlowFrame.Hello hello, long now) {
+        if (state == State.HELLO_RECEIVED && hello.stream() == stream) {
+            counts.progress++; // the owner is busy with a walk for others
+        }
         flows.onHello(hello);
         stream = hello.stream();
         applied = hello.head().number();
@@ -196,7 +195,6 @@ final class IncomingStream {
 
     private void onBegin(BitSet buckets) {
         state = state == State.HELLO_RECEIVED ? State.SYNCING : State.REPAIRING;
-        counts.attempts += state == State.SYNCING ? 1 : 0;
         flows.onBegin(buckets);
     }
 

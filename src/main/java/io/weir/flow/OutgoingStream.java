@@ -196,6 +196,10 @@ final class OutgoingStream {
         if (state == State.HELLO_SENT && now - lastHello >= HELLO_RETRY_NANOS && queue.isEmpty()) {
             sendHello(now);
         }
+        // A walk for others may take long, and a peer that heard nothing meanwhile would call itself ready.
+        if (state == State.WAITING && now - lastHello >= HELLO_RETRY_NANOS && underway.isEmpty()) {
+            enqueueHello(now);
+        }
         if (state == State.LIVE && now - lastSum >= sumNanos) {
             sendDigest(now);
         }
@@ -283,6 +287,10 @@ final class OutgoingStream {
     private void sendHello(long now) {
         close();
         stream++;
+        enqueueHello(now);
+    }
+
+    private void enqueueHello(long now) {
         lastHello = now;
         enqueue(FlowFrameWriter.write(new FlowFrame.Hello(head(now), table, own.secret())), 0, 0, now);
     }

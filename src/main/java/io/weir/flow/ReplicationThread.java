@@ -74,8 +74,8 @@ public final class ReplicationThread implements Replication, AutoCloseable {
     }
 
     /**
-     * A number that rises while peers send all of their flows, as they do to a node that joins. Changes and digests of
-     * a peer that has sent all do not count, nor does a peer that keeps starting over.
+     * A number that rises while peers send all of their flows, as they do to a node that joins, or tell that they
+     * will. Changes and digests of a peer that has sent all do not count.
      */
     public long progress() {
         return progress;

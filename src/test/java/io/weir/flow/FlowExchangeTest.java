@@ -314,4 +314,26 @@ class FlowExchangeTest {
 
         assertThat(third.tables.count(one.id)).isEqualTo(3_000);
     }
+
+    @Test
+    void a_second_joiner_makes_progress_while_it_waits_for_the_walk_of_the_first() {
+        SideBySide cluster = new SideBySide();
+        SideBySide.Node carrier = cluster.add("lb-1");
+        IntStream.range(0, 20_000).forEach(carrier::open);
+        SideBySide.Node first = cluster.add("lb-2");
+        cluster.run(Duration.ofMillis(5));
+        SideBySide.Node second = cluster.add("lb-3");
+        for (int round = 0; round < 4; round++) {
+            long before = second.exchange.progress();
+            cluster.skip(Duration.ofSeconds(1));
+            cluster.run(Duration.ofMillis(4));
+            assertThat(first.exchange.isInSync()).isFalse();
+            assertThat(second.tables.shadows).isEmpty();
+            assertThat(second.exchange.progress()).isGreaterThan(before);
+        }
+        cluster.run(Duration.ofSeconds(1));
+
+        assertThat(second.tables.shadows).hasSize(20_000);
+        assertThat(cluster.status(carrier).peers().get(second.id).restarts()).isZero();
+    }
 }

@@ -132,11 +132,19 @@ class IncomingStreamTest {
     }
 
     @Test
-    void a_peer_that_keeps_starting_over_makes_no_progress_in_the_end() {
-        for (int attempt = 0; attempt < 2 * IncomingStream.ATTEMPTS; attempt++) {
+    void flows_that_arrive_are_progress_however_often_the_peer_has_started_over() {
+        for (int attempt = 0; attempt < 20; attempt++) {
             begin();
             open(1);
         }
-        assertThat(stream.counts().progress).isEqualTo(IncomingStream.ATTEMPTS);
+        assertThat(stream.counts().progress).isEqualTo(20);
+    }
+
+    @Test
+    void a_peer_that_begins_new_streams_and_sends_nothing_makes_no_progress() {
+        for (int attempt = 1; attempt < 20; attempt++) {
+            told(new FlowFrame.Hello(new FlowFrame.Head(attempt, 1, 0), 1, SECRET));
+        }
+        assertThat(stream.counts().progress).isZero();
     }
 }
