@@ -9,8 +9,11 @@ import io.weir.model.Desired;
 import io.weir.model.Destination;
 import io.weir.model.Endpoint;
 import io.weir.model.Feed;
+import io.weir.model.Heap;
+import io.weir.model.HeapNeed.AddressRoom;
 import io.weir.model.IpAddress;
 import io.weir.model.ProxyTarget;
+import io.weir.model.Settings;
 import io.weir.model.SourceRoute.Source;
 import io.weir.model.Subscription;
 import io.weir.probe.NameResolver;
@@ -58,7 +61,7 @@ final class NameLookups implements AutoCloseable {
      * @throws RefusedException if a name has no address, neither from a server nor from the cache file
      */
     void start(Desired desired) {
-        watch.start();
+        watch.start().setRoom(AddressRoom.of(desired, Heap.LIMIT));
         watch.keep(desired.proxies().stream()
                 .flatMap(proxy -> proxy.sourceRoutes().stream())
                 .flatMap(route -> route.source() instanceof Source.Host host ? Stream.of(host.name()) : Stream.of())
@@ -94,7 +97,9 @@ final class NameLookups implements AutoCloseable {
     }
 
     /** Resolves the names of these proxies' targets from now on, and keeps the addresses of their sources. */
-    void update(List<ProxyStatus> proxies) {
+    void update(List<ProxyStatus> proxies, Settings settings) {
+        watch.setRoom(AddressRoom.of(
+                new Desired(proxies.stream().map(ProxyStatus::proxy).toList(), settings), Heap.LIMIT));
         watch.setNames(refreshIntervals(
                 proxies.stream().flatMap(status -> status.proxy().names())));
         Map<String, List<IpAddress>> sources = new HashMap<>();

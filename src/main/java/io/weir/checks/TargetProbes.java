@@ -104,7 +104,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
             return; // no configuration is applied yet
         }
         try {
-            names.update(snapshot.proxies());
+            names.update(snapshot.proxies(), snapshot.settings().get());
             checks.update(snapshot, snapshot.settings().get().control().health(), names.remembered(snapshot.proxies()));
             updatedFor = results;
         } catch (RuntimeException broken) {

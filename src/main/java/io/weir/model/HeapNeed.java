@@ -1,5 +1,7 @@
 package io.weir.model;
 
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -21,7 +23,49 @@ public final class HeapNeed {
     /** A target's own check is written whole at each reload, with all that it inherits. */
     private static final long OWN_CHECK = 2_500;
 
+    /** What is kept of an address of a name, whoever uses it. */
+    private static final long ADDRESS = 200;
+
+    /** The part of {@link #NODE} that is for addresses of names. */
+    private static final long NODE_ADDRESSES = 1 << 20;
+
     private HeapNeed() {}
+
+    /**
+     * The heap that is left for the addresses of targets' names. The first address of each name is in the estimate of the
+     * configuration.
+     *
+     * @param bytes for all further addresses
+     * @param each bytes for each further address of a name, which is a target wherever the name is one
+     */
+    public record AddressRoom(long bytes, Map<String, Long> each) {
+
+        public static final AddressRoom UNLIMITED = new AddressRoom(Long.MAX_VALUE, Map.of());
+
+        /** @param limit of the heap, in bytes */
+        public static AddressRoom of(Desired desired, long limit) {
+            long target = proxyTarget(desired.settings());
+            Map<String, Long> each = new HashMap<>();
+            for (Proxy proxy : desired.proxies()) {
+                proxy.names().forEach(name -> each.merge(name.host(), TARGET + ADDRESS, Long::sum));
+                proxy.names().distinct().forEach(name -> each.merge(name.host(), target, Long::sum));
+            }
+            return each.isEmpty()
+                    ? UNLIMITED
+                    : new AddressRoom(NODE_ADDRESSES + Math.max(0, limit - HeapNeed.of(desired)), Map.copyOf(each));
+        }
+
+        /** In bytes. */
+        public long need(String host, int addresses) {
+            return Math.max(0, addresses - 1) * each.getOrDefault(host, 0L);
+        }
+
+        /** The message for addresses that need more than there is. */
+        public String shortage(long need) {
+            return "the addresses of the targets' names need about " + Math.ceilDiv(need - bytes, 1 << 20)
+                    + " MiB more of heap, and " + Heap.ADVICE;
+        }
+    }
 
     /** In bytes. */
     public static long of(Desired desired) {

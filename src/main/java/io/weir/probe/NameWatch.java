@@ -1,5 +1,6 @@
 package io.weir.probe;
 
+import io.weir.model.HeapNeed.AddressRoom;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.probe.NameResolver.Answer;
@@ -55,6 +56,10 @@ public final class NameWatch implements AutoCloseable {
     private Map<String, List<IpAddress>> kept = Map.of();
     private CompletableFuture<Void> saving = CompletableFuture.completedFuture(null);
     private boolean unsaved;
+    private AddressRoom room = AddressRoom.UNLIMITED;
+
+    /** What the addresses of all names take of {@link #room}, in bytes. */
+    private long need;
 
     /** @param file the cache file for the last addresses, if there is one */
     public NameWatch(Sink sink, NameResolver resolver, Optional<Path> file) {
@@ -97,14 +102,32 @@ public final class NameWatch implements AutoCloseable {
         return this;
     }
 
+    /** Limits the addresses. An answer with more than there is room for counts as a failed lookup. */
+    public void setRoom(AddressRoom other) {
+        runner.locked(() -> {
+            room = other;
+            need = watched.values().stream()
+                    .mapToLong(entry -> need(entry.status))
+                    .sum();
+        });
+    }
+
+    /** Former addresses have no checks or metrics, and take less than a quarter. */
+    private long need(NameStatus name) {
+        return room.need(name.host(), name.addresses().size() + name.former().size() / 4);
+    }
+
     /** Sets the names to resolve, with the refresh interval of each. New names are looked up at once. */
     public void setNames(Map<String, Duration> refresh) {
         runner.locked(() -> {
             watched.keySet().retainAll(refresh.keySet());
+            setRoom(room);
             runner.setTasks(refresh);
             refresh.keySet().forEach(host -> {
                 if (!watched.containsKey(host)) {
-                    watched.put(host, new WatchedName(unknown(host)));
+                    WatchedName entry = new WatchedName(unknown(host));
+                    watched.put(host, entry);
+                    need += need(entry.status);
                     runner.beginNow(host);
                 }
             });
@@ -195,6 +218,7 @@ public final class NameWatch implements AutoCloseable {
         if (runner.isClosed() || watched.get(host) != entry) {
             return entry.status;
         }
+        need += need(entry.status) - need(before);
         runner.done(host);
         try {
             if (entry.status.lastError().isEmpty()) {
@@ -222,28 +246,46 @@ public final class NameWatch implements AutoCloseable {
         NameStatus before = entry.status;
         boolean found = answer.v4() instanceof Result.Found || answer.v6() instanceof Result.Found;
         if (!found) {
-            return new NameStatus(
-                    before.host(),
-                    before.addresses(),
-                    before.lastSuccess(),
-                    before.consecutiveFailures() + 1,
-                    Optional.of(why(answer)),
-                    answer.refused(),
-                    before.former());
+            return failed(before, why(answer), answer);
         }
-        entry.v4 = after(entry.v4, answer.v4(), answer.isWhole());
-        entry.v6 = after(entry.v6, answer.v6(), answer.isWhole());
-        return new NameStatus(
+        NamedAddresses v4 = after(entry.v4, answer.v4(), answer.isWhole());
+        NamedAddresses v6 = after(entry.v6, answer.v6(), answer.isWhole());
+        NameStatus next = new NameStatus(
                 before.host(),
-                Stream.concat(entry.v4.used().stream(), entry.v6.used().stream())
+                Stream.concat(v4.used().stream(), v6.used().stream())
                         .limit(DnsCacheFile.MAX_ADDRESSES)
                         .toList(),
                 Optional.of(time.instant()),
                 0,
                 Optional.empty(),
                 answer.refused(),
-                Stream.concat(entry.v4.former().stream(), entry.v6.former().stream())
-                        .toList());
+                Stream.concat(v4.former().stream(), v6.former().stream()).toList());
+        long more = need(next) - need(before);
+        if (more > 0 && need + more > room.bytes()) {
+            String why = room.shortage(need + more);
+            if (before.lastError().isEmpty()) {
+                LOG.warn(
+                        "{}: its {} addresses are not used: {}",
+                        before.host(),
+                        next.addresses().size(),
+                        why);
+            }
+            return failed(before, why, answer);
+        }
+        entry.v4 = v4;
+        entry.v6 = v6;
+        return next;
+    }
+
+    private static NameStatus failed(NameStatus before, String why, Answer answer) {
+        return new NameStatus(
+                before.host(),
+                before.addresses(),
+                before.lastSuccess(),
+                before.consecutiveFailures() + 1,
+                Optional.of(why),
+                answer.refused(),
+                before.former());
     }
 
     private static NamedAddresses after(NamedAddresses before, Result result, boolean isWhole) {

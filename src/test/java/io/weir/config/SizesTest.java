@@ -65,4 +65,16 @@ class SizesTest {
         assertThatThrownBy(() -> ConfigFile.load(file)).hasMessageEndingWith("is larger than 8 MiB");
         assertThat(ConfigFile.loadWritten(file)).isEqualTo(desired);
     }
+
+    @Test
+    void each_address_of_a_name_counts_for_the_heap_in_each_proxy() {
+        String proxy =
+                "{:name \"p%d\" :listen {:interfaces [\"eth0\"] :port %<d} :default-target {:host \"web\" :port 80}}";
+        Desired desired = ConfigFile.parse("{:proxies " + many(100, proxy::formatted) + "}", "weir.edn");
+        HeapNeed.AddressRoom room = HeapNeed.AddressRoom.of(desired, 64 * MIB);
+
+        assertThat(room.need("web", 1)).isZero();
+        assertThat(room.need("web", 10)).isBetween(MIB, room.bytes());
+        assertThat(room.need("web", 256)).isGreaterThan(64 * MIB);
+    }
 }

@@ -2,6 +2,7 @@ package io.weir.probe;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.model.HeapNeed.AddressRoom;
 import io.weir.model.IpAddress;
 import io.weir.probe.NameResolver.Answer;
 import io.weir.probe.NameResolver.Result;
@@ -189,5 +190,19 @@ class NameWatchTest {
         world.held.forEach(lookup -> lookup.complete(new Answer(found("10.0.0.1"), NO_V6)));
         assertThat(world.told).isEmpty();
         assertThat(watch.resolveNow("web")).isEmpty();
+    }
+
+    @Test
+    void an_answer_for_which_the_heap_has_no_room_fails_until_another_name_has_gone() {
+        NameWatch watch = watching("web", found("10.0.0.1"), NO_V6);
+        world.answers.put("db", new Answer(found("10.0.1.1", "10.0.1.2"), NO_V6));
+        watch.setRoom(new AddressRoom(2_000, Map.of("web", 1_000L, "db", 1_000L)));
+        watch.setNames(Map.of("web", REFRESH, "db", REFRESH));
+        Result three = found("10.0.0.1", "10.0.0.2", "10.0.0.3");
+
+        assertThat(again(watch, "web", three, NO_V6))
+                .startsWith("failed web [10.0.0.1] 1 the addresses of the targets' names need about 1 MiB more");
+        watch.setNames(Map.of("web", REFRESH));
+        assertThat(again(watch, "web", three, NO_V6)).isEqualTo("resolved web [10.0.0.1, 10.0.0.2, 10.0.0.3]");
     }
 }

@@ -7,6 +7,8 @@ import io.weir.model.Contradiction;
 import io.weir.model.Contradiction.Listener;
 import io.weir.model.Contradiction.Listener.Place;
 import io.weir.model.Desired;
+import io.weir.model.Heap;
+import io.weir.model.HeapNeed.AddressRoom;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.Rules;
@@ -51,7 +53,20 @@ final class Refusals {
                     throw refusal(contradiction, desired.proxies());
                 });
         fresh.forEach(proxy -> refuseUnresolved(proxy, Optional.ofNullable(named.get(proxy.name())), state.observed()));
+        if (fresh.stream().anyMatch(proxy -> proxy.names().findAny().isPresent())) {
+            refuseTooManyAddresses(desired, state.observed());
+        }
         return desired;
+    }
+
+    private static void refuseTooManyAddresses(Desired desired, Observed observed) {
+        AddressRoom room = AddressRoom.of(desired, Heap.LIMIT);
+        long need = observed.names().entrySet().stream()
+                .mapToLong(name -> room.need(name.getKey(), name.getValue().size()))
+                .sum();
+        if (need > room.bytes()) {
+            throw new RefusedException(Reason.NO_ROOM, room.shortage(need));
+        }
     }
 
     /** The previous proxies that have the same names as these. */
