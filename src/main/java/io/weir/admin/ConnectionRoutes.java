@@ -1,5 +1,6 @@
 package io.weir.admin;
 
+import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import io.weir.admin.Route.Access;
 import io.weir.api.Connections;
 import io.weir.model.Cidr;
@@ -61,7 +62,8 @@ final class ConnectionRoutes {
             Optional<Long> packetsReverse,
             Optional<Long> bytesReverse) {}
 
-    /** @param next value of {@code ?after} for the next page; null: this is the last one */
+    /** @param next value of {@code ?after} for the next page; null: this is the last one. It is written first, so that a caller can ask for that page before it has parsed this one. */
+    @JsonPropertyOrder("next")
     record PageView(List<ConnectionView> connections, Optional<String> next) {}
 
     record CountView(long count) {}

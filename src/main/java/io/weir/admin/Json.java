@@ -26,6 +26,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 
 /** Writes views as JSON with names in kebab-case, and reads requests as plain trees. */
@@ -76,9 +77,11 @@ final class Json {
     /** {@code HALF_OPEN} is {@code "half-open"}. */
     @SuppressWarnings("rawtypes")
     private static final class Constant extends JsonSerializer<Enum> {
+        private final Map<Enum<?>, String> words = new ConcurrentHashMap<>();
+
         @Override
         public void serialize(Enum value, JsonGenerator generator, SerializerProvider provider) throws IOException {
-            generator.writeString(Refusals.kebab((Enum<?>) value));
+            generator.writeString(words.computeIfAbsent((Enum<?>) value, Refusals::kebab));
         }
     }
 

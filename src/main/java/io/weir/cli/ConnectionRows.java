@@ -23,19 +23,28 @@ final class ConnectionRows {
     private ConnectionRows() {}
 
     /**
-     * Prints the connections of a node.
+     * Prints the connections of a node, which makes the next page while one is parsed and printed.
      *
      * @param query the criteria for the connections
      */
     static void print(NodeClient node, Map<String, Optional<String>> query, int limit, ConnectionPrinter printer) {
+        Optional<NodeClient.Pending> coming = Optional.of(ask(node, query, Optional.empty(), limit));
+        boolean wanted = true;
+        while (wanted && coming.isPresent()) {
+            NodeClient.Pending page = coming.get();
+            long left = limit - printer.printed() - PAGE_SIZE; // a page that has a next one is full
+            coming = page.peek("next").filter(_ -> left > 0).map(next -> ask(node, query, Optional.of(next), left));
+            wanted = printer.print(
+                    page.answer().path("connections").valueStream().toList());
+        }
+    }
+
+    private static NodeClient.Pending ask(
+            NodeClient node, Map<String, Optional<String>> query, Optional<String> after, long left) {
         Map<String, Optional<String>> page = new LinkedHashMap<>(query);
-        boolean wanted;
-        do {
-            page.put("limit", Optional.of(Long.toString(Math.min(PAGE_SIZE, limit - printer.printed()))));
-            JsonNode answer = node.get(NodeClient.path("connections", page));
-            wanted = printer.print(answer.path("connections").valueStream().toList());
-            page.put("after", Optional.ofNullable(answer.path("next").textValue()));
-        } while (wanted && printer.printed() < limit && page.get("after").isPresent());
+        page.put("limit", Optional.of(Long.toString(Math.min(PAGE_SIZE, left))));
+        page.put("after", after);
+        return node.ask(NodeClient.path("connections", page));
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.weir.cli;
 
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -8,6 +9,7 @@ import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.io.IOException;
 import java.util.Map;
+import java.util.Optional;
 
 /** Writes and reads JSON. Field names are in kebab case, as in the configuration file. */
 final class Json {
@@ -40,5 +42,22 @@ final class Json {
     /** @throws IOException if the text is not JSON */
     static JsonNode read(byte[] text) throws IOException {
         return MAPPER.readTree(text);
+    }
+
+    /** A string at the top of an object; empty if there is none, or if the text is not JSON. */
+    static Optional<String> peek(byte[] text, String field) {
+        try (JsonParser parser = MAPPER.createParser(text)) {
+            parser.nextToken();
+            for (String name = parser.nextFieldName(); name != null; name = parser.nextFieldName()) {
+                if (name.equals(field)) {
+                    return Optional.ofNullable(parser.nextTextValue());
+                }
+                parser.nextToken();
+                parser.skipChildren();
+            }
+            return Optional.empty();
+        } catch (IOException foreign) {
+            return Optional.empty(); // who reads the whole text reports it
+        }
     }
 }

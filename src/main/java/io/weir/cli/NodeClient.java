@@ -17,12 +17,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 
 /**
- * Calls the admin API of a node, one request at a time. Every method throws {@link CommandFailure} if the request
+ * Calls the admin API of a node. Every method throws {@link CommandFailure} if the request
  * fails.
  */
 final class NodeClient implements AutoCloseable {
@@ -57,6 +59,43 @@ final class NodeClient implements AutoCloseable {
     /** @param path after {@code /api/v1/} */
     JsonNode get(String path) {
         return call("GET", path, Optional.empty());
+    }
+
+    /** Sends a GET without waiting, so that the node can work while the caller does. */
+    Pending ask(String path) {
+        return new Pending(request("GET", API + path, Optional.empty()));
+    }
+
+    /** A request that is under way. Its methods wait for the answer. */
+    final class Pending {
+        private final Future<HttpResponse<byte[]>> response;
+
+        private Pending(HttpRequest request) {
+            this.response = http.sendAsync(request, BodyHandlers.ofByteArray());
+        }
+
+        JsonNode answer() {
+            return NodeClient.this.answer(response());
+        }
+
+        /** A string at the top of the answer, without the time for parsing what follows it. */
+        Optional<String> peek(String field) {
+            return Json.peek(response().body(), field);
+        }
+
+        private HttpResponse<byte[]> response() {
+            try {
+                return response.get();
+            } catch (ExecutionException failed) {
+                IOException cause =
+                        failed.getCause() instanceof IOException io ? io : new IOException(failed.getCause());
+                throw new CommandFailure(
+                        ExitCode.UNREACHABLE, "cannot reach the node at " + address.url() + ": " + why(cause), failed);
+            } catch (InterruptedException interrupted) {
+                Thread.currentThread().interrupt();
+                throw new CommandFailure(ExitCode.FAILED, "interrupted", interrupted);
+            }
+        }
     }
 
     /** Returns empty if the node answers 404. */
@@ -107,6 +146,10 @@ final class NodeClient implements AutoCloseable {
     }
 
     private HttpResponse<byte[]> send(String method, String path, Optional<Map<String, ?>> body) {
+        return new Pending(request(method, path, body)).response();
+    }
+
+    private HttpRequest request(String method, String path, Optional<Map<String, ?>> body) {
         HttpRequest.Builder request = HttpRequest.newBuilder(address.url().resolve(address.url() + path))
                 .timeout(ANSWER_TIMEOUT)
                 .method(
@@ -115,15 +158,7 @@ final class NodeClient implements AutoCloseable {
                                 .orElseGet(BodyPublishers::noBody));
         body.ifPresent(_ -> request.header("Content-Type", "application/json"));
         address.key().ifPresent(key -> request.header("X-API-Key", key));
-        try {
-            return http.send(request.build(), BodyHandlers.ofByteArray());
-        } catch (IOException failed) {
-            throw new CommandFailure(
-                    ExitCode.UNREACHABLE, "cannot reach the node at " + address.url() + ": " + why(failed), failed);
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            throw new CommandFailure(ExitCode.FAILED, "interrupted", interrupted);
-        }
+        return request.build();
     }
 
     private String why(IOException failed) {

@@ -20,11 +20,14 @@ record NodeStatus(String url, JsonNode general, JsonNode targets, JsonNode circu
 
     static NodeStatus of(NodeClient node) {
         JsonNode general = node.get("status");
+        NodeClient.Pending health = node.ask("health");
+        NodeClient.Pending traffic = node.ask("traffic");
+        NodeClient.Pending circuits = node.ask("circuits");
         return new NodeStatus(
                 node.address().url().toString(),
                 general,
-                TargetRows.of(node.get("health"), node.get("traffic")),
-                node.get("circuits"),
+                TargetRows.of(health.answer(), traffic.answer()),
+                circuits.answer(),
                 node.get("drains"));
     }
 

@@ -142,7 +142,8 @@ final class ConnectionPages {
                     ahead.filter(kept -> !kept.isEmpty() || kept.isComplete()).orElseGet(this::walk);
             while (positions.size() < wanted && !sorted.isEmpty()) {
                 Optional<Cursor> position = Optional.of(sorted.take());
-                if (!position.equals(reached)) { // a walk may see a flow twice
+                // A walk may see a flow twice. A record's equals is slow without the second compiler.
+                if (reached.isEmpty() || position.get().compareTo(reached.get()) != 0) {
                     positions.add(position.get());
                 }
                 reached = position;
