@@ -70,7 +70,7 @@ class ReloadTest {
 
     private final MemoryDataplane dataplane = new MemoryDataplane();
     private final Engine engine = new Engine(dataplane, index -> 0, Tallies.NONE).start();
-    private final Operations operations = new EngineOperations(engine, new NoProbes());
+    private final Operations operations = new EngineOperations(engine, new NoProbes(), () -> {});
     private final ReloadCounts counts = new ReloadCounts(0);
     private final Metrics metrics = new Metrics(
             engine::snapshot,

@@ -88,7 +88,7 @@ class SharedChecksTest {
             engine = new Engine(new MemoryDataplane(), _ -> 0, Tallies.NONE, facts).start();
             engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
             probes = new TargetProbes(engine, SharedChecksTest::noName, Optional.empty());
-            operations = new EngineOperations(engine, probes);
+            operations = new EngineOperations(engine, probes, () -> {});
             probes.start(desired);
             operations.apply(desired);
             facts.start(membership, engine, probes);

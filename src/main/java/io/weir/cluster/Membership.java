@@ -72,11 +72,6 @@ public final class Membership implements AutoCloseable {
     private volatile Optional<PeerAddress> older = Optional.empty();
     private volatile BiConsumer<NodeId, byte[]> facts = (_, _) -> {};
 
-    /** A node that goes by its id. */
-    public Membership(NodeId self, Cluster settings, Keyring keyring) {
-        this(self, Optional.empty(), settings, keyring);
-    }
-
     /**
      * Opens the port for peers; {@link #start} joins the cluster.
      *

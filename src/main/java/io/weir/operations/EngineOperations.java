@@ -46,11 +46,6 @@ public final class EngineOperations implements Operations {
     private final Probes probes;
     private final Commands commands;
 
-    /** For an engine whose state is not stored. */
-    public EngineOperations(Engine engine, Probes probes) {
-        this(engine, probes, () -> {});
-    }
-
     /** @param store returns when the engine's state is on the disk */
     public EngineOperations(Engine engine, Probes probes, Runnable store) {
         this.engine = engine;

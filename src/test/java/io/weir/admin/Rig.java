@@ -106,7 +106,7 @@ public final class Rig implements AutoCloseable {
     /** Targets that other nodes check. */
     public final Map<ProxyTarget, Set<NodeId>> elsewhere = new ConcurrentHashMap<>();
 
-    public final Operations operations = new EngineOperations(engine, new Canned(lookups, elsewhere));
+    public final Operations operations = new EngineOperations(engine, new Canned(lookups, elsewhere), () -> {});
     public final AdminServer admin;
     private final HttpClient client = HttpClient.newHttpClient();
 

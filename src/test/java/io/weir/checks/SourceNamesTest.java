@@ -58,7 +58,7 @@ class SourceNamesTest {
                 TargetProbes probes = new TargetProbes(
                         engine, host -> answer(records.getOrDefault(host, List.of())), Optional.of(cache))) {
             engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
-            new EngineOperations(engine, probes.start(DESIRED)).apply(DESIRED);
+            new EngineOperations(engine, probes.start(DESIRED), () -> {}).apply(DESIRED);
             Await.until("the cache has both names", () -> cache.toFile().length() > 20);
             return engine.snapshot().proxies().getFirst().routes().getFirst().prefixes();
         }

@@ -251,7 +251,7 @@ class TargetProbesTest {
 
     private void start(Desired desired, NameResolver resolver) {
         probes = new TargetProbes(engine, resolver, Optional.of(files.resolve("names")));
-        loadBalancer = new EngineOperations(engine, probes);
+        loadBalancer = new EngineOperations(engine, probes, () -> {});
         probes.start(desired);
         loadBalancer.apply(desired);
     }

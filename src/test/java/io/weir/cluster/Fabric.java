@@ -84,7 +84,7 @@ public final class Fabric implements AutoCloseable {
     }
 
     public Membership start(int node, NodeId name, Keyring keyring, Detection detection) {
-        return start(node, new Membership(name, settings(node, detection), keyring));
+        return start(node, new Membership(name, Optional.empty(), settings(node, detection), keyring));
     }
 
     Membership start(int node, String hostName) {

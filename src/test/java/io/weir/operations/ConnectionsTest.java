@@ -103,7 +103,7 @@ class ConnectionsTest {
     private final FlowStatistics statistics = new FlowStatistics(source, NAMES);
     private final FakeCounts counted = new FakeCounts();
     private final Engine engine = new Engine(new MemoryDataplane(), index -> 0, Tallies.NONE).start();
-    private final Operations operations = new EngineOperations(engine, name -> List.of());
+    private final Operations operations = new EngineOperations(engine, name -> List.of(), () -> {});
     private final Connections connections = new TrackedConnections(flows, NAMES);
     private final Stats stats = new NodeStats(operations, statistics, connections, counted);
 

@@ -44,7 +44,7 @@ class TargetOperationsTest {
 
     private final AtomicLong connections = new AtomicLong(3);
     private final Engine engine = new Engine(new MemoryDataplane(), index -> connections.get(), Tallies.NONE);
-    private final Operations loadBalancer = new EngineOperations(engine, name -> List.of());
+    private final Operations loadBalancer = new EngineOperations(engine, name -> List.of(), () -> {});
 
     @BeforeEach
     void start() {

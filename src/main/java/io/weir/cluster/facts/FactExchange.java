@@ -12,7 +12,6 @@ import io.weir.policy.HybridClock;
 import io.weir.policy.SharedFact;
 import io.weir.policy.SharedFact.Kind;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,20 +24,10 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
 /**
- * Keeps the facts of all nodes equal. A node's own facts are gossiped and also sent to its peers directly. Lost ones
- * are found by comparing digests with one random peer each interval. Facts about targets that are not configured here
- * are kept for other nodes. Not thread-safe.
+ * Keeps the facts of all nodes equal: decides which facts hold here, and when the {@link FactSender} tells peers. Facts about
+ * targets that are not configured here are kept for other nodes. Not thread-safe.
  */
 public final class FactExchange {
-
-    /** Size of a gossip. It is repeated to many nodes, so more facts go into the next one. */
-    private static final int GOSSIP_BYTES = 8_000;
-
-    /** With more peers than this, facts are only gossiped: sending to each peer costs too much. */
-    private static final int DIRECT_SEND_LIMIT = 16;
-
-    /** How often a peer that has not sent its facts yet is asked again. */
-    private static final long RETRY_MS = 1_000;
 
     /** A node without peers for this long after its start counts as alone. */
     private static final long ALONE_MS = 3_000;
@@ -46,9 +35,8 @@ public final class FactExchange {
     private final NodeId self;
     private final SharedKinds shared;
     private final long interval;
-    private final FactNetwork network;
+    private final FactSender sender;
     private final FactListener listener;
-    private final RandomGenerator random;
     private final FactStore store;
     private final LocalDecisions local;
     private final DrainWait drains;
@@ -72,13 +60,12 @@ public final class FactExchange {
         this.self = self;
         this.shared = new SharedKinds(sync);
         this.interval = interval.toMillis();
-        this.network = network;
         this.listener = listener;
-        this.random = random;
         this.store = new FactStore(interval);
         this.local = new LocalDecisions(self);
         this.trust = new HealthTrust(
                 new CheckAssignment(self, sync.checkers()), sync.health(), peers, store, local, listener);
+        this.sender = new FactSender(network, random, peers, store, shared, trust, counters);
         this.dissent = new Dissent(store, local, trust);
         this.drains = new DrainWait(shared.contains(Kind.DRAIN), sync.conntrack(), network, listener);
         this.startedAt = start.now();
@@ -184,19 +171,8 @@ public final class FactExchange {
     }
 
     private void publish(Set<FactKey> news, ClockReading clock) {
-        List<AgedFact> facts = new ArrayList<>();
-        for (FactKey key : news) {
-            SharedFact fact = store.get(key).orElseThrow();
-            follow(key, fact);
-            facts.add(store.aged(key, fact, clock.now()));
-        }
-        counters.said += facts.size();
-        for (byte[] frame : FactWriter.facts(facts, GOSSIP_BYTES)) {
-            network.gossip(frame);
-            if (peers.count() <= DIRECT_SEND_LIMIT) {
-                peers.all().forEach(peer -> network.send(peer, frame));
-            }
-        }
+        news.forEach(key -> follow(key, store.get(key).orElseThrow()));
+        sender.spread(news, clock);
     }
 
     /** This node's remaining connections to drained targets. */
@@ -281,7 +257,7 @@ public final class FactExchange {
     private void sendChecks(boolean checksChanged, ClockReading clock) {
         if (checksChanged) {
             peers.resetInformed();
-            peers.all().forEach(peer -> sendDigest(peer, clock));
+            sender.askAll(clock);
         }
         reportHealthy(clock);
     }
@@ -307,7 +283,7 @@ public final class FactExchange {
     public void up(NodeId id, ClockReading clock) {
         peers.up(id);
         trust.up(id);
-        sendDigest(id, clock);
+        sender.ask(id, clock);
         drains.up(id);
     }
 
@@ -330,16 +306,13 @@ public final class FactExchange {
 
     /** Call this several times a second. */
     public void tick(ClockReading clock) {
-        peers.silent(clock.now(), RETRY_MS).forEach(peer -> sendDigest(peer, clock));
+        sender.askSilent(clock);
         drains.tick(clock.now());
-        dissent.tick(clock.now()).ifPresent(frame -> peers.all().forEach(peer -> network.send(peer, frame)));
+        dissent.tick(clock.now()).ifPresent(sender::toAll);
         if (clock.now() >= nextExchange) {
             nextExchange = clock.now() + interval;
             store.sweep(clock.now());
-            List<NodeId> all = peers.all();
-            if (!all.isEmpty()) {
-                sendDigest(all.get(random.nextInt(all.size())), clock);
-            }
+            sender.askAny(clock);
             drains.repeat(target -> store.get(new FactKey(target, Kind.DRAIN)).isPresent(), store::isConfigured);
             // repeats all facts: the engine may have missed some during a change of its configuration
             learned(store.configuredFacts(_ -> true));
@@ -357,21 +330,12 @@ public final class FactExchange {
      */
     public void exchangeWithAll(ClockReading clock) {
         peers.resetDrawn();
-        peers.all().forEach(peer -> sendDigest(peer, clock));
+        sender.askAll(clock);
     }
 
     /** The peers that are up. */
     public Set<NodeId> peers() {
         return new TreeSet<>(peers.all());
-    }
-
-    private void sendDigest(NodeId id, ClockReading clock) {
-        peers.asked(id, clock.now());
-        counters.exchanges++;
-        network.send(
-                id,
-                FactWriter.digest(new FactFrame.Digest(
-                        store.digest(), shared.kinds(), trust.fingerprint(), store.unconfirmed(clock.now()))));
     }
 
     /**
@@ -405,41 +369,18 @@ public final class FactExchange {
     private void received(NodeId from, FactFrame read, ClockReading clock) {
         switch (read) {
             case FactFrame.Facts facts -> merge(facts.all(), clock);
-            case FactFrame.Digest digest -> answer(from, digest, clock);
-            case FactFrame.Wanted wanted -> sendAll(from, frames(store.in(wanted.buckets(), clock.now())));
+            case FactFrame.Digest digest -> {
+                drains.shares(from, digest.kinds().contains(Kind.DRAIN));
+                trust.peerReported(from, digest.checks(), digest.kinds().contains(Kind.HEALTH));
+                sender.answer(from, digest, clock);
+            }
+            case FactFrame.Wanted wanted -> sender.answer(from, wanted, clock);
             case FactFrame.Done done -> {
                 peers.answered(from, done.checks() == trust.fingerprint());
                 counters.agreed++;
             }
             case FactFrame.Results results -> dissent.heard(from, results.all(), clock.now());
             case FactFrame.Counts counts -> drains.heard(from, counts.counts());
-        }
-    }
-
-    private void answer(NodeId from, FactFrame.Digest digest, ClockReading clock) {
-        drains.shares(from, digest.kinds().contains(Kind.DRAIN));
-        trust.peerReported(from, digest.checks(), digest.kinds().contains(Kind.HEALTH));
-        long difference = store.digest().difference(digest.buckets());
-        List<AgedFact> facts = new ArrayList<>(store.in(difference, clock.now()));
-        digest.unconfirmed().forEach(key -> store.confirmed(key, clock.now()).ifPresent(facts::add));
-        List<byte[]> frames = new ArrayList<>(frames(facts));
-        if (difference != 0) {
-            frames.add(FactWriter.wanted(difference));
-        }
-        frames.add(FactWriter.done(digest.checks()));
-        sendAll(from, frames);
-    }
-
-    private static List<byte[]> frames(List<AgedFact> facts) {
-        return FactWriter.facts(facts, FactWriter.LONGEST);
-    }
-
-    /** Stops at the first frame for which there is no room; the peer will ask again. */
-    private void sendAll(NodeId peer, List<byte[]> frames) {
-        for (byte[] frame : frames) {
-            if (!network.send(peer, frame)) {
-                return;
-            }
         }
     }
 

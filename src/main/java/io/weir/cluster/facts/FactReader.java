@@ -39,7 +39,7 @@ final class FactReader {
     }
 
     private static boolean isKnown(int version) {
-        return version == FactWriter.VERSION || version == FactWriter.LATEST_VERSION;
+        return version == FactWriter.BASE_VERSION || version == FactWriter.EXTENDED_VERSION;
     }
 
     static FactFrame read(byte[] frame) throws MalformedFactsException {

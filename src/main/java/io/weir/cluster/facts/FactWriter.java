@@ -23,13 +23,13 @@ import java.util.function.Predicate;
 final class FactWriter {
 
     /** Version 1 had no fingerprint of the checks in digests and answers, and no health facts set by an operator. */
-    static final int VERSION = 2;
+    static final int BASE_VERSION = 2;
 
     /**
      * Version 3 adds forced health and differing results. Only the frames with these have it, so that nodes of version 2 drop
      * those and read all others.
      */
-    static final int LATEST_VERSION = 3;
+    static final int EXTENDED_VERSION = 3;
 
     /** The longest frame: links accept 64 KB. */
     static final int LONGEST = 60_000;
@@ -71,7 +71,7 @@ final class FactWriter {
     }
 
     private static byte[] latest(byte[] frame) {
-        frame[0] = LATEST_VERSION;
+        frame[0] = EXTENDED_VERSION;
         return frame;
     }
 
@@ -141,7 +141,7 @@ final class FactWriter {
 
     private static FactWriter head(int type, int capacity) {
         FactWriter writer = new FactWriter(capacity);
-        writer.out.put((byte) VERSION).put((byte) type);
+        writer.out.put((byte) BASE_VERSION).put((byte) type);
         return writer;
     }
 

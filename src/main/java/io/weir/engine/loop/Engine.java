@@ -52,7 +52,7 @@ public final class Engine implements AutoCloseable {
                 dataplane,
                 activeFlows,
                 tallies,
-                new Reconciliation.Outlet(published, notices, routes),
+                new Outlet(published, notices, routes),
                 new PeerMail(outbox));
         this.clock = clock;
     }

@@ -1,10 +1,7 @@
 package io.weir.engine.loop;
 
 import io.weir.engine.DataplaneException;
-import io.weir.engine.Notice;
-import io.weir.engine.RouteChange;
 import io.weir.engine.Snapshot;
-import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Event.Command;
 import io.weir.engine.facts.Event.Fact;
@@ -20,7 +17,6 @@ import io.weir.engine.plan.Hooks;
 import io.weir.engine.plan.Installed;
 import io.weir.engine.plan.Publication;
 import io.weir.engine.plan.Quarantine;
-import io.weir.model.Feed;
 import io.weir.model.ProxyTarget;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -71,43 +67,6 @@ final class Reconciliation {
         this.counts = new PeriodicCounts(tallies, activeFlows);
         this.outlet = outlet;
         this.mail = mail;
-    }
-
-    /** Publishes snapshots, notices and changes of routes. */
-    record Outlet(LatestSnapshot snapshots, Feed<Notice> notices, Feed<List<RouteChange>> routes) {
-
-        Snapshot last() {
-            return snapshots.get();
-        }
-
-        void publish(Snapshot next) {
-            Snapshot last = last();
-            snapshots.post(next);
-            tellRoutes(last, next);
-            tell(last, next);
-        }
-
-        private void tellRoutes(Snapshot before, Snapshot after) {
-            List<RouteChange> changes = routes.hasListeners() ? RouteChanges.between(before, after) : List.of();
-            if (!changes.isEmpty()) {
-                routes.tell(changes);
-            }
-        }
-
-        private void tell(Snapshot before, Snapshot after) {
-            if (!notices.hasListeners()) {
-                return;
-            }
-            Notice.between(before.conditions(), after.conditions()).forEach(notices::tell);
-            Map<String, ProxyStatus> known = new HashMap<>();
-            before.proxies().forEach(proxy -> known.put(proxy.proxy().name(), proxy));
-            for (ProxyStatus proxy : after.proxies()) {
-                ProxyStatus earlier = known.get(proxy.proxy().name());
-                if (earlier != null && !proxy.hasWeightsOf(earlier)) {
-                    notices.tell(new Notice.WeightsNotice(proxy.proxy().name()));
-                }
-            }
-        }
     }
 
     /** The state behind the latest snapshot. Any thread may call this. */

@@ -519,7 +519,7 @@ class FactExchangeTest {
     @Test
     void a_malformed_frame_is_counted_and_nothing_else() {
         FactExchange exchange = exchange(Sync.DEFAULT);
-        assertThat(exchange.received(PEER, new byte[] {FactWriter.VERSION, 77}, at(1)))
+        assertThat(exchange.received(PEER, new byte[] {FactWriter.BASE_VERSION, 77}, at(1)))
                 .isFalse();
         assertThat(exchange.gossiped(new byte[0], at(1))).isFalse();
         assertThat(exchange.received(PEER, new byte[] {1, 1}, at(1))).isTrue();

@@ -70,7 +70,7 @@ class FactFrameTest {
             byte[] noise = new byte[random.nextInt(300)];
             random.nextBytes(noise);
             if (noise.length > 1 && random.nextBoolean()) {
-                noise[0] = FactWriter.VERSION;
+                noise[0] = FactWriter.BASE_VERSION;
                 noise[1] = (byte) (1 + random.nextInt(5));
             }
             try {
@@ -109,7 +109,7 @@ class FactFrameTest {
     @Test
     void another_version_is_told_from_noise() {
         byte[] frame = FactWriter.done(0);
-        frame[0] = FactWriter.LATEST_VERSION + 1;
+        frame[0] = FactWriter.EXTENDED_VERSION + 1;
         assertThat(FactReader.isOfAnotherVersion(frame)).isTrue();
         assertThat(FactReader.isOfAnotherVersion(FactWriter.done(0))).isFalse();
         assertThat(FactReader.isOfAnotherVersion(new byte[0])).isFalse();

@@ -1,0 +1,82 @@
+package io.weir.cluster.facts;
+
+import io.weir.cluster.facts.FactFrame.AgedFact;
+import io.weir.model.NodeId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.random.RandomGenerator;
+
+/** Sends facts to peers. A node's own are gossiped and also sent directly. Lost ones are found by comparing digests. */
+record FactSender(FactNetwork network, RandomGenerator random, FactPeers peers, FactStore store, SharedKinds shared, HealthTrust trust, FactCounters counters) {
+
+    /** Size of a gossip. It is repeated to many nodes, so more facts go into the next one. */
+    private static final int GOSSIP_BYTES = 8_000;
+
+    /** With more peers than this, facts are only gossiped: sending to each peer costs too much. */
+    private static final int DIRECT_SEND_LIMIT = 16;
+
+    /** How often a peer that has not sent its facts yet is asked again. */
+    private static final long RETRY_MS = 1_000;
+
+    void spread(Set<FactKey> news, ClockReading clock) {
+        List<AgedFact> facts = news.stream().map(key -> store.aged(key, store.get(key).orElseThrow(), clock.now())).toList();
+        counters.said += facts.size();
+        for (byte[] frame : FactWriter.facts(facts, GOSSIP_BYTES)) {
+            network.gossip(frame);
+            if (peers.count() <= DIRECT_SEND_LIMIT) {
+                toAll(frame);
+            }
+        }
+    }
+
+    void toAll(byte[] frame) {
+        peers.all().forEach(peer -> network.send(peer, frame));
+    }
+
+    void askAll(ClockReading clock) {
+        peers.all().forEach(peer -> ask(peer, clock));
+    }
+
+    void askSilent(ClockReading clock) {
+        peers.silent(clock.now(), RETRY_MS).forEach(peer -> ask(peer, clock));
+    }
+
+    void askAny(ClockReading clock) {
+        if (peers.count() > 0) {
+            ask(peers.all().get(random.nextInt(peers.count())), clock);
+        }
+    }
+
+    /** Sends this node's digest. The peer answers with the facts that differ. */
+    void ask(NodeId peer, ClockReading clock) {
+        peers.asked(peer, clock.now());
+        counters.exchanges++;
+        network.send(peer, FactWriter.digest(new FactFrame.Digest(store.digest(), shared.kinds(), trust.fingerprint(), store.unconfirmed(clock.now()))));
+    }
+
+    void answer(NodeId peer, FactFrame.Digest digest, ClockReading clock) {
+        long difference = store.digest().difference(digest.buckets());
+        List<AgedFact> facts = new ArrayList<>(store.in(difference, clock.now()));
+        digest.unconfirmed().forEach(key -> store.confirmed(key, clock.now()).ifPresent(facts::add));
+        List<byte[]> frames = new ArrayList<>(FactWriter.facts(facts, FactWriter.LONGEST));
+        if (difference != 0) {
+            frames.add(FactWriter.wanted(difference));
+        }
+        frames.add(FactWriter.done(digest.checks()));
+        send(peer, frames);
+    }
+
+    void answer(NodeId peer, FactFrame.Wanted wanted, ClockReading clock) {
+        send(peer, FactWriter.facts(store.in(wanted.buckets(), clock.now()), FactWriter.LONGEST));
+    }
+
+    /** Stops at the first frame for which there is no room; the peer will ask again. */
+    private void send(NodeId peer, List<byte[]> frames) {
+        for (byte[] frame : frames) {
+            if (!network.send(peer, frame)) {
+                return;
+            }
+        }
+    }
+}
