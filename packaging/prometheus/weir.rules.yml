@@ -138,6 +138,14 @@ groups:
           summary: "{{ $labels.instance }} lacks a VIP"
           description: "Clients do not reach it. weir status names it, and says what to do."
 
+      - alert: WeirNoTarget
+        expr: lb_outages{kind="no_target"} > 0 unless on (instance) max by (instance, proxy_name) (lb_backend_health) == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has a group without a target"
+          description: "All of its targets have failed, are cut off or are drained. weir status names it."
+
       - alert: WeirForwardingOff
         expr: lb_outages{kind="forwarding_off"} > 0
         for: 10s

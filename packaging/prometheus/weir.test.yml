@@ -30,6 +30,7 @@ tests:
       - {series: 'lb_outages{instance="b", kind="state_not_stored"}', values: '1x60'}
       - {series: 'lb_outages{instance="b", kind="access_log_loss"}', values: '1x60'}
       - {series: 'lb_outages{instance="c", kind="peer_dead"}', values: '1x60'}
+      - {series: 'lb_outages{instance="c", kind="no_target"}', values: '1x60'}
     promql_expr_test:
       - expr: group by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 20m
@@ -44,6 +45,7 @@ tests:
           - {labels: '{alertname="WeirHealthDisputed"}', value: 1}
           - {labels: '{alertname="WeirNameUnresolved"}', value: 1}
           - {labels: '{alertname="WeirNoMaster"}', value: 1}
+          - {labels: '{alertname="WeirNoTarget"}', value: 1}
           - {labels: '{alertname="WeirNotAttached"}', value: 1}
           - {labels: '{alertname="WeirNotInSync"}', value: 1}
           - {labels: '{alertname="WeirPeerMissing"}', value: 1}

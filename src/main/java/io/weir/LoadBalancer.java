@@ -52,6 +52,7 @@ import io.weir.operations.NodeStats;
 import io.weir.operations.TrackedConnections;
 import io.weir.outage.ForwardingOff;
 import io.weir.outage.OutageWatch;
+import io.weir.outage.VipHoldings;
 import io.weir.peers.ClusterControl;
 import io.weir.peers.ClusterReload;
 import io.weir.peers.ClusterService;
@@ -189,7 +190,7 @@ public final class LoadBalancer implements Operations {
             loadBalancer.requireListening();
             loadBalancer.clusterService.ifPresent(loadBalancer::join);
             loadBalancer.keeper.start();
-            loadBalancer.watchOutages();
+            loadBalancer.watchOutages(desired.settings().pinPath());
             return loadBalancer;
         } catch (RuntimeException failed) {
             try {
@@ -233,8 +234,9 @@ public final class LoadBalancer implements Operations {
         resources.add(cluster, ClusterService::close);
     }
 
-    private void watchOutages() {
-        NodeOutages.connect(outages, this, vips, counts, forwarding);
+    private void watchOutages(Path pinPath) {
+        NodeOutages.connect(
+                outages, this, vips, counts, forwarding, new VipHoldings(HeldVips.holdings(pinPath), pins.isAdopted()));
         resources.add(outages, OutageWatch::close).start();
     }
 

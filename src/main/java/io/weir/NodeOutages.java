@@ -1,16 +1,20 @@
 package io.weir;
 
+import io.weir.api.Cluster;
 import io.weir.api.ClusterNode;
 import io.weir.api.ClusterStatus;
 import io.weir.host.Forwarding;
 import io.weir.host.HeldVips;
 import io.weir.host.HostAddresses;
+import io.weir.host.UnansweredAddresses;
 import io.weir.model.Outage;
 import io.weir.model.Outage.Kind;
 import io.weir.outage.BackupTraffic;
+import io.weir.outage.EmptyGroups;
 import io.weir.outage.ForwardingOff;
 import io.weir.outage.MissingVips;
 import io.weir.outage.OutageWatch;
+import io.weir.outage.VipHoldings;
 import io.weir.stats.DataPathCounts;
 import io.weir.vip.VipWatch;
 import java.util.List;
@@ -22,19 +26,25 @@ final class NodeOutages {
     private NodeOutages() {}
 
     static void connect(
-            OutageWatch watch, LoadBalancer node, VipWatch vips, DataPathCounts counts, ForwardingOff forwarding) {
-        MissingVips missing = new MissingVips(HeldVips::speaksVrrp);
+            OutageWatch watch,
+            LoadBalancer node,
+            VipWatch vips,
+            DataPathCounts counts,
+            ForwardingOff forwarding,
+            VipHoldings held) {
+        MissingVips missing = new MissingVips(HeldVips::speaksVrrp, UnansweredAddresses::ask, held);
         BackupTraffic backup = new BackupTraffic(counts);
         watch.add(Kind.VIP_MISSING, () -> missing.find(node.status(), vips.roles(), HostAddresses.read()))
                 .add(
                         Kind.FORWARDING_OFF,
                         () -> forwarding.find(node.status(), Forwarding.ofThisHost(), HostAddresses.read()))
+                .add(Kind.NO_TARGET, () -> EmptyGroups.find(node.status()))
                 .add(
                         Kind.TRAFFIC_ON_BACKUP,
                         () -> backup.find(
                                 node.status(), vips.roles(), HostAddresses.read(), System.currentTimeMillis()))
-                .addSingle(Kind.ROLE_UNKNOWN, vips::trouble)
-                .add(Kind.PEER_DEAD, () -> deadPeers(node.cluster().status()))
+                .addSingle(Kind.ROLE_UNKNOWN, () -> vips.trouble().or(missing::silentEnd))
+                .add(Kind.PEER_DEAD, () -> deadPeers(node.cluster()))
                 .add(Kind.HEALTH_DISPUTED, node::disagreements)
                 .addSingle(Kind.STATE_NOT_STORED, node::stateTrouble)
                 .addSingle(
@@ -47,13 +57,14 @@ final class NodeOutages {
     }
 
     /** A peer that died before this node started was never a member here. It shows as a seed that does not answer. */
-    static List<Outage> deadPeers(ClusterStatus cluster) {
+    private static List<Outage> deadPeers(Cluster peers) {
+        ClusterStatus cluster = peers.status();
         List<Outage> dead = cluster.nodes().stream()
                 .filter(peer -> peer.state() == ClusterNode.State.DEAD)
                 .map(peer -> new Outage(
                         Kind.PEER_DEAD,
                         peer.node().toString(),
-                        "the peer " + peer.name() + " at " + peer.address()
+                        "the peer " + peers.nameOf(peer.node()) + " at " + peer.address()
                                 + " is dead: start it, or open its port in the firewall"))
                 .toList();
         Optional<String> alone = cluster.trouble().filter(_ -> cluster.nodes().size() <= 1);

@@ -13,7 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** Programs that were compiled for an earlier version still run. {@link ProgramApi} printed the lists from its classes. */
+/** Programs that were compiled for an earlier version still run and compile. {@link ProgramApi} printed the lists from its classes. */
 class ProgramApiTest {
 
     @Test

@@ -36,10 +36,10 @@ final class ClusterRoutes {
         return List.of(
                 Route.get("cluster/status", "How the node stands among its peers")
                         .answers(Shape.of(ClusterView.class))
-                        .by(request -> Answer.ok(ClusterViews.status(cluster.status()))),
+                        .by(request -> Answer.ok(ClusterViews.status(cluster))),
                 Route.get("cluster/nodes", "All nodes of the cluster, by id")
                         .answers(new Shape.MapOf(Shape.of(ClusterNodeView.class)))
-                        .by(request -> Answer.ok(ClusterViews.nodes(cluster.status()))),
+                        .by(request -> Answer.ok(ClusterViews.nodes(cluster))),
                 Route.get("cluster/sync", "Whether facts and connections of the peers are known here")
                         .answers(Shape.of(ClusterSyncView.class))
                         .by(request -> Answer.ok(ClusterViews.sync(cluster.status()))),
@@ -116,8 +116,7 @@ final class ClusterRoutes {
 
     private void named(List<String> parts, String what, Set<NodeId> peers) {
         if (!peers.isEmpty()) {
-            parts.add(
-                    what + peers.stream().map(cluster.status()::nameOf).sorted().collect(Collectors.joining(", ")));
+            parts.add(what + peers.stream().map(cluster::nameOf).sorted().collect(Collectors.joining(", ")));
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.weir.admin;
 
+import io.weir.api.Cluster;
 import io.weir.api.ClusterNode;
 import io.weir.api.ClusterStatus;
 import io.weir.flow.ReplicationStatus;
@@ -146,13 +147,14 @@ final class ClusterViews {
     private static final ReplicationStatus.Peer SILENT =
             new ReplicationStatus.Peer(false, false, false, 0, 0, 0, 0, 0, 0, 0, 0, 0);
 
-    static ClusterView status(ClusterStatus status) {
+    static ClusterView status(Cluster cluster) {
+        ClusterStatus status = cluster.status();
         Optional<ClusterNode> self = status.node().flatMap(status::find);
         return new ClusterView(
                 Refusals.kebab(status.state()),
                 status.node().map(NodeId::name),
-                status.node().map(status::nameOf),
-                names(status),
+                status.node().map(cluster::nameOf),
+                names(status, cluster),
                 self.map(node -> node.boot().toString()),
                 self.map(ClusterNode::address),
                 status.size(),
@@ -168,9 +170,9 @@ final class ClusterViews {
                 status.withoutForwardSecrecy().stream().map(NodeId::name).toList());
     }
 
-    private static Map<String, String> names(ClusterStatus status) {
+    private static Map<String, String> names(ClusterStatus status, Cluster cluster) {
         Map<String, String> names = new TreeMap<>();
-        status.nodes().forEach(node -> names.put(node.node().name(), node.name()));
+        status.nodes().forEach(node -> names.put(node.node().name(), cluster.nameOf(node.node())));
         return names;
     }
 
@@ -205,17 +207,21 @@ final class ClusterViews {
         return time.toNanos() / NANOS_PER_MS;
     }
 
-    static Map<String, ClusterNodeView> nodes(ClusterStatus status) {
+    static Map<String, ClusterNodeView> nodes(Cluster cluster) {
+        ClusterStatus status = cluster.status();
         return status.nodes().stream()
                 .sorted(Comparator.comparing(ClusterNode::node))
                 .collect(Collectors.toMap(
-                        node -> node.node().name(), node -> node(status, node), (one, _) -> one, LinkedHashMap::new));
+                        node -> node.node().name(),
+                        node -> node(status, node, cluster.nameOf(node.node())),
+                        (one, _) -> one,
+                        LinkedHashMap::new));
     }
 
-    private static ClusterNodeView node(ClusterStatus status, ClusterNode node) {
+    private static ClusterNodeView node(ClusterStatus status, ClusterNode node, String name) {
         boolean self = status.node().equals(Optional.of(node.node()));
         return new ClusterNodeView(
-                node.name(),
+                name,
                 node.state(),
                 self,
                 node.boot().toString(),

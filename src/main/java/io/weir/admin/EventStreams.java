@@ -156,8 +156,7 @@ final class EventStreams implements AutoCloseable {
             held.addAll(notices.take(BATCH - held.size()));
             routes.take(BATCH).forEach(next -> views.add(EventView.of(next)));
             if (routes.isEmpty()) {
-                held.forEach(next -> views.add(
-                        EventView.of(next, id -> node.cluster().status().nameOf(id))));
+                held.forEach(next -> views.add(EventView.of(next, node.cluster()::nameOf)));
                 held.clear();
             }
             names.take(BATCH).forEach(next -> views.add(EventView.of(next)));

@@ -4,7 +4,6 @@ import io.weir.admin.TargetViews.CircuitView;
 import io.weir.admin.TargetViews.DrainView;
 import io.weir.admin.TargetViews.HealthView;
 import io.weir.api.Circuits;
-import io.weir.api.ClusterStatus;
 import io.weir.api.DrainReport;
 import io.weir.api.TargetHealth;
 import io.weir.engine.Snapshot.ProxyStatus;
@@ -112,8 +111,7 @@ final class TargetRoutes {
     private List<HealthView> health(List<ProxyStatus> proxies) {
         Map<ProxyTarget, TargetHealth> known = node.operations().health().list().stream()
                 .collect(Collectors.toMap(TargetHealth::target, health -> health, (one, _) -> one));
-        ClusterStatus cluster = node.cluster().status();
-        return MappedList.of(proxies, proxy -> TargetViews.health(proxy, known, cluster::nameOf));
+        return MappedList.of(proxies, proxy -> TargetViews.health(proxy, known, node.cluster()::nameOf));
     }
 
     /** @throws Refusal if the text is not a target */
@@ -142,9 +140,8 @@ final class TargetRoutes {
     }
 
     private List<DrainView> views(List<DrainReport> drains) {
-        ClusterStatus cluster = node.cluster().status();
         return drains.stream()
-                .map(drain -> TargetViews.of(drain, cluster::nameOf))
+                .map(drain -> TargetViews.of(drain, node.cluster()::nameOf))
                 .toList();
     }
 

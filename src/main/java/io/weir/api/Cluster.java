@@ -25,6 +25,11 @@ public interface Cluster {
         return status().behind();
     }
 
+    /** What people call a node: its host name if its id is generated, with the id beside it if two are alike; else its id. */
+    default String nameOf(NodeId node) {
+        return node.name();
+    }
+
     /** Whether this node takes part in a cluster. */
     default boolean isRunning() {
         return status().state() == ClusterStatus.State.RUNNING;

@@ -10,14 +10,8 @@ import java.util.UUID;
  * @param boot a new id for each start of the node
  * @param address where peers reach it
  * @param since how long it has been in its state
- * @param name what people call it: its host name if its id is generated, with the id beside it if two are alike; else its id
  */
-public record ClusterNode(NodeId node, State state, UUID boot, String address, Duration since, String name) {
-
-    /** A node that goes by its id. */
-    public ClusterNode(NodeId node, State state, UUID boot, String address, Duration since) {
-        this(node, state, boot, address, since, node.name());
-    }
+public record ClusterNode(NodeId node, State state, UUID boot, String address, Duration since) {
 
     public enum State {
         ALIVE,

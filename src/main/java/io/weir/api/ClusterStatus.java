@@ -93,11 +93,6 @@ public record ClusterStatus(
         return nodes.stream().filter(known -> known.node().equals(wanted)).findFirst();
     }
 
-    /** What people call a node; its id if the node is unknown. */
-    public String nameOf(NodeId wanted) {
-        return find(wanted).map(ClusterNode::name).orElseGet(wanted::name);
-    }
-
     /** The number of members, including this node. */
     public int size() {
         return Math.toIntExact(

@@ -4,6 +4,7 @@ import io.weir.model.AdminApi;
 import io.weir.model.IpAddress;
 import io.weir.model.KeyFile;
 import io.weir.model.NodeLocation;
+import io.weir.model.Problems;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -77,7 +78,7 @@ record NodeAddress(
             }
             int more = wrong.problems().size() - 1;
             note.accept("warning: "
-                    + ControlCharacters.replaceInLines(wrong.problems().getFirst())
+                    + ControlCharacters.replaceInLines(Problems.foremost(wrong.problems()))
                     + (more > 0 ? " (and " + more + " more: see 'weir check')" : ""));
             return found;
         }

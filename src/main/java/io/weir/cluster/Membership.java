@@ -379,6 +379,11 @@ public final class Membership implements AutoCloseable {
     private final class NetworkEvents implements Swim.Listener, LinkHandler {
 
         @Override
+        public String nameOf(NodeId node) {
+            return Membership.this.nameOf(node);
+        }
+
+        @Override
         public void frame(LinkKind kind, Identity peer, byte[] frame) {
             switch (kind) {
                 case CONTROL -> transport.receive(frame);

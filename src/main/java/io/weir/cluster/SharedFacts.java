@@ -137,7 +137,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         peers.onFacts((peer, frame) -> {
             if (!locked(() -> exchange.received(peer, frame, readClock()))) {
                 throw new IllegalArgumentException(
-                        "a frame of " + Plural.of(frame.length, "byte") + " from " + peer + " holds no facts");
+                        "a frame of " + Plural.of(frame.length, "byte") + " from " + nameOf(peer) + " holds no facts");
             }
         });
         peers.present().stream()

@@ -1,5 +1,6 @@
 package io.weir.config;
 
+import io.weir.model.Problems;
 import io.weir.model.Spelling;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -112,7 +113,7 @@ final class Section {
         entries.forEach((key, value) -> {
             if (!known.contains(key)) {
                 String nearest = value.findings().isFull() ? "" : Spelling.nearest(key, known);
-                value.refuse("unknown key :" + Excerpt.of(key) + "; the nearest known key is :" + nearest);
+                value.refuse(Problems.UNKNOWN_KEY + Excerpt.of(key) + "; the nearest known key is :" + nearest);
             }
         });
     }

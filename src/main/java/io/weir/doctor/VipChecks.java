@@ -6,7 +6,11 @@ import static io.weir.cli.Finding.warning;
 
 import io.weir.cli.Finding;
 import io.weir.host.HeldVips;
+import io.weir.host.HostAddresses;
 import io.weir.host.Obstacles;
+import io.weir.host.PinLock;
+import io.weir.host.UnansweredAddresses;
+import io.weir.libbpf.BpfException;
 import io.weir.libbpf.Interfaces;
 import io.weir.model.Desired;
 import io.weir.model.IpAddress;
@@ -16,15 +20,23 @@ import io.weir.setup.Network.Held;
 import io.weir.vip.KeepalivedFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /** Whether the VIPs are where they belong: on this host alone, or where keepalived puts them. */
 public final class VipChecks {
+
+    private static final Duration POLL = Duration.ofMillis(100);
+
+    /** Long enough for the kernel's second request. */
+    private static final int ANSWER_POLLS = 12;
 
     private final NetworkdChecks networkd = new NetworkdChecks(Path.of("/"), Interfaces::index);
     private final Desired desired;
@@ -39,6 +51,7 @@ public final class VipChecks {
     public List<Finding> addresses(boolean seesProcesses) {
         boolean mayBeGiven = fifo().isPresent() || !seesProcesses || HeldVips.keepalivedRuns();
         List<Finding> findings = new ArrayList<>();
+        Set<IpAddress> unanswered = unanswered();
         vips().forEach((vip, proxy) -> {
             Optional<Held> held = held(vip);
             if (held.isPresent()) {
@@ -48,6 +61,8 @@ public final class VipChecks {
                     networkd.of(vip, held.get().interfaceName(), HeldVips.speaksVrrp())
                             .ifPresent(findings::add);
                 }
+            } else if (unanswered.contains(vip)) {
+                findings.add(problem(UnansweredAddresses.text(vip)));
             } else if (!mayBeGiven) {
                 findings.add(warning(vip + " of " + proxy.name()
                         + " is no address of this host: unless routers lead it here, ip address add " + vip + "/"
@@ -56,6 +71,25 @@ public final class VipChecks {
             }
         });
         return findings;
+    }
+
+    /** The VIPs of a running node that no host has. Before its start, that is as it should be. */
+    private Set<IpAddress> unanswered() {
+        if (PinLock.holder(desired.settings().pinPath()).isEmpty()) {
+            return Set.of();
+        }
+        try {
+            HostAddresses host = HostAddresses.read();
+            UnansweredAddresses.ask(vips().keySet(), host);
+            Set<IpAddress> silent = UnansweredAddresses.ask(vips().keySet(), host);
+            for (int i = 0; i < ANSWER_POLLS && !silent.isEmpty(); i++) {
+                LockSupport.parkNanos(POLL.toNanos());
+                silent = UnansweredAddresses.ask(silent, host);
+            }
+            return silent;
+        } catch (BpfException unprivileged) {
+            return Set.of();
+        }
     }
 
     public List<Finding> keepalived(Vrrp vrrp) {

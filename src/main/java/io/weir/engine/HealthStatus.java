@@ -3,6 +3,7 @@ package io.weir.engine;
 import io.weir.model.NodeId;
 import io.weir.policy.HealthTrack;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * The result of a target's health checks.
@@ -10,25 +11,23 @@ import java.util.Optional;
  * @param error of the last failed check; empty if there is none or the target is healthy again
  * @param since milliseconds of the engine's clock, when the engine heard of it
  * @param seenBy the peer that made the checks; empty: this node
- * @param seenByName what people call that peer; empty without one
  */
-public record HealthStatus(
-        HealthTrack.Status status, String error, long since, Optional<NodeId> seenBy, String seenByName) {
-
-    /** With a peer that goes by its id. */
-    public HealthStatus(HealthTrack.Status status, String error, long since, Optional<NodeId> seenBy) {
-        this(status, error, since, seenBy, seenBy.map(NodeId::name).orElse(""));
-    }
+public record HealthStatus(HealthTrack.Status status, String error, long since, Optional<NodeId> seenBy) {
 
     /** A result of this node's own checks. */
     public HealthStatus(HealthTrack.Status status, String error, long since) {
         this(status, error, since, Optional.empty());
     }
 
-    /** The error, with the name of the peer that saw it. */
+    /** The error, with the id of the peer that saw it. */
     public String text() {
+        return text(NodeId::name);
+    }
+
+    /** @param names what people call each node */
+    public String text(Function<NodeId, String> names) {
         return seenBy.filter(_ -> status == HealthTrack.Status.UNHEALTHY)
-                .map(_ -> (error.isEmpty() ? "" : error + " ") + "(seen by " + seenByName + ")")
+                .map(node -> (error.isEmpty() ? "" : error + " ") + "(seen by " + names.apply(node) + ")")
                 .orElse(error);
     }
 }

@@ -41,6 +41,11 @@ public final class HeldVips {
         return PinLock.directory().resolve("vips-" + PinLock.position(pinPath));
     }
 
+    /** The file with the VIPs that the node has seen on this host. */
+    public static Path holdings(Path pinPath) {
+        return PinLock.directory().resolve("held-" + PinLock.position(pinPath));
+    }
+
     /**
      * The VIPs that the listeners of a pinned data path use. If the listeners do not tell, the VRRP instances with the
      * role MASTER. Empty if the host has no VIP.

@@ -49,6 +49,15 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
         return Optional.ofNullable(ethernet.get(address));
     }
 
+    /** An interface in whose network the address lies. */
+    Optional<String> linkOf(IpAddress address) {
+        return networks.stream()
+                .filter(network -> network.contains(address))
+                .flatMap(network -> ethernet.keySet().stream().filter(network::contains))
+                .findFirst()
+                .flatMap(this::answering);
+    }
+
     /** Whether neighbours would ask for the address, because it lies in a network that this host shares with them. */
     public boolean isOnLink(IpAddress address) {
         return networks.stream().anyMatch(network -> network.contains(address));

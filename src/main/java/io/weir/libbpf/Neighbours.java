@@ -52,6 +52,7 @@ public final class Neighbours implements AutoCloseable {
      * @param isManaged whether the kernel keeps its MAC address known by itself
      * @param isFixed whether the kernel never asks for its MAC address: somebody has set it, or the link has none
      * @param isLearned whether a program keeps it
+     * @param isUnresolved whether the kernel has asked for its MAC address, and has got none
      * @param confirmed how many seconds ago its MAC address was confirmed; empty if the kernel is not sure of it now
      */
     public record Entry(
@@ -61,6 +62,7 @@ public final class Neighbours implements AutoCloseable {
             boolean isManaged,
             boolean isFixed,
             boolean isLearned,
+            boolean isUnresolved,
             OptionalInt confirmed) {}
 
     /** All entries. */
@@ -73,9 +75,7 @@ public final class Neighbours implements AutoCloseable {
 
     /** Whether the kernel has asked for a neighbour's MAC address, and has got none. */
     public boolean isUnresolved(byte[] address) {
-        return socket.list("neighbours", RTM_GETNEIGH, new byte[HEADER]).stream()
-                .filter(message -> Arrays.equals(message.attributes(HEADER).bytes(NDA_DST), address))
-                .anyMatch(message -> (message.body().getShort(8) & (NUD_INCOMPLETE | NUD_FAILED)) != 0);
+        return all().stream().anyMatch(entry -> entry.isUnresolved() && Arrays.equals(entry.address(), address));
     }
 
     private static Entry entry(NetlinkMessage message) {
@@ -89,9 +89,19 @@ public final class Neighbours implements AutoCloseable {
                 (attributes.number(NDA_FLAGS_EXT) & NTF_EXT_MANAGED) != 0,
                 (state & (NUD_PERMANENT | NUD_NOARP)) != 0,
                 (message.body().get(10) & NTF_EXT_LEARNED) != 0,
+                (state & (NUD_INCOMPLETE | NUD_FAILED)) != 0,
                 (state & NUD_REACHABLE) != 0 && attributes.has(NDA_CACHEINFO)
                         ? OptionalInt.of(attributes.number(NDA_CACHEINFO) / TICKS_A_SECOND)
                         : OptionalInt.empty());
+    }
+
+    /** Has the kernel treat a neighbour as if a packet were sent to it. That would undo a fixed, managed or learned entry. */
+    public void use(int interfaceIndex, byte[] address) {
+        socket.change(
+                "asking a neighbour",
+                RTM_NEWNEIGH,
+                NetlinkMessage.NLM_F_CREATE,
+                entry(interfaceIndex, address, 0, NTF_USE, 0));
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.weir.metrics;
 
+import io.weir.model.Problems;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
@@ -50,8 +51,9 @@ public final class ReloadCounts {
     public synchronized void failed(Result result, List<String> reasons) {
         counts.merge(result, 1L, Long::sum);
         failure = Optional.of("the last reload failed, and what ran before goes on: "
-                + reasons.getFirst().lines().findFirst().orElse("")
-                + (reasons.size() > 1 ? " (and " + (reasons.size() - 1) + " more in the log)" : ""));
+                + Problems.foremost(reasons).lines().findFirst().orElse("")
+                + (reasons.size() > 1 ? " (and " + (reasons.size() - 1) + " more in the log)" : "")
+                + (result == Result.REFUSED ? "; correct the file" : "; remove the cause") + ", then 'weir reload'");
     }
 
     /** Why the last reload failed, in one line; empty if it did not. */

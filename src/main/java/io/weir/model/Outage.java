@@ -17,6 +17,7 @@ public record Outage(Kind kind, String subject, String text, boolean unready) {
     public enum Kind {
         VIP_MISSING(true, 3),
         FORWARDING_OFF(true, 2),
+        NO_TARGET(true, 3),
         TRAFFIC_ON_BACKUP(false, 0),
         ROLE_UNKNOWN(false, 3),
         PEER_DEAD(false, 0),

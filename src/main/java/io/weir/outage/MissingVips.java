@@ -2,18 +2,22 @@ package io.weir.outage;
 
 import io.weir.engine.Snapshot;
 import io.weir.host.HostAddresses;
+import io.weir.host.UnansweredAddresses;
 import io.weir.model.IpAddress;
 import io.weir.model.Outage;
 import io.weir.model.Outage.Kind;
 import io.weir.model.Settings;
+import io.weir.outage.VipHoldings.Holding;
 import io.weir.policy.VipRole;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 
 /**
  * Finds the VIPs that this host should have and does not. The data path needs no address, but neighbours ask for the MAC
@@ -22,33 +26,51 @@ import java.util.function.BooleanSupplier;
  * <pre>
  * the host            had the VIP in its present role   never had it, and is in its network   else
  * is alone or master  lost; not ready                   missing                               routed
+ * knows no role       missing if no host answers for it missing if no host answers for it     routed
  * is anything else    elsewhere                         elsewhere                             elsewhere
  * </pre>
  */
 public final class MissingVips {
 
     private final BooleanSupplier speaksVrrp;
-
-    /** Where each VIP was seen last. */
-    private final Map<IpAddress, Holding> held = new HashMap<>();
+    private final BiFunction<Set<IpAddress>, HostAddresses, Set<IpAddress>> unanswered;
+    private final VipHoldings stored;
+    private final Map<IpAddress, Holding> held;
 
     /** Stays set, because keepalived takes its addresses away when it stops. */
     private boolean hasSpokenVrrp;
 
-    /** @param masters the instances that were master, each with the time since when */
-    private record Holding(String interfaceName, Map<String, VipRole> masters) {}
+    private boolean areRolesStale;
 
-    /** @param speaksVrrp whether a VRRP daemon runs on this host */
-    public MissingVips(BooleanSupplier speaksVrrp) {
+    /**
+     * @param speaksVrrp whether a VRRP daemon runs on this host
+     * @param unanswered those of some addresses for which no neighbour answers
+     */
+    public MissingVips(
+            BooleanSupplier speaksVrrp,
+            BiFunction<Set<IpAddress>, HostAddresses, Set<IpAddress>> unanswered,
+            VipHoldings stored) {
         this.speaksVrrp = speaksVrrp;
+        this.unanswered = unanswered;
+        this.stored = stored;
+        this.held = new TreeMap<>(stored.read());
     }
 
-    /** @param roles by VRRP instance */
-    public List<Outage> find(Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host) {
-        Map<String, VipRole> masters = new HashMap<>(roles);
-        masters.values().removeIf(role -> !(role instanceof VipRole.Master));
+    /** @param reported the roles by VRRP instance */
+    public List<Outage> find(Snapshot snapshot, Map<String, VipRole> reported, HostAddresses host) {
+        boolean speaks = speaksVrrp.getAsBoolean();
+        hasSpokenVrrp |= speaks;
+        areRolesStale = hasSpokenVrrp
+                && !speaks
+                && reported.values().stream()
+                        .anyMatch(role -> role instanceof VipRole.Master || role instanceof VipRole.Backup);
+        Map<String, VipRole> roles = areRolesStale ? Map.of() : reported;
+        Set<String> masters = roles.entrySet().stream()
+                .filter(role -> role.getValue() instanceof VipRole.Master)
+                .map(role -> role.getValue().since() + " " + role.getKey())
+                .collect(Collectors.toSet());
         boolean isAlone = roles.isEmpty() && isAlone(snapshot.settings().orElse(Settings.DEFAULT));
-        boolean needsAll = isAlone || (!roles.isEmpty() && masters.equals(roles));
+        boolean needsAll = isAlone || (!roles.isEmpty() && masters.size() == roles.size());
         Map<IpAddress, String> vips = vips(snapshot);
         held.keySet().retainAll(vips.keySet());
         List<Outage> outages = new ArrayList<>();
@@ -59,22 +81,34 @@ public final class MissingVips {
                 return;
             }
             Optional<Holding> lost = Optional.ofNullable(held.get(vip))
-                    .filter(last -> isAlone
-                            || (!last.masters().isEmpty()
-                                    && masters.entrySet()
-                                            .containsAll(last.masters().entrySet())));
+                    .filter(last -> isAlone || (!last.masters().isEmpty() && masters.containsAll(last.masters())));
             if (lost.isPresent()) {
                 outages.add(lost(vip, lost.get().interfaceName(), isAlone));
             } else if (needsAll && host.isOnLink(vip)) {
                 outages.add(missing(vip, listening, isAlone));
             }
         });
+        if (roles.isEmpty() && !isAlone) {
+            unanswered
+                    .apply(vips.keySet(), host)
+                    .forEach(vip ->
+                            outages.add(new Outage(Kind.VIP_MISSING, vip.toString(), UnansweredAddresses.text(vip))));
+        }
+        Map<IpAddress, Holding> lasting = new TreeMap<>(held);
+        lasting.keySet().removeIf(vip -> !host.isOnLink(vip)); // it may be routed by now
+        stored.write(lasting);
         return outages;
+    }
+
+    /** Whether keepalived was gone at the last look, without having reported that it stops. */
+    public Optional<String> silentEnd() {
+        return Optional.of("keepalived has ended without a report, so the roles are out of date"
+                        + " and this host neither takes nor gives up a VIP: systemctl restart keepalived")
+                .filter(_ -> areRolesStale);
     }
 
     /** Whether there is no sign of another host to which the VIPs could move. */
     private boolean isAlone(Settings settings) {
-        hasSpokenVrrp = hasSpokenVrrp || speaksVrrp.getAsBoolean();
         return !hasSpokenVrrp
                 && settings.control().vrrpNotifyFifo().isEmpty()
                 && !settings.control().cluster().enabled();

@@ -40,7 +40,7 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
         return new ClusterStatus(
                 membership.olderNamesake().isPresent() ? ClusterStatus.State.STOOD_BACK : ClusterStatus.State.RUNNING,
                 Optional.of(membership.self()),
-                membership.members().stream().map(this::node).toList(),
+                membership.members().stream().map(ClusterControl::node).toList(),
                 service.settings().seeds().stream().map(Seed::toString).toList(),
                 insecure,
                 service.keys(),
@@ -58,7 +58,12 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
         return service.behind();
     }
 
-    private ClusterNode node(Member member) {
+    @Override
+    public String nameOf(NodeId node) {
+        return service.membership().nameOf(node);
+    }
+
+    private static ClusterNode node(Member member) {
         ClusterNode.State state = switch (member.state()) {
             case ALIVE -> ClusterNode.State.ALIVE;
             case SUSPECT -> ClusterNode.State.SUSPECTED;
@@ -66,12 +71,7 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
             case LEFT -> ClusterNode.State.LEFT;
         };
         return new ClusterNode(
-                member.node(),
-                state,
-                member.boot(),
-                member.address().toString(),
-                member.since(),
-                service.membership().nameOf(member.node()));
+                member.node(), state, member.boot(), member.address().toString(), member.since());
     }
 
     private static FactStatus facts(SharedFacts shared) {

@@ -469,6 +469,15 @@ class NodeCommandsTest {
     }
 
     @Test
+    void undrain_of_a_target_that_is_declared_unhealthy_says_how_to_bring_it_back() {
+        assertThat(run("health", "web", "10.0.0.1:8080", "--force", "unhealthy"))
+                .isZero();
+        assertThat(run("undrain", "10.0.0.1:8080")).isEqualTo(1);
+        assertThat(err.toString())
+                .contains("is not drained; it is declared unhealthy: weir health web 10.0.0.1:8080 --force auto");
+    }
+
+    @Test
     void a_key_is_taken_from_the_option_the_environment_or_the_nodes_file() throws IOException {
         Path file = directory.resolve("key");
         Files.writeString(file, KEY + "\n");

@@ -4,12 +4,16 @@ import static io.weir.lab.ServiceUserTest.AS_USER;
 import static io.weir.lab.ServiceUserTest.USER;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.host.HostAddresses;
+import io.weir.host.UnansweredAddresses;
 import io.weir.lab.Site.Frames;
+import io.weir.model.IpAddress;
 import io.weir.testing.LabTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -121,6 +125,17 @@ class KeepalivedLabTest {
         List.of("vip_missing", "forwarding_off", "reload_failed")
                 .forEach(kind -> node.await(line -> line.matches(".*outage " + kind + " .*is over .*")));
         assertThat(get("8081/ready")).contains("\"ready\":true");
+    }
+
+    @Test
+    @Order(5)
+    void an_address_of_the_link_that_no_host_has_is_found_by_asking() {
+        IpAddress nobodys = IpAddress.parse("10.80.1.99");
+        Set<IpAddress> asked = Set.of(nobodys, IpAddress.parse("10.80.1.2"), IpAddress.parse("203.0.113.1"));
+        Await.until(
+                "only that one is unanswered",
+                () -> lb.in(() -> UnansweredAddresses.ask(asked, HostAddresses.read()))
+                        .equals(Set.of(nobodys)));
     }
 
     /** The datagram is larger than the route allows, so the data path leaves it to the kernel. */

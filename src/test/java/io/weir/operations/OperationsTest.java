@@ -55,7 +55,8 @@ class OperationsTest {
             engine,
             name -> resolverAnswers.get() && name.equals("office.example")
                     ? List.of(IpAddress.parse("192.0.2.7"))
-                    : List.of(), () -> {});
+                    : List.of(),
+            () -> {});
 
     @BeforeEach
     void start() {

@@ -10,10 +10,13 @@ import io.weir.host.HostAddresses;
 import io.weir.model.IpAddress;
 import io.weir.model.Outage;
 import io.weir.policy.VipRole;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Which VIPs a host misses, and which it does not. */
 class MissingVipsTest {
@@ -24,7 +27,21 @@ class MissingVipsTest {
     private static final VipRole BACKUP = new VipRole.Backup(2);
 
     private boolean speaksVrrp;
-    private final MissingVips vips = new MissingVips(() -> speaksVrrp);
+    private Set<IpAddress> unanswered = Set.of();
+    private MissingVips vips;
+
+    @TempDir
+    private Path directory;
+
+    @BeforeEach
+    void start() {
+        start(false);
+    }
+
+    private void start(boolean isResumed) {
+        vips = new MissingVips(
+                () -> speaksVrrp, (_, _) -> unanswered, new VipHoldings(directory.resolve("held"), isResumed));
+    }
 
     private List<String> look(Snapshot node, Map<String, VipRole> roles, HostAddresses host) {
         return vips.find(node, roles, host).stream()
@@ -75,7 +92,43 @@ class MissingVipsTest {
     }
 
     @Test
-    void a_node_that_does_not_know_its_role_misses_nothing() {
+    void a_lost_VIP_outlives_the_process_but_neither_the_role_nor_the_data_path() {
+        look(PAIRED, Map.of("clients", MASTER), host(VIP, ROUTED));
+        start(true);
+        assertThat(look(PAIRED, Map.of("clients", MASTER), host())).containsExactly(VIP + " unready");
+        start(true);
+        assertThat(look(PAIRED, Map.of("clients", new VipRole.Master(3)), host()))
+                .containsExactly(VIP);
+
+        look(SINGLE, Map.of(), host(VIP));
+        start(true);
+        assertThat(look(SINGLE, Map.of(), host())).containsExactly(VIP + " unready");
+        start(false);
+        assertThat(look(SINGLE, Map.of(), host())).containsExactly(VIP);
+    }
+
+    @Test
+    void the_last_role_of_a_killed_keepalived_misses_no_VIP_and_its_end_is_told() {
+        speaksVrrp = true;
+        look(PAIRED, Map.of("clients", MASTER), host(VIP));
+        assertThat(vips.silentEnd()).isEmpty();
+        speaksVrrp = false;
+        assertThat(look(PAIRED, Map.of("clients", MASTER), host())).isEmpty();
+        assertThat(vips.silentEnd()).get().asString().endsWith("systemctl restart keepalived");
+        look(PAIRED, Map.of("clients", new VipRole.Stopped(4)), host());
+        assertThat(vips.silentEnd()).isEmpty();
+    }
+
+    @Test
+    void a_node_without_a_role_misses_a_VIP_that_no_host_has_and_stays_ready() {
+        unanswered = Set.of(IpAddress.parse(VIP));
+        assertThat(look(Hosts.node(":cluster {:enabled true}"), Map.of(), host()))
+                .containsExactly(VIP);
+        assertThat(look(PAIRED, Map.of("clients", BACKUP), host())).isEmpty();
+    }
+
+    @Test
+    void a_node_that_does_not_know_its_role_misses_nothing_that_a_neighbour_has() {
         assertThat(look(PAIRED, Map.of(), host())).isEmpty();
         assertThat(look(Hosts.node(":cluster {:enabled true}"), Map.of(), host()))
                 .isEmpty();

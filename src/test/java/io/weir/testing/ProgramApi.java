@@ -5,6 +5,7 @@ import java.lang.reflect.Executable;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.lang.reflect.RecordComponent;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
@@ -78,7 +79,13 @@ public final class ProgramApi {
                         Arrays.stream(type.getDeclaredClasses()))
                 .filter(kind -> Modifier.isPublic(kind.getModifiers()))
                 .map(kind -> name(type) + " has " + name(kind));
+        // A record pattern names all components, so one more breaks a program's source.
+        Stream<String> components = Stream.ofNullable(type.getRecordComponents())
+                .map(all -> Arrays.stream(all)
+                        .map(RecordComponent::getName)
+                        .collect(Collectors.joining(", ", "record " + name(type) + "(", ")")));
         return Stream.of(
+                        components,
                         supertypes,
                         kinds,
                         fields,

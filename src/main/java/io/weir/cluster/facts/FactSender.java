@@ -8,7 +8,14 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 
 /** Sends facts to peers. A node's own are gossiped and also sent directly. Lost ones are found by comparing digests. */
-record FactSender(FactNetwork network, RandomGenerator random, FactPeers peers, FactStore store, SharedKinds shared, HealthTrust trust, FactCounters counters) {
+record FactSender(
+        FactNetwork network,
+        RandomGenerator random,
+        FactPeers peers,
+        FactStore store,
+        SharedKinds shared,
+        HealthTrust trust,
+        FactCounters counters) {
 
     /** Size of a gossip. It is repeated to many nodes, so more facts go into the next one. */
     private static final int GOSSIP_BYTES = 8_000;
@@ -20,7 +27,9 @@ record FactSender(FactNetwork network, RandomGenerator random, FactPeers peers, 
     private static final long RETRY_MS = 1_000;
 
     void spread(Set<FactKey> news, ClockReading clock) {
-        List<AgedFact> facts = news.stream().map(key -> store.aged(key, store.get(key).orElseThrow(), clock.now())).toList();
+        List<AgedFact> facts = news.stream()
+                .map(key -> store.aged(key, store.get(key).orElseThrow(), clock.now()))
+                .toList();
         counters.said += facts.size();
         for (byte[] frame : FactWriter.facts(facts, GOSSIP_BYTES)) {
             network.gossip(frame);
@@ -52,7 +61,10 @@ record FactSender(FactNetwork network, RandomGenerator random, FactPeers peers, 
     void ask(NodeId peer, ClockReading clock) {
         peers.asked(peer, clock.now());
         counters.exchanges++;
-        network.send(peer, FactWriter.digest(new FactFrame.Digest(store.digest(), shared.kinds(), trust.fingerprint(), store.unconfirmed(clock.now()))));
+        network.send(
+                peer,
+                FactWriter.digest(new FactFrame.Digest(
+                        store.digest(), shared.kinds(), trust.fingerprint(), store.unconfirmed(clock.now()))));
     }
 
     void answer(NodeId peer, FactFrame.Digest digest, ClockReading clock) {

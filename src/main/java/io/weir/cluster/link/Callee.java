@@ -20,8 +20,8 @@ public record Callee(PeerAddress address, Optional<NodeId> node) {
         return new Callee(address, Optional.of(node));
     }
 
-    @Override
-    public String toString() {
-        return node.map(name -> name + " at " + address).orElseGet(address::toString);
+    /** For the log. */
+    String text(LinkHandler names) {
+        return node.map(id -> names.nameOf(id) + " at " + address).orElseGet(address::toString);
     }
 }

@@ -29,6 +29,10 @@ final class Dialer {
         this.context = context;
     }
 
+    String nameOf(Callee callee) {
+        return callee.text(context.handler());
+    }
+
     /** @throws IOException if the peer cannot be reached or fails the handshake; the latter is counted */
     DialedConnection dial(Callee callee, LinkKind kind) throws IOException {
         PeerAddress address = callee.address();

@@ -51,7 +51,7 @@ record LinkContext(
             case MEMBER_ELSEWHERE -> throw new DeclinedLinkException("that is " + who + ", which is a member");
             case WRONG_NODE ->
                 throw new RefusedLinkException(
-                        LinkRefusal.WRONG_NODE, who + ", which answered a call to " + called + ",");
+                        LinkRefusal.WRONG_NODE, who + ", which answered a call to " + called.text(handler) + ",");
         }
     }
 

@@ -1,5 +1,7 @@
 package io.weir.cluster.link;
 
+import io.weir.model.NodeId;
+
 /** Handles what peers send. Called by the thread that reads the connection, so a slow handler slows the sender down. */
 public interface LinkHandler {
 
@@ -13,6 +15,11 @@ public interface LinkHandler {
     /** @return false to count and drop the peer's frames of this kind */
     default boolean accepts(LinkKind kind, Identity peer) {
         return true;
+    }
+
+    /** What people call a node. */
+    default String nameOf(NodeId node) {
+        return node.name();
     }
 
     /** What to do with a node that answers at an address. */

@@ -107,7 +107,7 @@ public final class Links implements AutoCloseable {
                 _ -> new OutgoingLink(callee, kind, false, dialer, new OutgoingLink.Listener() {
                     @Override
                     public void failed(String why) {
-                        LOG.debug("cluster: no {} link to {}: {}", kind, callee, why);
+                        LOG.debug("cluster: no {} link to {}: {}", kind, dialer.nameOf(callee), why);
                     }
                 }));
     }

@@ -136,7 +136,11 @@ public final class OutgoingLink implements AutoCloseable {
         try {
             return connect();
         } catch (RuntimeException ours) {
-            LOG.error("cluster: the {} link to {} is made anew after an error of this node's own", kind, callee, ours);
+            LOG.error(
+                    "cluster: the {} link to {} is made anew after an error of this node's own",
+                    kind,
+                    dialer.nameOf(callee),
+                    ours);
             return false;
         }
     }

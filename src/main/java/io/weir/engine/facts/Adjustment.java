@@ -78,7 +78,7 @@ public record Adjustment(
             CircuitBreaker breaker = breakers.get(target.proxy());
             if (breaker != null) {
                 Doubt doubt = conditions.forced().containsKey(target) ? Doubt.NONE : checks.doubt(target);
-                Candidate candidate = candidate(target, conditions, breaker, desired, now);
+                Candidate candidate = candidate(target, conditions, checks, breaker, desired, now);
                 Adjustment adjustment = of(
                         doubt == Doubt.UNCHECKED ? candidate.excluded(UNCHECKED) : candidate,
                         conditions.drains().get(target) instanceof Drain.Draining,
@@ -92,7 +92,12 @@ public record Adjustment(
     }
 
     private static Candidate candidate(
-            ProxyTarget target, Conditions conditions, CircuitBreaker breaker, Desired desired, long now) {
+            ProxyTarget target,
+            Conditions conditions,
+            CheckResults checks,
+            CircuitBreaker breaker,
+            Desired desired,
+            long now) {
         Candidate candidate = Candidate.of(1);
         if (conditions.isDrained(target)) {
             candidate = candidate.excluded(Exclusion.DRAINED);
@@ -102,7 +107,7 @@ public record Adjustment(
         if (forced.isPresent() && !forced.get()) {
             candidate = candidate.excluded(Exclusion.ADMINISTRATIVELY_DOWN);
         } else if (forced.isEmpty() && health.isPresent() && health.get().status() == HealthTrack.Status.UNHEALTHY) {
-            candidate = candidate.excluded(Exclusion.unhealthy(health.get().text()));
+            candidate = candidate.excluded(Exclusion.unhealthy(checks.text(target, health.get())));
         }
         candidate = conditions.circuits().getOrDefault(target, Circuit.CLOSED).applied(candidate, breaker, now);
         Long since = conditions.backSince().get(target);

@@ -50,9 +50,15 @@ public record CheckResults(Map<ProxyTarget, HealthStatus> own, Map<ProxyTarget, 
         HealthStatus here = own.get(target);
         if (report != null && (report.fact.byHand() || report.awaitsCheck || here == null && report.peer.isPresent())) {
             Status status = report.fact.healthy() ? Status.HEALTHY : Status.UNHEALTHY;
-            return Optional.of(new HealthStatus(status, report.fact.error(), now, report.peer, report.peerName));
+            return Optional.of(new HealthStatus(status, report.fact.error(), now, report.peer));
         }
         return Optional.ofNullable(here).filter(result -> result.status() != Status.UNKNOWN);
+    }
+
+    /** The error of a target's {@link #health}, with the name of the peer that saw it. */
+    public String text(ProxyTarget target, HealthStatus health) {
+        return health.text(peer ->
+                Optional.ofNullable(reports.get(target)).map(Report::peerName).orElse(peer.name()));
     }
 
     Doubt doubt(ProxyTarget target) {

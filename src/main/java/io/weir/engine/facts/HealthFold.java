@@ -116,9 +116,7 @@ final class HealthFold {
                 long since = before.filter(last -> last.status() == found.status())
                         .map(HealthStatus::since)
                         .orElse(now);
-                health.put(
-                        target,
-                        new HealthStatus(found.status(), found.error(), since, found.seenBy(), found.seenByName()));
+                health.put(target, new HealthStatus(found.status(), found.error(), since, found.seenBy()));
             });
             if (isDown(after, results.doubt(target))) {
                 backSince.remove(target);

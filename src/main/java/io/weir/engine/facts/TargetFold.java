@@ -162,13 +162,25 @@ final class TargetFold {
     }
 
     static Conditions undrained(State state, Event.Undrain undrain, long now) {
-        return drains(
-                state,
-                found(state, undrain.proxy(), undrain.target()),
-                (target, drain) -> drain.map(known -> known.on(new Drain.Event.Undrain(), now))
-                        .orElseThrow(() -> new RefusedException(
-                                Reason.NOT_NOW,
-                                target.endpoint() + " of proxy '" + target.proxy() + "' is not drained")));
+        List<ProxyTarget> targets = found(state, undrain.proxy(), undrain.target());
+        try {
+            return drains(
+                    state,
+                    targets,
+                    (target, drain) -> drain.map(known -> known.on(new Drain.Event.Undrain(), now))
+                            .orElseThrow(() -> new RefusedException(
+                                    Reason.NOT_NOW,
+                                    target.endpoint() + " of proxy '" + target.proxy() + "' is not drained")));
+        } catch (RefusedException refused) {
+            throw targets.stream()
+                    .filter(target -> !state.conditions().forced().getOrDefault(target, true))
+                    .findFirst()
+                    .map(down -> new RefusedException(
+                            refused.reason(),
+                            refused.getMessage() + "; it is declared unhealthy: weir health " + down.proxy() + " "
+                                    + down.endpoint() + " --force auto"))
+                    .orElse(refused);
+        }
     }
 
     private static Conditions drains(

@@ -49,11 +49,7 @@ public final class Engine implements AutoCloseable {
      */
     public Engine(Dataplane dataplane, ActiveFlows activeFlows, Tallies tallies, LongSupplier clock, Outbox outbox) {
         this.reconciliation = new Reconciliation(
-                dataplane,
-                activeFlows,
-                tallies,
-                new Outlet(published, notices, routes),
-                new PeerMail(outbox));
+                dataplane, activeFlows, tallies, new Outlet(published, notices, routes), new PeerMail(outbox));
         this.clock = clock;
     }
 

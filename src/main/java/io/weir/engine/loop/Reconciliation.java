@@ -391,17 +391,19 @@ final class Reconciliation {
         Snapshot base = derivation.isPresent()
                 ? Publication.of(state, derivation.get(), installer.outcome(), last)
                 : Snapshot.NONE;
-        outlet.publish(new Snapshot(
-                last.generation() + 1,
-                synchronised,
-                base.settings(),
-                base.proxies(),
-                base.hooks(),
-                base.targets(),
-                base.proxyNames(),
-                state.conditions(),
-                lastError.or(installer::hookError),
-                errors,
-                refusals));
+        outlet.publish(
+                new Snapshot(
+                        last.generation() + 1,
+                        synchronised,
+                        base.settings(),
+                        base.proxies(),
+                        base.hooks(),
+                        base.targets(),
+                        base.proxyNames(),
+                        state.conditions(),
+                        lastError.or(installer::hookError),
+                        errors,
+                        refusals),
+                state.checks());
     }
 }

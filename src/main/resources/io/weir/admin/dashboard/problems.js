@@ -43,9 +43,9 @@ function* ofNode(seen) {
   }
 }
 
-/** Dead peers are left to ofCluster, which knows more of them. */
+/** Dead peers are left to ofCluster and groups without a target to ofGroups, which know more of them. */
 function* ofOutages(seen) {
-  for (const outage of seen.status.outages.filter((one) => one.kind !== 'peer_dead')) {
+  for (const outage of seen.status.outages.filter((one) => !['peer_dead', 'no_target'].includes(one.kind))) {
     const tone = outage['stops-traffic'] ? 'bad' : 'warn';
     const title = OUTAGES[outage.kind] ?? outage.kind;
     yield { ...problem(tone, `outage ${outage.kind} ${outage.subject}`, title, outage.message), since: outage['since-ms'] };

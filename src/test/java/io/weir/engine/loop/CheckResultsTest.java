@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.engine.CircuitStatus;
 import io.weir.engine.Conditions;
+import io.weir.engine.Notice;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Tally;
 import io.weir.engine.facts.Event;
@@ -16,9 +17,12 @@ import io.weir.model.Endpoint;
 import io.weir.model.HealthCheck;
 import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
+import io.weir.model.Outage;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
 import io.weir.model.Settings;
+import io.weir.model.Subscription;
+import io.weir.outage.EmptyGroups;
 import io.weir.policy.Decision;
 import io.weir.policy.Drain;
 import io.weir.policy.HealthTrack.Status;
@@ -34,6 +38,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which targets get connections: new ones only after a check, and always by what this node sees itself. */
 class CheckResultsTest {
@@ -139,6 +145,35 @@ class CheckResultsTest {
         rig.apply("web: eth0 80 reject" + THREE);
 
         assertThat(weights()).containsExactly(40, 40, 20);
+    }
+
+    @Test
+    void the_notice_of_a_peers_failure_names_the_peer() throws InterruptedException {
+        healthy("web: eth0 80" + TWO);
+        try (Subscription<Notice> notices = rig.engine.subscribe(8)) {
+            reported(1, false, 1);
+            assertThat(notices.next(Duration.ZERO))
+                    .contains(new Notice.HealthNotice(target(1), Status.UNHEALTHY, "timeout (seen by name of lb-2)"));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", " reject"})
+    void a_group_without_a_sound_target_is_an_outage_that_tells_whose_fault_it_is(String whenNone) {
+        healthy("web: eth0 80" + whenNone + TWO);
+        found(1, Status.UNHEALTHY, LocalFault.error("route to it"));
+        assertThat(EmptyGroups.find(rig.engine.snapshot())).isEmpty();
+
+        found(2, Status.UNHEALTHY, "timeout");
+        assertThat(EmptyGroups.find(rig.engine.snapshot()))
+                .map(Outage::text)
+                .containsExactly("every target of web has failed or is taken out: 'weir health web' says why");
+
+        found(2, Status.UNHEALTHY, LocalFault.error("route to it"));
+        assertThat(EmptyGroups.find(rig.engine.snapshot()))
+                .map(Outage::text)
+                .containsExactly(
+                        "this host has no route or link to any target of web: see 'ip route' and 'ip link' here");
     }
 
     @Test

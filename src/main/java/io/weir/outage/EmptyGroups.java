@@ -1,0 +1,63 @@
+package io.weir.outage;
+
+import io.weir.engine.HealthStatus;
+import io.weir.engine.Snapshot;
+import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.engine.Snapshot.TargetStatus;
+import io.weir.model.Outage;
+import io.weir.model.ProxyTarget;
+import io.weir.policy.LocalFault;
+import io.weir.policy.Weights.Reason;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Finds the groups that have no sound target left. A proxy has one outage for all of its groups, of which it may have thousands. */
+public final class EmptyGroups {
+
+    private EmptyGroups() {}
+
+    public static List<Outage> find(Snapshot snapshot) {
+        return snapshot.proxies().stream()
+                .filter(proxy -> proxy.groups().anyMatch(EmptyGroups::hasNoneLeft))
+                .map(proxy -> outage(proxy, snapshot.conditions().health()))
+                .toList();
+    }
+
+    private static boolean hasNoneLeft(List<TargetStatus> group) {
+        return group.stream()
+                .map(TargetStatus::reason)
+                .anyMatch(reason ->
+                        reason instanceof Reason.AllFailed || (reason instanceof Reason.Excluded out && out.isLast()));
+    }
+
+    private static Outage outage(ProxyStatus proxy, Map<ProxyTarget, HealthStatus> health) {
+        String name = proxy.proxy().name();
+        Map<String, List<TargetStatus>> groups = new LinkedHashMap<>();
+        groups.put(name, proxy.targets());
+        proxy.routes()
+                .forEach(route ->
+                        groups.put(name + " from " + route.route().source().text(), route.targets()));
+        proxy.sniRoutes()
+                .forEach(route -> groups.put(name + " for " + route.route().hostname(), route.targets()));
+        groups.values().removeIf(group -> !hasNoneLeft(group));
+        Map.Entry<String, List<TargetStatus>> first =
+                groups.entrySet().iterator().next();
+        String where =
+                first.getKey() + (groups.size() > 1 ? " (and " + (groups.size() - 1) + " more of its groups)" : "");
+        boolean isCutOff = first.getValue().stream()
+                .allMatch(target -> target.endpoint()
+                        .flatMap(endpoint -> Optional.ofNullable(health.get(new ProxyTarget(name, endpoint))))
+                        .filter(result -> LocalFault.is(result.error()))
+                        .isPresent());
+        return new Outage(
+                Outage.Kind.NO_TARGET,
+                name,
+                isCutOff
+                        ? "this host has no route or link to any target of " + where
+                                + ": see 'ip route' and 'ip link' here"
+                        : "every target of " + where + " has failed or is taken out: 'weir health " + name
+                                + "' says why");
+    }
+}

@@ -1,0 +1,66 @@
+package io.weir.outage;
+
+import io.weir.files.OwnFiles;
+import io.weir.model.IpAddress;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Where each VIP was seen last, in a file for the next process. After its version, a line has a VIP and its holding, split by tabs. */
+public final class VipHoldings {
+
+    private static final String VERSION = "version 1";
+    private static final int MAX_BYTES = 1 << 22;
+
+    private final Path file;
+    private final boolean isResumed;
+    private List<String> written = List.of();
+
+    /** @param masters the instances that were master, each with the time since when */
+    record Holding(String interfaceName, Set<String> masters) {}
+
+    /** @param isResumed whether an earlier process has left the data path; else the file is of another one */
+    public VipHoldings(Path file, boolean isResumed) {
+        this.file = file;
+        this.isResumed = isResumed;
+    }
+
+    /** Without a file that can be read, a lost VIP counts as one that was never here. */
+    Map<IpAddress, Holding> read() {
+        Map<IpAddress, Holding> held = new HashMap<>();
+        try {
+            List<String> lines = OwnFiles.read(file, MAX_BYTES).lines().toList();
+            if (isResumed && lines.indexOf(VERSION) == 0) {
+                for (String line : lines.subList(1, lines.size())) {
+                    List<String> words = List.of(line.split("\t", -1));
+                    held.put(
+                            IpAddress.parse(words.getFirst()),
+                            new Holding(words.get(1), Set.copyOf(words.subList(2, words.size()))));
+                }
+            }
+            return held;
+        } catch (IOException | IllegalArgumentException | IndexOutOfBoundsException none) {
+            return Map.of();
+        }
+    }
+
+    /** Does nothing without a change. */
+    void write(Map<IpAddress, Holding> held) {
+        List<String> lines = new ArrayList<>(List.of(VERSION));
+        held.forEach((vip, last) ->
+                lines.add((vip + "\t" + last.interfaceName() + "\t" + String.join("\t", last.masters())).strip()));
+        if (!lines.equals(written)) {
+            written = lines; // one failure is logged, and the next look goes on
+            try {
+                OwnFiles.replace(file, lines, OwnFiles.FOR_ALL);
+            } catch (IOException failed) {
+                throw new UncheckedIOException(failed);
+            }
+        }
+    }
+}
