@@ -61,7 +61,7 @@ class ArchitectureTest {
                             "host",
                             "setup",
                             "cli")),
-            Map.entry("outage", List.of("model", "policy", "engine", "stats", "host")),
+            Map.entry("outage", List.of("model", "policy", "engine", "stats", "host", "files")),
             Map.entry("setup", List.of("model")),
             Map.entry("cli", List.of("model", "files", "api", "setup")),
             Map.entry(

@@ -93,6 +93,7 @@ class ProgramLabTest {
         execute("ip -n " + NAMESPACE + " link set back up");
         execute("ip -n " + NAMESPACE + " link set behind up");
         execute("ip -n " + NAMESPACE + " addr add 10.0.0.254/24 dev back");
+        execute("ip -n " + NAMESPACE + " addr add 192.0.2.80/32 dev front"); // a missing VIP is a warning after 3 s
         String file = config("front", ":protect-targets true");
         Path other = Path.of(PINS + "-other");
         Path second = directory.resolve("second.edn");
