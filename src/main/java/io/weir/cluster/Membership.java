@@ -72,11 +72,6 @@ public final class Membership implements AutoCloseable {
     private volatile Optional<PeerAddress> older = Optional.empty();
     private volatile BiConsumer<NodeId, byte[]> facts = (_, _) -> {};
 
-    /** A node that goes by its id. */
-    public Membership(NodeId self, Cluster settings, Keyring keyring) {
-        this(self, Optional.empty(), settings, keyring);
-    }
-
     /**
      * Opens the port for peers; {@link #start} joins the cluster.
      *
@@ -382,6 +377,11 @@ public final class Membership implements AutoCloseable {
 
     /** Events from scalecube and the links. */
     private final class NetworkEvents implements Swim.Listener, LinkHandler {
+
+        @Override
+        public String nameOf(NodeId node) {
+            return Membership.this.nameOf(node);
+        }
 
         @Override
         public void frame(LinkKind kind, Identity peer, byte[] frame) {
