@@ -146,6 +146,13 @@ groups:
           summary: "{{ $labels.instance }} has a group without a target"
           description: "All of its targets have failed, are cut off or are drained. weir status names it."
 
+      - alert: WeirProgramRefused
+        expr: lb_outages{kind="program_refused"} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The kernel of {{ $labels.instance }} refuses the program for SNI routes"
+          description: "Proxies with SNI routes accept no connection. weir status names them, and says what to do."
+
       - alert: WeirForwardingOff
         expr: lb_outages{kind="forwarding_off"} > 0
         for: 10s

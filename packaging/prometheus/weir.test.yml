@@ -30,6 +30,7 @@ tests:
       - {series: 'lb_outages{instance="b", kind="state_not_stored"}', values: '1x60'}
       - {series: 'lb_outages{instance="b", kind="access_log_loss"}', values: '1x60'}
       - {series: 'lb_outages{instance="c", kind="peer_dead"}', values: '1x60'}
+      - {series: 'lb_outages{instance="c", kind="program_refused"}', values: '1x60'}
       - {series: 'lb_outages{instance="c", kind="no_target"}', values: '1x60'}
     promql_expr_test:
       - expr: group by (alertname) (ALERTS{alertstate="firing"})
@@ -49,6 +50,7 @@ tests:
           - {labels: '{alertname="WeirNotAttached"}', value: 1}
           - {labels: '{alertname="WeirNotInSync"}', value: 1}
           - {labels: '{alertname="WeirPeerMissing"}', value: 1}
+          - {labels: '{alertname="WeirProgramRefused"}', value: 1}
           - {labels: '{alertname="WeirPeerRefused"}', value: 1}
           - {labels: '{alertname="WeirReloadFailed"}', value: 1}
           - {labels: '{alertname="WeirRoleUnknown"}', value: 1}

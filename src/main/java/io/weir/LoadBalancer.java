@@ -84,6 +84,7 @@ public final class LoadBalancer implements Operations {
     private final PinOwnership pins;
     private final OpenResources resources;
     private final Optional<ClusterService> clusterService;
+    private final KernelDataplane dataplane;
     private final Engine engine;
     private final StateKeeper keeper;
     private final TargetProbes probes;
@@ -105,7 +106,7 @@ public final class LoadBalancer implements Operations {
         this.resources = resources;
         this.clusterService = ClusterService.of(desired.settings());
         clusterService.ifPresent(cluster -> resources.add(cluster, ClusterService::close));
-        KernelDataplane dataplane = resources.add(
+        this.dataplane = resources.add(
                 KernelDataplane.open(desired.settings(), ObjectFiles.shipped(), listeningInterfaces(desired)),
                 KernelDataplane::close);
         Optional<SharedFacts> facts = clusterService.map(ClusterService::facts);
@@ -269,6 +270,10 @@ public final class LoadBalancer implements Operations {
 
     void awaitFirstChecks() {
         probes.awaitFirstChecks();
+    }
+
+    Optional<String> delayedBindingRefusal() {
+        return dataplane.delayedBindingRefusal();
     }
 
     /** Why a restart would forget something, or why the last one has. */

@@ -3,6 +3,7 @@ package io.weir;
 import io.weir.api.Cluster;
 import io.weir.api.ClusterNode;
 import io.weir.api.ClusterStatus;
+import io.weir.engine.Snapshot;
 import io.weir.host.Forwarding;
 import io.weir.host.HeldVips;
 import io.weir.host.HostAddresses;
@@ -43,6 +44,9 @@ final class NodeOutages {
                         Kind.TRAFFIC_ON_BACKUP,
                         () -> backup.find(
                                 node.status(), vips.roles(), HostAddresses.read(), System.currentTimeMillis()))
+                .addSingle(
+                        Kind.PROGRAM_REFUSED,
+                        () -> node.delayedBindingRefusal().flatMap(why -> unserved(node.status(), why)))
                 .addSingle(Kind.ROLE_UNKNOWN, () -> vips.trouble().or(missing::silentEnd))
                 .add(Kind.PEER_DEAD, () -> deadPeers(node.cluster()))
                 .add(Kind.HEALTH_DISPUTED, node::disagreements)
@@ -54,6 +58,17 @@ final class NodeOutages {
                                 .reason()
                                 .map(why -> "lines of the access log are being lost: " + why))
                 .addSingle(Kind.RELOAD_FAILED, node.reloads()::failure);
+    }
+
+    private static Optional<String> unserved(Snapshot status, String refusal) {
+        List<String> names = status.proxies().stream()
+                .filter(proxy -> !proxy.sniRoutes().isEmpty())
+                .map(proxy -> proxy.proxy().name())
+                .toList();
+        return names.isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        "proxies with SNI routes accept no connection (" + String.join(", ", names) + "): " + refusal);
     }
 
     /** A peer that died before this node started was never a member here. It shows as a seed that does not answer. */

@@ -282,7 +282,9 @@ final class Reconciliation {
         List<Letter> folded = new ArrayList<>();
         for (Letter letter : letters) {
             try {
-                next = Fold.fold(next, counted(letter.command()), now);
+                State changed = Fold.fold(next, counted(letter.command()), now);
+                installer.requireServable(next.desired(), changed.desired());
+                next = changed;
                 folded.add(letter);
             } catch (RuntimeException refused) {
                 refusals++;

@@ -13,6 +13,7 @@ const NEARLY_FULL = 0.9;
 const OUTAGES = {
   vip_missing: 'A VIP is missing',
   forwarding_off: 'Forwarding is switched off',
+  program_refused: 'The kernel refuses a program',
   traffic_on_backup: 'This backup carries traffic',
   role_unknown: 'keepalived is not heard',
   health_disputed: 'Nodes disagree about a target',

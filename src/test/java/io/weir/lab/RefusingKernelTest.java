@@ -1,0 +1,91 @@
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.dataplane.ObjectFiles;
+import io.weir.testing.BpfElf;
+import io.weir.testing.LabTest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** An upgrade to a version whose programs this kernel refuses: the shipped ones, each with an instruction that no verifier takes. */
+@LabTest
+class RefusingKernelTest {
+
+    private static final String KERNEL = System.getProperty("os.version").replaceAll("(\\d+\\.\\d+).*", "$1");
+    private static final String API = "curl -sS --noproxy '*' http://127.0.0.1:8081/api/v1/";
+    private static final byte[] HELLO = Visit.hello("a.test", 0);
+
+    @Test
+    void a_refused_program_is_named_and_costs_only_the_proxies_that_need_it() throws IOException {
+        try (Site site = Site.twoArm(1, Site.Frames.OFFLOADED)) {
+            Host lb = site.balancer();
+            Tenant.start(site.serverHost(1), "default", 7000);
+            Tenant.start(site.serverHost(1), "named", 7001);
+            Weir weir = new Weir(lb, "lb");
+            String file = lb.lab().write("weir.edn", configuration(weir)).toString();
+            Program earlier = weir.start(List.of(), "run", "-c", file);
+            earlier.await(line -> line.contains(" ready: "));
+            try (Visit open = Visit.open(site.client(), Site.VIP_V4, 443)) {
+                assertThat(open.greet(HELLO)).isEqualTo("named");
+                earlier.stop();
+
+                List<String> withoutHello = refusing(lb.lab(), "weir_hello", "weir_hello");
+                Program node = weir.start(withoutHello, "run", "-c", file);
+                node.await(line -> line.contains(" ready: "));
+                assertThat(node.await(line -> line.contains("outage program_refused")))
+                        .contains("https", refusal("weir_hello"));
+                open.exchange();
+                assertThat(lb.run(API + "status")).contains("program_refused", refusal("weir_hello"));
+                assertThat(lb.run(API + "proxies/web/sni-routes --json '{\"sni-hostname\": \"b.test\","
+                                + " \"target\": {\"ip\": \"10.80.1.2\", \"port\": 7001}}'"))
+                        .contains("no SNI routes can be added to web", refusal("weir_hello"));
+                assertThat(Visit.reached(site.client(), Site.VIP_V4, 80, HELLO)).isEqualTo("default");
+                assertThat(site.client().run("nc -z -w 1 " + Site.VIP_V4 + " 443 || echo unanswered"))
+                        .contains("unanswered");
+                node.stop();
+
+                List<String> withoutEither = refusing(lb.lab(), "weir_tc", "weir_egress");
+                Program check = weir.start(withoutEither, "check", file);
+                Program doctor = weir.start(withoutEither, "doctor", file);
+                Program.End run = weir.start(withoutEither, "run", "-c", file).end();
+                assertThat(run.status()).isNotZero();
+                assertThat(String.join("\n", run.errors())).contains(refusal("weir_egress"), "R9 !read_ok");
+                assertThat(doctor.end().status()).isEqualTo(1);
+                assertThat(List.of(check.finish(), doctor.end().output()))
+                        .allSatisfy(lines -> assertThat(String.join("\n", lines))
+                                .contains(
+                                        "weir cannot start: " + refusal("weir_egress"),
+                                        "cannot be served (https): " + refusal("weir_hello")));
+                open.exchange();
+            }
+        }
+    }
+
+    private static String refusal(String program) {
+        return "this kernel, " + KERNEL + ", refuses the program " + program + " (EACCES): install a newer weir";
+    }
+
+    /** A command that runs weir with this program spoilt, beside those that were spoilt before. */
+    private static List<String> refusing(Lab lab, String object, String program) throws IOException {
+        Path objects = Files.createDirectories(lab.file("refused").resolve("bpf"));
+        Files.write(
+                objects.resolve(object + ".bpf.o"),
+                new BpfElf(ObjectFiles.shipped().elf().get(object)).withRefused(program));
+        return List.of("env", "JDK_JAVA_OPTIONS=-Xbootclasspath/a:" + objects.getParent());
+    }
+
+    private static String configuration(Weir weir) {
+        return """
+                {:proxies [{:name "web" :listen {:interfaces ["front"] :address "%1$s" :port 80}
+                            :default-target {:ip "10.80.1.2" :port 7000}}
+                           {:name "https" :listen {:interfaces ["front"] :address "%1$s" :port 443}
+                            :default-target {:ip "10.80.1.2" :port 7000}
+                            :sni-routes [{:sni-hostname "a.test" :target {:ip "10.80.1.2" :port 7001}}]}]
+                 :settings {:pin-path "%2$s" :max-connections 1000 :admin-api {:enabled true}}}
+                """.formatted(Site.VIP_V4, weir.pins());
+    }
+}
