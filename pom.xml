@@ -12,6 +12,8 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- Tags of tests that `./weir test` leaves out. -->
     <weir.excluded>slow</weir.excluded>
+    <!-- The highest tier of Java's compilers in tests. Only long simulations pay for the second compiler. -->
+    <weir.tier>4</weir.tier>
     <junit.version>6.1.3</junit.version>
   </properties>
 
@@ -167,7 +169,7 @@
           <!-- The same order everywhere, in which the longest test, PackageTest, begins early. -->
           <runOrder>reversealphabetical</runOrder>
           <reuseForks>true</reuseForks>
-          <argLine>--enable-native-access=ALL-UNNAMED -Xmx1g -XX:+UseSerialGC</argLine>
+          <argLine>--enable-native-access=ALL-UNNAMED -Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=${weir.tier}</argLine>
           <excludedGroups>${weir.excluded}</excludedGroups>
           <trimStackTrace>true</trimStackTrace>
           <useFile>true</useFile>

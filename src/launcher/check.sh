@@ -20,7 +20,7 @@ run_tests() {
         esac
         shift
     done
-    ((quick == 0)) || arguments+=(-Dweir.quick=true)
+    ((quick == 0)) || arguments+=(-Dweir.quick=true -Dweir.tier=1)
     require_tests "${names[@]}"
     need_packages "${RUNTIME_PACKAGES[@]}" "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}"
     find_java
