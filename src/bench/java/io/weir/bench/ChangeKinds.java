@@ -8,6 +8,7 @@ import io.weir.LoadBalancer;
 import io.weir.bench.AdminCalls.Call;
 import io.weir.config.ConfigFile;
 import io.weir.config.ConfigTree;
+import io.weir.config.Keyword;
 import io.weir.model.Endpoint;
 import io.weir.model.Group;
 import io.weir.model.Proxy;
@@ -30,13 +31,14 @@ final class ChangeKinds {
     private static final Endpoint DECLARED = Endpoint.parse("172.20.0.6:8080");
 
     private static final ObjectMapper JSON = new ObjectMapper()
-            .registerModule(
-                    new SimpleModule().addSerializer(ConfigTree.Keyword.class, ToStringSerializer.instance));
+            .registerModule(new SimpleModule().addSerializer(Keyword.class, ToStringSerializer.instance));
 
     private final List<Group> weights = List.of(group(LargeConfig.targets(2)), group(LargeConfig.targets(3)));
     private final List<Group> targets = List.of(group(otherTarget(2)), group(otherTarget(3)));
-    private final SourceRoute route = proxies(LargeConfig.large()).getFirst().sourceRoutes().getFirst();
-    private final Proxy extra = proxies("[" + LargeConfig.proxy("extra", EXTRA_VIP, "{:ip \"172.20.9.250\" :port 8080}", "") + "]")
+    private final SourceRoute route =
+            proxies(LargeConfig.large()).getFirst().sourceRoutes().getFirst();
+    private final Proxy extra = proxies(
+                    "[" + LargeConfig.proxy("extra", EXTRA_VIP, "{:ip \"172.20.9.250\" :port 8080}", "") + "]")
             .getFirst();
 
     /**
@@ -75,10 +77,14 @@ final class ChangeKinds {
                 calls(put(main + "/targets", weights.getFirst()), put(main + "/targets", weights.getLast())),
                 calls(put(main + "/targets", targets.getFirst()), put(main + "/targets", targets.getLast())),
                 calls(
-                        delete(main + "/routes/" + URLEncoder.encode(route.source().text(), StandardCharsets.UTF_8)),
+                        delete(main + "/routes/"
+                                + URLEncoder.encode(route.source().text(), StandardCharsets.UTF_8)),
                         new Call("POST", main + "/routes", json(ConfigTree.of(route)))),
                 calls(
-                        new Call("POST", "drains", json(Map.of("proxy", LargeConfig.MAIN, "target", DRAINED.toString()))),
+                        new Call(
+                                "POST",
+                                "drains",
+                                json(Map.of("proxy", LargeConfig.MAIN, "target", DRAINED.toString()))),
                         delete("drains/" + DRAINED + "?proxy=" + LargeConfig.MAIN)),
                 calls(
                         new Call("PUT", declared, json(Map.of("status", "unhealthy"))),
@@ -123,7 +129,9 @@ final class ChangeKinds {
     }
 
     private static Group group(String targets) {
-        return proxies("[" + LargeConfig.proxy(LargeConfig.MAIN, VIP, targets, "") + "]").getFirst().defaultGroup();
+        return proxies("[" + LargeConfig.proxy(LargeConfig.MAIN, VIP, targets, "") + "]")
+                .getFirst()
+                .defaultGroup();
     }
 
     private static List<Proxy> proxies(String edn) {

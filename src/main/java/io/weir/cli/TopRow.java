@@ -48,7 +48,7 @@ record TopRow(
 
         /** The key that selects this order. */
         char key() {
-            return ConnectionOptions.word(this).charAt(0);
+            return Character.toLowerCase(name().charAt(0));
         }
     }
 

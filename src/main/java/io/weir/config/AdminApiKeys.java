@@ -35,7 +35,7 @@ final class AdminApiKeys {
                         .optional(Kind.address(), AdminApi::bind),
                 listener.key("port", "TCP port").optional(Kind.port(), AdminApi::port),
                 keys.key("api-key", "what a caller must show, at least " + MIN_KEY + " characters")
-                        .maybe(Secrets.text("an api-key", MIN_KEY), "none", AdminApi::apiKey),
+                        .maybe(Kind.secret("an api-key", MIN_KEY), "none", AdminApi::apiKey),
                 keys.key("api-key-file", "a file that holds it instead")
                         .maybe(Kind.path(), "none", AdminApi::apiKeyFile),
                 keys.key("read-only-key-file", "a file that holds a key that may only read")

@@ -11,13 +11,6 @@ public record ConfigError(String path, int line, String message) {
 
     /** One line, as compilers write it: {@code config.edn:12: path: message}. */
     public String render(String fileName) {
-        StringBuilder text = new StringBuilder(fileName);
-        if (line > 0) {
-            text.append(':').append(line);
-        }
-        if (!path.isEmpty()) {
-            text.append(text.isEmpty() ? "" : ": ").append(path);
-        }
-        return text.append(text.isEmpty() ? "" : ": ").append(message).toString();
+        return new Finding(path, line, message).render(fileName);
     }
 }

@@ -21,6 +21,14 @@ public final class ConfigException extends RuntimeException {
         this.errors = List.copyOf(errors);
     }
 
+    static ConfigException of(String fileName, List<Finding> errors) {
+        return new ConfigException(
+                fileName,
+                errors.stream()
+                        .map(error -> new ConfigError(error.path(), error.line(), error.message()))
+                        .toList());
+    }
+
     /** In the order of the file. */
     public List<ConfigError> errors() {
         return errors;

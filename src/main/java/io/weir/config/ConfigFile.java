@@ -84,8 +84,8 @@ public final class ConfigFile {
             return read(document, fileName);
         } catch (ConfigException wrong) { // {"a":null} is valid EDN, too: a string and a keyword
             throw OtherFormat.in(text)
-                    .or(() -> Lines.openString(document).map(line -> new ConfigError("", line, Mistyped.QUOTE)))
-                    .map(error -> new ConfigException(fileName, List.of(error)))
+                    .or(() -> Lines.openString(document).map(line -> new Finding("", line, Mistyped.QUOTE)))
+                    .map(error -> ConfigException.of(fileName, List.of(error)))
                     .orElse(wrong);
         }
     }
@@ -94,10 +94,10 @@ public final class ConfigFile {
         try {
             return EdnReader.read(text, maxValues);
         } catch (EdnReader.SyntaxException wrong) {
-            throw new ConfigException(
+            throw ConfigException.of(
                     fileName,
                     List.of(OtherFormat.in(text)
-                            .orElseGet(() -> new ConfigError("", wrong.line(), String.valueOf(wrong.getMessage())))));
+                            .orElseGet(() -> new Finding("", wrong.line(), String.valueOf(wrong.getMessage())))));
         }
     }
 
@@ -107,7 +107,7 @@ public final class ConfigFile {
         Findings findings = new Findings();
         Desired desired = decode(new Value(document, "", findings), lines);
         if (!findings.errors().isEmpty()) {
-            throw new ConfigException(fileName, findings.errors());
+            throw ConfigException.of(fileName, findings.errors());
         }
         return new ConfigFile(fileName, desired, lines, Optional.empty());
     }
@@ -159,7 +159,7 @@ public final class ConfigFile {
     public ConfigException wrong(Map<String, String> messages) {
         Findings findings = new Findings();
         messages.forEach((path, message) -> findings.add(path, lines.of(path), message));
-        return new ConfigException(name, findings.errors());
+        return ConfigException.of(name, findings.errors());
     }
 
     /** What has no effect, or probably another one than was meant, and what lets others read or steer the node, one line each. */
@@ -214,10 +214,10 @@ public final class ConfigFile {
      * @throws ConfigException with each setting that is not safe, or for which the data path or the heap has no room
      */
     public Desired runnable() {
-        List<ConfigError> refusals = new ArrayList<>(RunConditions.violated(desired, lines));
-        HeapNeed.shortage(desired, 0, Heap.LIMIT).ifPresent(why -> refusals.add(new ConfigError("", 0, why)));
+        List<Finding> refusals = new ArrayList<>(RunConditions.violated(desired, lines));
+        HeapNeed.shortage(desired, 0, Heap.LIMIT).ifPresent(why -> refusals.add(new Finding("", 0, why)));
         if (!refusals.isEmpty()) {
-            throw new ConfigException(name, refusals);
+            throw ConfigException.of(name, refusals);
         }
         return desired;
     }

@@ -95,7 +95,7 @@ public final class ConfigParts {
         Findings findings = new Findings();
         Optional<T> read = reader.read(new Value(PlainTree.edn(tree), "", findings));
         if (read.isEmpty() || !findings.errors().isEmpty()) {
-            throw new ConfigException("", findings.errors());
+            throw ConfigException.of("", findings.errors());
         }
         return read.get();
     }

@@ -57,7 +57,7 @@ public final class ConfigText {
             case String string -> text.append(quoted(string));
             case Optional<?> optional ->
                 text.append(optional.map(ConfigText::line).orElse("nil"));
-            case ConfigTree.Keyword keyword -> text.append(':').append(keyword.name());
+            case Keyword keyword -> text.append(':').append(keyword.name());
             default -> text.append(value);
         }
     }

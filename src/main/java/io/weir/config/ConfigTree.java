@@ -19,18 +19,6 @@ public final class ConfigTree {
 
     private ConfigTree() {}
 
-    /** A keyword; its name is kept without the colon, which is also how JSON shows it. */
-    public record Keyword(String name) {
-        @Override
-        public String toString() {
-            return name;
-        }
-
-        static Keyword of(Enum<?> constant) {
-            return new Keyword(Words.of(constant));
-        }
-    }
-
     /** The whole file. */
     public static Map<String, Object> of(Desired desired) {
         Map<String, Object> tree = new LinkedHashMap<>();

@@ -55,7 +55,7 @@ final class Exposures {
      * @param file the configuration file; empty if the configuration has none
      * @param access what other users of this host may do with a file
      */
-    static List<ConfigError> in(Desired desired, Optional<Path> file, Function<Path, FileAccess> access, Lines lines) {
+    static List<Finding> in(Desired desired, Optional<Path> file, Function<Path, FileAccess> access, Lines lines) {
         Exposures found = new Exposures(desired, access, lines);
         file.ifPresent(found::file);
         found.accessLog(found.settings.accessLog());

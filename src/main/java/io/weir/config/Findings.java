@@ -11,14 +11,14 @@ final class Findings {
     /** Nobody reads more errors, and a hostile file must not fill the memory. */
     private static final int MAX_ERRORS = 1000;
 
-    private final List<ConfigError> errors = new ArrayList<>();
+    private final List<Finding> errors = new ArrayList<>();
     private int unsaid;
 
     void add(String path, int line, String message) {
-        add(new ConfigError(path, line, message));
+        add(new Finding(path, line, message));
     }
 
-    void add(ConfigError error) {
+    void add(Finding error) {
         if (errors.size() < MAX_ERRORS) {
             errors.add(error);
         } else {
@@ -32,11 +32,11 @@ final class Findings {
     }
 
     /** The errors in the order of the file. */
-    List<ConfigError> errors() {
-        List<ConfigError> sorted = new ArrayList<>(errors);
-        sorted.sort(Comparator.comparingInt(ConfigError::line));
+    List<Finding> errors() {
+        List<Finding> sorted = new ArrayList<>(errors);
+        sorted.sort(Comparator.comparingInt(Finding::line));
         if (unsaid > 0) {
-            sorted.add(new ConfigError("", sorted.getLast().line(), "and " + Plural.of(unsaid, "more error")));
+            sorted.add(new Finding("", sorted.getLast().line(), "and " + Plural.of(unsaid, "more error")));
         }
         return List.copyOf(sorted);
     }

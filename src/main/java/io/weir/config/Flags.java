@@ -44,7 +44,7 @@ public record Flags(List<String> interfaces, int port, String target) {
         Kind.port().read(new Value(new Edn.Whole(port, 0), "--port", findings));
         Optional<Endpoint> endpoint = endpoint(new Value(new Edn.Text(target, 0), "--target", findings));
         if (!findings.errors().isEmpty()) {
-            throw new ConfigException("", findings.errors());
+            throw ConfigException.of("", findings.errors());
         }
         Listen listen = new Listen(interfaces, port, Optional.empty(), Set.of(Protocol.values()));
         Group group = new Group(List.of(Target.of(endpoint.orElseThrow())));

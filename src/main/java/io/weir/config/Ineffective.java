@@ -34,7 +34,7 @@ final class Ineffective {
     }
 
     /** @param hosts the host names, by path */
-    static List<ConfigError> in(Desired desired, Map<String, String> hosts, Lines lines) {
+    static List<Finding> in(Desired desired, Map<String, String> hosts, Lines lines) {
         Ineffective found = new Ineffective(desired, lines);
         found.sections();
         found.checks();

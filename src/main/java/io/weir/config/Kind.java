@@ -1,8 +1,8 @@
 package io.weir.config;
 
-import io.weir.config.ConfigTree.Keyword;
 import io.weir.model.IpAddress;
 import io.weir.model.MappedList;
+import io.weir.model.Plural;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -109,6 +109,28 @@ interface Kind<T> extends Reader<T> {
                         : value.refuseFor(allowed),
                 text -> text,
                 () -> JsonSchema.type("string"));
+    }
+
+    /**
+     * A string of printable characters without blanks, which errors do not quote.
+     *
+     * @param what the value, for errors, for example "an api-key"
+     * @param shortest length
+     */
+    static Kind<String> secret(String what, int shortest) {
+        String allowed = what + " is a string of at least " + shortest + " characters without blanks";
+        String pattern = "[\\x21-\\x7e]{" + shortest + ",4096}";
+        Reader<String> reader = value -> {
+            if (!(value.edn() instanceof Edn.Text text)) {
+                return value.refuse("found no string; " + allowed);
+            }
+            return text.value().matches(pattern)
+                    ? Optional.of(text.value())
+                    : value.refuse(
+                            "found a string of " + Plural.of(text.value().length(), "character") + "; " + allowed);
+        };
+        return of(
+                reader, key -> key, () -> JsonSchema.type("string", "pattern", "^" + pattern + "$", "writeOnly", true));
     }
 
     /** A string that matches a regular expression. */

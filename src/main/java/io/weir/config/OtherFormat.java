@@ -16,7 +16,7 @@ final class OtherFormat {
     private OtherFormat() {}
 
     /** The error for a text that is JSON or YAML; empty if it looks like neither. */
-    static Optional<ConfigError> in(String text) {
+    static Optional<Finding> in(String text) {
         Matcher json = JSON.matcher(text);
         if (json.lookingAt()) {
             int line = 1
@@ -38,8 +38,8 @@ final class OtherFormat {
         return Optional.empty();
     }
 
-    private static ConfigError error(int line, String format, String example) {
-        return new ConfigError(
+    private static Finding error(int line, String format, String example) {
+        return new Finding(
                 "",
                 line,
                 "this looks like " + format + "; the configuration is EDN: write {:name \"web\" :port 80} where "

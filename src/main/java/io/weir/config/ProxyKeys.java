@@ -1,6 +1,5 @@
 package io.weir.config;
 
-import io.weir.config.ConfigTree.Keyword;
 import io.weir.model.CircuitBreaker;
 import io.weir.model.Group;
 import io.weir.model.HealthCheck;

@@ -16,14 +16,14 @@ public final class RunConditions {
      * @throws ConfigException with each setting that is not safe, or for which the data path has no room
      */
     public static Desired require(Desired desired) {
-        List<ConfigError> refusals = violated(desired, Lines.NONE);
+        List<Finding> refusals = violated(desired, Lines.NONE);
         if (!refusals.isEmpty()) {
-            throw new ConfigException("", refusals);
+            throw ConfigException.of("", refusals);
         }
         return desired;
     }
 
-    static List<ConfigError> violated(Desired desired, Lines lines) {
+    static List<Finding> violated(Desired desired, Lines lines) {
         Findings findings = new Findings();
         sealed(desired.settings().control().cluster(), lines, findings);
         roomForSniRoutes(desired, lines, findings);

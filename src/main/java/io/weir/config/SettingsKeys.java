@@ -55,7 +55,7 @@ final class SettingsKeys {
     }
 
     private static Guards guards(Keys<Guards> keys) {
-        Kind<String> text = Secrets.text("a hash-seed", HashSeed.SHORTEST);
+        Kind<String> text = Kind.secret("a hash-seed", HashSeed.SHORTEST);
         Kind<HashSeed> seed = Kind.of(value -> text.read(value).map(HashSeed::new), HashSeed::text, text::schema);
         return new Guards(
                 keys.key("protect-targets", "drop what clients send to the targets' addresses past the listeners")

@@ -45,7 +45,7 @@ public final class Detach {
                 held.present().forEach((name, index) -> takeFilters(name, index, done));
             }
             takeClsact(record, done);
-            done.addAll(WaitingLine.remove(record));
+            done.addAll(WaitingInterfaces.remove(record));
             pins.removeAll().forEach(directory -> done.add("removed " + directory));
             done.addAll(new Sysctls(record).restore());
             releaseNextHops(record, done);
@@ -80,7 +80,7 @@ public final class Detach {
     }
 
     private static void takeClsact(HostRecord record, List<String> done) {
-        for (HostRecord.Entry note : record.entries(TcHook.CLSACT)) {
+        for (HostRecord.Entry note : record.entries(HostRecord.CLSACT)) {
             Interfaces.index(note.subject()).ifPresent(index -> {
                 boolean bare = Stream.of(TcDirection.values()).allMatch(side -> TcFilter.hasNone(index, side));
                 if (bare) {

@@ -28,6 +28,9 @@ final class HostRecord {
     /** The network namespace it is attached in. */
     private static final String NAMESPACE = "namespace";
 
+    /** The kind of entry for a clsact that Weir created. */
+    static final String CLSACT = "clsact";
+
     private static final Path DIRECTORY = OwnFiles.RUN.resolve("data-paths");
 
     /** Thousands of interfaces need a tenth of it. */
@@ -76,8 +79,8 @@ final class HostRecord {
             case Sysctls.KIND -> Sysctls.isPossible(entry);
             case OwnedInterfaces.KIND ->
                 isInterface(entry.subject()) && entry.before().matches("[0-9]{1,9}");
-            case TcHook.CLSACT -> isInterface(entry.subject());
-            case WaitingLine.KIND -> WaitingLine.isPossible(this, entry);
+            case CLSACT -> isInterface(entry.subject());
+            case WaitingInterfaces.KIND -> WaitingInterfaces.isPossible(this, entry);
             default -> true; // of another version; nothing acts on it
         };
         if (!isPossible) {

@@ -16,9 +16,6 @@ import java.util.Set;
  */
 final class TcHook {
 
-    /** The kind of record for a clsact that Weir created. */
-    static final String CLSACT = "clsact";
-
     /**
      * The priority of Weir's filters. Other programs are unlikely to use this number, and an interface has only one data path.
      */
@@ -126,8 +123,8 @@ final class TcHook {
     }
 
     private void attachFilter(String name, int index, TcDirection direction, BpfProgram program) {
-        HostRecord.Entry note = new HostRecord.Entry(CLSACT, name, "");
-        boolean noted = record.has(CLSACT, name);
+        HostRecord.Entry note = new HostRecord.Entry(HostRecord.CLSACT, name, "");
+        boolean noted = record.has(HostRecord.CLSACT, name);
         record.add(List.of(note));
         if (!TcFilter.createClsact(index) && !noted) {
             record.remove(note);

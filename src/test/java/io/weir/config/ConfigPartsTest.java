@@ -3,7 +3,6 @@ package io.weir.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.weir.config.ConfigTree.Keyword;
 import io.weir.model.Listen;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;

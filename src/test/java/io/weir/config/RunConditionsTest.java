@@ -73,7 +73,7 @@ final class RunConditionsTest {
         assertThat(RunConditions.violated(desired, Lines.NONE))
                 .hasSize(1)
                 .allSatisfy(error -> assertThat(error.line()).isZero())
-                .extracting(ConfigError::path)
+                .extracting(Finding::path)
                 .contains("settings.cluster.bind-address");
         assertThatThrownBy(() -> RunConditions.require(desired))
                 .isInstanceOf(ConfigException.class)

@@ -68,7 +68,7 @@ class SniRoutesInFileTest {
                 Collections.nCopies(SniRoute.MAX_ROUTES, one.sniRoutes().getFirst()));
         assertThat(RunConditions.violated(
                         new Desired(List.of(many, one, one), file.desired().settings()), Lines.NONE))
-                .extracting(ConfigError::path)
+                .extracting(Finding::path)
                 .containsExactly("proxies[1].sni-routes[0]");
     }
 }

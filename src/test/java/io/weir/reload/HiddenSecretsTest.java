@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.config.ConfigFile;
 import io.weir.config.ConfigParts;
-import io.weir.config.ConfigTree;
+import io.weir.config.Keyword;
 import io.weir.model.Desired;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -39,7 +39,7 @@ class HiddenSecretsTest {
                 key.toString(),
                 value instanceof Map<?, ?> below
                         ? asInJson(below)
-                        : value instanceof ConfigTree.Keyword word ? word.name() : value));
+                        : value instanceof Keyword word ? word.name() : value));
         return plain;
     }
 
