@@ -1,8 +1,9 @@
 package io.weir;
 
-import io.weir.admin.AdminServer;
 import io.weir.admin.ManagedNode;
+import io.weir.admin.server.AdminServer;
 import io.weir.cli.Version;
+import io.weir.host.HostObstacles;
 import io.weir.host.OwnAddress;
 import io.weir.model.AdminApi;
 import io.weir.reload.FileCodec;

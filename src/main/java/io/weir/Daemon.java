@@ -1,11 +1,13 @@
 package io.weir;
 
-import io.weir.admin.AdminServer;
 import io.weir.admin.ManagedNode;
+import io.weir.admin.server.AdminServer;
 import io.weir.cli.CommandServices;
 import io.weir.cli.RunRequest;
 import io.weir.config.ConfigException;
 import io.weir.host.HeapWatch;
+import io.weir.host.HostObstacles;
+import io.weir.host.NodeSummary;
 import io.weir.host.ReadyFile;
 import io.weir.host.SystemdNotifier;
 import io.weir.metrics.MetricsServer;

@@ -1,7 +1,7 @@
 package io.weir;
 
-import io.weir.cli.Cli;
 import io.weir.cli.ExitCode;
+import io.weir.cli.verbs.Cli;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;

@@ -1,8 +1,8 @@
 package io.weir;
 
-import io.weir.cli.Cli;
+import io.weir.cli.verbs.Cli;
 import io.weir.config.KeyTable;
-import io.weir.dataplane.AbiCheck;
+import io.weir.dataplane.abi.AbiCheck;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;

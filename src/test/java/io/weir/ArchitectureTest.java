@@ -19,14 +19,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The packages, and which others each may use. The root package may use all. */
+/** The packages, and which others each may use. {@code cli.*} stands for all below {@code cli}. The root package may use all. */
 class ArchitectureTest {
 
     private static final Map<String, List<String>> MAY_KNOW = Map.ofEntries(
             Map.entry("model", List.of()),
             Map.entry("files", List.of()),
             Map.entry("policy", List.of("model")),
-            Map.entry("config", List.of("model", "files")),
+            Map.entry("config.edn", List.of("model")),
+            Map.entry("config.schema", List.of("model", "config.edn")),
+            Map.entry("config.keys", List.of("model", "config.edn", "config.schema")),
+            Map.entry("config.lint", List.of("model", "files", "config.edn", "config.schema")),
+            Map.entry("config", List.of("model", "files", "config.edn", "config.schema", "config.keys", "config.lint")),
             Map.entry("engine", List.of("model", "policy")),
             Map.entry("engine.image", List.of("model", "engine")),
             Map.entry("engine.facts", List.of("model", "policy", "engine")),
@@ -38,13 +42,59 @@ class ArchitectureTest {
             Map.entry("libbpf", List.of()),
             Map.entry("flow", List.of("model")),
             Map.entry("cluster", List.of("model", "files", "policy", "engine", "engine.facts", "engine.loop", "flow")),
-            Map.entry("dataplane", List.of("model", "files", "engine", "engine.image", "flow", "stats", "libbpf")),
+            Map.entry("dataplane.abi", List.of("model", "engine", "libbpf")),
+            Map.entry("dataplane.host", List.of("model", "files", "engine", "libbpf", "dataplane.abi")),
+            Map.entry(
+                    "dataplane.maps",
+                    List.of("model", "engine", "engine.image", "libbpf", "stats", "dataplane.abi", "dataplane.host")),
+            Map.entry(
+                    "dataplane.flows",
+                    List.of(
+                            "model",
+                            "engine",
+                            "engine.image",
+                            "libbpf",
+                            "stats",
+                            "flow",
+                            "dataplane.abi",
+                            "dataplane.host",
+                            "dataplane.maps")),
+            Map.entry(
+                    "dataplane.attach",
+                    List.of(
+                            "model",
+                            "engine",
+                            "engine.image",
+                            "libbpf",
+                            "dataplane.abi",
+                            "dataplane.host",
+                            "dataplane.maps")),
+            Map.entry(
+                    "dataplane.upgrade",
+                    List.of(
+                            "model",
+                            "engine",
+                            "engine.image",
+                            "libbpf",
+                            "dataplane.abi",
+                            "dataplane.host",
+                            "dataplane.maps",
+                            "dataplane.flows",
+                            "dataplane.attach")),
+            Map.entry(
+                    "dataplane", List.of("model", "engine", "engine.image", "libbpf", "stats", "flow", "dataplane.*")),
             Map.entry("probe", List.of("model", "files", "policy")),
             Map.entry("api", List.of("model", "policy", "engine", "probe", "stats", "flow")),
             Map.entry(
                     "operations",
                     List.of("model", "policy", "engine", "engine.facts", "engine.loop", "probe", "stats", "api")),
-            Map.entry("admin", List.of("model", "policy", "engine", "probe", "stats", "flow", "api")),
+            Map.entry("admin", List.of("model", "policy", "engine", "api")),
+            Map.entry("admin.views", List.of("model", "policy", "engine", "api", "probe", "stats", "flow", "admin")),
+            Map.entry(
+                    "admin.routes",
+                    List.of("model", "policy", "engine", "api", "probe", "stats", "flow", "admin", "admin.views")),
+            Map.entry("admin.openapi", List.of("admin", "admin.views", "admin.routes")),
+            Map.entry("admin.server", List.of("model", "policy", "engine", "api", "admin", "admin.*")),
             Map.entry("metrics", List.of("model", "policy", "engine", "stats", "flow", "api")),
             Map.entry(
                     "doctor",
@@ -60,10 +110,22 @@ class ArchitectureTest {
                             "vip",
                             "host",
                             "setup",
-                            "cli")),
+                            "cli",
+                            "files",
+                            "dataplane.abi",
+                            "dataplane.host",
+                            "dataplane.maps",
+                            "admin.server",
+                            "peers",
+                            "reload")),
             Map.entry("outage", List.of("model", "policy", "engine", "stats", "host", "files")),
             Map.entry("setup", List.of("model")),
-            Map.entry("cli", List.of("model", "files", "api", "setup")),
+            Map.entry("cli", List.of("model", "setup")),
+            Map.entry("cli.client", List.of("model", "cli")),
+            Map.entry("cli.render", List.of("model", "cli", "cli.client")),
+            Map.entry("cli.setup", List.of("model", "files", "libbpf", "setup", "cli")),
+            Map.entry("cli.demo", List.of("files")),
+            Map.entry("cli.verbs", List.of("model", "setup", "cli", "cli.*")),
             Map.entry(
                     "host",
                     List.of(
@@ -76,7 +138,10 @@ class ArchitectureTest {
                             "engine.loop",
                             "dataplane",
                             "libbpf",
-                            "vip")),
+                            "vip",
+                            "dataplane.abi",
+                            "dataplane.host",
+                            "dataplane.attach")),
             Map.entry(
                     "checks",
                     List.of(
@@ -102,7 +167,9 @@ class ArchitectureTest {
                             "dataplane",
                             "api",
                             "host",
-                            "checks")),
+                            "checks",
+                            "dataplane.maps",
+                            "dataplane.flows")),
             Map.entry(
                     "state",
                     List.of(
@@ -119,8 +186,19 @@ class ArchitectureTest {
             Map.entry(
                     "reload",
                     List.of(
-                            "model", "files", "config", "engine", "libbpf", "api", "admin", "metrics", "host",
-                            "peers")));
+                            "model",
+                            "files",
+                            "config",
+                            "engine",
+                            "libbpf",
+                            "api",
+                            "admin",
+                            "metrics",
+                            "host",
+                            "peers",
+                            "admin.server",
+                            "config.edn",
+                            "config.schema")));
 
     private static final JavaClasses WEIR = new ClassFileImporter()
             .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
@@ -137,13 +215,18 @@ class ArchitectureTest {
                 "in packages that " + name + " may not use",
                 type -> type.getPackageName().startsWith("io.weir")
                         && !packageOf(type).equals(name)
-                        && !MAY_KNOW.get(name).contains(packageOf(type)));
+                        && !mayKnow(name, packageOf(type)));
         classes()
                 .that(DescribedPredicate.describe(
                         "in " + name, type -> packageOf(type).equals(name)))
                 .should()
                 .onlyDependOnClassesThat(DescribedPredicate.not(strange))
                 .check(WEIR);
+    }
+
+    private static boolean mayKnow(String user, String used) {
+        List<String> known = MAY_KNOW.get(user);
+        return known.contains(used) || known.contains(used.replaceFirst("\\.\\w+$", ".*"));
     }
 
     /** The longest matching entry for a class; empty for the root package. */

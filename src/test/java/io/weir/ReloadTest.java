@@ -15,6 +15,7 @@ import io.weir.engine.facts.Event;
 import io.weir.engine.image.Tallies;
 import io.weir.engine.image.Write;
 import io.weir.engine.loop.Engine;
+import io.weir.host.NodeSummary;
 import io.weir.metrics.CheckLatencies;
 import io.weir.metrics.Metrics;
 import io.weir.metrics.Metrics.Format;

@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.weir.cli.CommandFailure;
 import io.weir.cli.Finding;
+import io.weir.cli.setup.SetupHost;
 import io.weir.config.ConfigFile;
+import io.weir.doctor.Doctor;
 import io.weir.engine.facts.Event;
 import io.weir.engine.image.Tallies;
 import io.weir.engine.loop.Engine;

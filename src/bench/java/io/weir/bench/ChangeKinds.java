@@ -8,7 +8,7 @@ import io.weir.LoadBalancer;
 import io.weir.bench.AdminCalls.Call;
 import io.weir.config.ConfigFile;
 import io.weir.config.ConfigTree;
-import io.weir.config.Keyword;
+import io.weir.config.schema.Keyword;
 import io.weir.model.Endpoint;
 import io.weir.model.Group;
 import io.weir.model.Proxy;

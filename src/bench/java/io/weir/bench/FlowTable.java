@@ -1,9 +1,9 @@
 package io.weir.bench;
 
-import io.weir.dataplane.FlowAbi;
-import io.weir.dataplane.FlowState;
-import io.weir.dataplane.MapShape;
-import io.weir.dataplane.NodeAbi;
+import io.weir.dataplane.abi.FlowAbi;
+import io.weir.dataplane.abi.FlowState;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.NodeAbi;
 import io.weir.libbpf.BpfMap;
 import io.weir.libbpf.Btf;
 import io.weir.libbpf.MappedArray;
@@ -54,7 +54,15 @@ final class FlowTable implements AutoCloseable {
             }
         }
         object = BenchObject.load(
-                "table", Map.of(), shared, "add_flows", "age_flows", "make_keys", "look_up", "make_pair_keys", "look_up_pairs");
+                "table",
+                Map.of(),
+                shared,
+                "add_flows",
+                "age_flows",
+                "make_keys",
+                "look_up",
+                "make_pair_keys",
+                "look_up_pairs");
         walks = object.map("walks").map();
         walk = object.struct("walk", walks.value(0));
         walk.set("random", 88172645463325252L);
@@ -90,7 +98,14 @@ final class FlowTable implements AutoCloseable {
      * @param targets to which they go in turn; 0: to one
      * @param rest completes the record, as with the way to the client
      */
-    void add(Addresses net, int protocol, int count, int target, int targets, long jiffies, Consumer<MemorySegment> rest) {
+    void add(
+            Addresses net,
+            int protocol,
+            int count,
+            int target,
+            int targets,
+            long jiffies,
+            Consumer<MemorySegment> rest) {
         MemorySegment flow = describe(net, protocol);
         FlowAbi.Flow.STATE.set(flow, FlowState.ESTABLISHED.ordinal());
         FlowAbi.Flow.TARGET.set(flow, target);

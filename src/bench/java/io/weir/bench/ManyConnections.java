@@ -1,7 +1,7 @@
 package io.weir.bench;
 
-import io.weir.dataplane.MapShape;
-import io.weir.dataplane.OrderAbi;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.OrderAbi;
 import io.weir.libbpf.BpfMap;
 import io.weir.testing.Leftovers;
 import java.io.IOException;

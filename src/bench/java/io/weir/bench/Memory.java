@@ -1,15 +1,14 @@
 package io.weir.bench;
 
-import io.weir.dataplane.MapShape;
 import io.weir.libbpf.BpfMap;
 import io.weir.testing.BackgroundProcess;
 import io.weir.testing.Leftovers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.DoubleStream;
 
@@ -45,7 +44,8 @@ final class Memory implements Part {
     @Override
     public String method() {
         return "A process with the program's own JVM options; 100 proxies of 10 targets each, all checked by HTTP once a second,"
-                + " statistics on, " + FLOWS + " connections in the flow table. Each second the metrics, status, health, traffic,"
+                + " statistics on, " + FLOWS
+                + " connections in the flow table. Each second the metrics, status, health, traffic,"
                 + " a page of 1,000 connections and their totals are asked for; then its memory is looked at (VmRSS).";
     }
 

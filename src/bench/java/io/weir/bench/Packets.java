@@ -1,6 +1,6 @@
 package io.weir.bench;
 
-import io.weir.dataplane.Reason;
+import io.weir.dataplane.abi.Reason;
 import io.weir.model.Flow;
 import io.weir.model.Settings;
 import java.util.LinkedHashMap;
@@ -80,7 +80,8 @@ final class Packets implements Part {
         Map<String, Turns.Turn> otherPort = Map.of(
                 "prototype v4", unmatchedPacket(Addresses.V4, Contenders.prototype(), Addresses.V4.vip(), OTHER_PORT),
                 "weir v4", unmatchedPacket(Addresses.V4, Contenders.weir(Addresses.V4), Addresses.V4.vip(), OTHER_PORT),
-                "weir v6", unmatchedPacket(Addresses.V6, Contenders.weir(Addresses.V6), Addresses.V6.vip(), OTHER_PORT));
+                "weir v6",
+                        unmatchedPacket(Addresses.V6, Contenders.weir(Addresses.V6), Addresses.V6.vip(), OTHER_PORT));
         Row row = turns.take("not for a listener: another port", otherPort, XDP_PASS);
         rows.accept(row.with(Goal.atMost("weir v4", row.median("weir v4"), 70)));
         Map<String, Turns.Turn> otherAddress = Map.of(
@@ -94,7 +95,8 @@ final class Packets implements Part {
 
     private static Turns.Turn unmatchedPacket(Addresses net, int program, byte[] address, int port) {
         Frame frame = Frame.tcp(net, true, address, port, Frame.ACK, 1, 1);
-        return new Turns.Turn(Driver.Plan.of(net, Router.index(Router.CLIENT_SIDE), 1 << 10, frame), program, () -> {}, 0);
+        return new Turns.Turn(
+                Driver.Plan.of(net, Router.index(Router.CLIENT_SIDE), 1 << 10, frame), program, () -> {}, 0);
     }
 
     private void openings(Consumer<Row> rows, Turns turns, Contenders contenders) {
@@ -102,13 +104,15 @@ final class Packets implements Part {
         rows.accept(row.with(Goal.atMost("weir v4 / prototype", row.ratio("weir v4", "prototype v4"), 1)));
         Row packet = turns.take("handshake", opening(Packets::handshake), XDP_REDIRECT);
         Map<String, Samples> whole = new LinkedHashMap<>();
-        packet.values().forEach((contender, samples) -> whole.put(contender, samples.with(samples, (one, same) -> 3 * one)));
+        packet.values()
+                .forEach((contender, samples) -> whole.put(contender, samples.with(samples, (one, same) -> 3 * one)));
         Row handshake = Row.of("SYN, SYN-ACK and ACK together", packet.unit(), whole)
                 .noting("the prototype makes both its entries with the SYN");
         rows.accept(handshake
                 .with(Goal.atMost("v4 / prototype", handshake.ratio("weir v4", "prototype v4"), 1.4))
                 .with(Goal.atMost("v6 / prototype", handshake.ratio("weir v6", "prototype v4"), 1.58)));
-        // Unanswered SYNs fill the flow table. Then each SYN also evicts another one, which is part of this measurement.
+        // Unanswered SYNs fill the flow table. Then each SYN also evicts another one, which is part of this
+        // measurement.
         contenders.requireOnly(Reason.NONE, Reason.HALF_OPEN_EVICTED);
     }
 
@@ -119,8 +123,7 @@ final class Packets implements Part {
                 "weir v6", opening(Addresses.V6, Contenders.weir(Addresses.V6), steps));
     }
 
-    private static Turns.Turn opening(
-            Addresses net, int program, Function<Addresses, List<Driver.Step>> steps) {
+    private static Turns.Turn opening(Addresses net, int program, Function<Addresses, List<Driver.Step>> steps) {
         Driver.Plan plan = new Driver.Plan(net, steps.apply(net), Driver.Pick.SEQUENCE, 1L << 32);
         return new Turns.Turn(plan, program, () -> {}, OPENINGS * plan.steps().size());
     }
@@ -175,9 +178,22 @@ final class Packets implements Part {
         for (Way way : Way.values()) {
             for (int flows : FLOWS) {
                 Map<String, Turns.Turn> turn = Map.of(
-                        "prototype v4", segment(Addresses.V4, Contenders.prototype(), way, flows, contenders::agePrototype),
-                        "weir v4", segment(Addresses.V4, Contenders.weir(Addresses.V4), way, flows, () -> v4.age(Addresses.V4)),
-                        "weir v6", segment(Addresses.V6, Contenders.weir(Addresses.V6), way, flows, () -> v6.age(Addresses.V6)));
+                        "prototype v4",
+                                segment(Addresses.V4, Contenders.prototype(), way, flows, contenders::agePrototype),
+                        "weir v4",
+                                segment(
+                                        Addresses.V4,
+                                        Contenders.weir(Addresses.V4),
+                                        way,
+                                        flows,
+                                        () -> v4.age(Addresses.V4)),
+                        "weir v6",
+                                segment(
+                                        Addresses.V6,
+                                        Contenders.weir(Addresses.V6),
+                                        way,
+                                        flows,
+                                        () -> v6.age(Addresses.V6)));
                 String name = "established, " + way.text + ", " + flows + (flows == 1 ? " flow" : " flows");
                 Row row = turns.take(name, turn, XDP_REDIRECT);
                 if (way == Way.TO_TARGET || (way == Way.BOTH && flows > 1 << 10)) {
@@ -208,7 +224,8 @@ final class Packets implements Part {
                     Map<String, Turns.Turn> turn = Map.of(
                             "plain", segment(net, plainProgram, way, flows, () -> plainFlows.age(net)),
                             "spliced", segment(net, splicedProgram, way, flows, () -> splicedFlows.age(net)));
-                    String name = "by server name, " + (net.v4() ? "v4, " : "v6, ") + way.text + ", " + flows + " flows";
+                    String name =
+                            "by server name, " + (net.v4() ? "v4, " : "v6, ") + way.text + ", " + flows + " flows";
                     Row row = turns.take(name, turn, XDP_REDIRECT);
                     rows.accept(row.with(Goal.atMost("spliced / plain", row.ratio("spliced", "plain"), 1.15)));
                 }
@@ -248,14 +265,12 @@ final class Packets implements Part {
         contenders.put("prototype v4", flooding(Addresses.V4, Contenders.prototype()));
         contenders.put("weir v4", flooding(Addresses.V4, Contenders.weir(Addresses.V4)));
         contenders.put("weir v6", flooding(Addresses.V6, Contenders.weir(Addresses.V6)));
-        Row row = turns.take(
-                "SYN flood, random sources, table of " + connections + " full", contenders, XDP_REDIRECT);
+        Row row = turns.take("SYN flood, random sources, table of " + connections + " full", contenders, XDP_REDIRECT);
         rows.accept(row.with(Goal.atMost("weir v4", row.median("weir v4"), connections > 100_000 ? 500 : 400)));
     }
 
     private static Turns.Turn flooding(Addresses net, int program) {
-        Driver.Plan plan =
-                new Driver.Plan(net, synAlone(net), Driver.Pick.RANDOM, 1L << 32);
+        Driver.Plan plan = new Driver.Plan(net, synAlone(net), Driver.Pick.RANDOM, 1L << 32);
         return new Turns.Turn(plan, program, () -> {}, 0);
     }
 }

@@ -1,8 +1,8 @@
 package io.weir.bench;
 
-import io.weir.dataplane.MapShape;
-import io.weir.dataplane.Reason;
-import io.weir.dataplane.ShadowTable;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.Reason;
+import io.weir.dataplane.flows.ShadowTable;
 import io.weir.flow.FlowRecord;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
@@ -43,7 +43,8 @@ final class PeerFlows implements Part {
 
     @Override
     public String method() {
-        return "a table of " + SHADOWS + " flows of a peer; told " + BATCH + " at once by the node's own calls. Packets as in"
+        return "a table of " + SHADOWS + " flows of a peer; told " + BATCH
+                + " at once by the node's own calls. Packets as in"
                 + " 'packets', of a data path with these flows beside one without peers.";
     }
 
@@ -101,8 +102,7 @@ final class PeerFlows implements Part {
         nanos.forEach((what, values) -> rows.accept(Row.of("a flow of a peer " + what, "ns a flow", values)));
     }
 
-    private static void each(
-            Map<String, Map<String, Samples>> nanos, String what, String contender, Runnable work) {
+    private static void each(Map<String, Map<String, Samples>> nanos, String what, String contender, Runnable work) {
         long start = System.nanoTime();
         work.run();
         double each = (double) (System.nanoTime() - start) / SHADOWS;
@@ -145,8 +145,7 @@ final class PeerFlows implements Part {
     }
 
     /** Measures new connections while the table has this many flows of peers, and then the first packets of these flows. */
-    private static void packets(
-            Driver driver, WeirTables.Wire wire, Addresses net, Effort effort, Consumer<Row> rows) {
+    private static void packets(Driver driver, WeirTables.Wire wire, Addresses net, Effort effort, Consumer<Row> rows) {
         try (WeirTables without = new WeirTables(CONNECTIONS, wire);
                 WeirTables with = WeirTables.withPeers(CONNECTIONS, wire);
                 ShadowTable shadows = with.shadows()) {

@@ -2,7 +2,7 @@ package io.weir.bench;
 
 import io.weir.LoadBalancer;
 import io.weir.config.ConfigFile;
-import io.weir.dataplane.Detach;
+import io.weir.dataplane.attach.Detach;
 import io.weir.libbpf.BpfMap;
 import io.weir.libbpf.BpfProgram;
 import io.weir.libbpf.Xdp;
@@ -45,7 +45,8 @@ final class PinnedWeir implements AutoCloseable {
 
     /** The program on an interface. */
     BpfProgram xdp(String interfaceName) {
-        return BpfProgram.ofId(Xdp.query(Router.index(interfaceName)).orElseThrow().programId());
+        return BpfProgram.ofId(
+                Xdp.query(Router.index(interfaceName)).orElseThrow().programId());
     }
 
     Path pins() {

@@ -1,7 +1,6 @@
 package io.weir.bench;
 
 import io.weir.LoadBalancer;
-import io.weir.dataplane.MapShape;
 import io.weir.libbpf.BpfMap;
 import io.weir.libbpf.BpfProgram;
 import io.weir.model.Desired;
@@ -106,9 +105,17 @@ final class Scale implements Part {
         Group[] single = IntStream.range(0, 2)
                 .mapToObj(seed -> group(large, "[" + LargeConfig.small(7, 100 + seed) + "]"))
                 .toArray(Group[]::new);
-        change(rows, effort, "change of a proxy's target", true, i ->
-                balancer.proxies().replaceTargets(LargeConfig.name(7), single[i % 2]));
-        SourceRoute route = large.parse(LargeConfig.large(), CONNECTIONS).proxies().getFirst().sourceRoutes().getFirst();
+        change(
+                rows,
+                effort,
+                "change of a proxy's target",
+                true,
+                i -> balancer.proxies().replaceTargets(LargeConfig.name(7), single[i % 2]));
+        SourceRoute route = large.parse(LargeConfig.large(), CONNECTIONS)
+                .proxies()
+                .getFirst()
+                .sourceRoutes()
+                .getFirst();
         change(rows, effort, "a source route removed or added", true, i -> {
             if (i % 2 == 0) {
                 balancer.routes(LargeConfig.MAIN).remove(route.source());
@@ -117,10 +124,15 @@ final class Scale implements Part {
             }
         });
         Group[] big = IntStream.range(0, 2)
-                .mapToObj(seed -> group(large, LargeConfig.large().replace(LargeConfig.targets(1), LargeConfig.targets(2 + seed))))
+                .mapToObj(seed -> group(
+                        large, LargeConfig.large().replace(LargeConfig.targets(1), LargeConfig.targets(2 + seed))))
                 .toArray(Group[]::new);
-        change(rows, effort, "change of a weight among " + LargeConfig.TARGETS + " targets", false, i ->
-                balancer.proxies().replaceTargets(LargeConfig.MAIN, big[i % 2]));
+        change(
+                rows,
+                effort,
+                "change of a weight among " + LargeConfig.TARGETS + " targets",
+                false,
+                i -> balancer.proxies().replaceTargets(LargeConfig.MAIN, big[i % 2]));
     }
 
     private static Group group(PinnedWeir large, String proxies) {
@@ -156,8 +168,15 @@ final class Scale implements Part {
             driver.install(LARGE, program);
             small.installFlows(Addresses.V4, CONNECTIONS, driver.jiffies());
             table.add(Addresses.V4, WeirTables.TCP, CONNECTIONS, 0, 0, driver.jiffies(), small::writeHop);
-            Row memory = Row.of("kernel memory of all maps, " + CONNECTIONS + " flows", "MB", MANY, large.memory().values().stream().mapToDouble(Double::doubleValue).sum());
-            rows.accept(memory.with(Goal.atMost("maps", memory.median(MANY), 400)).noting(large.largest()));
+            Row memory = Row.of(
+                    "kernel memory of all maps, " + CONNECTIONS + " flows",
+                    "MB",
+                    MANY,
+                    large.memory().values().stream()
+                            .mapToDouble(Double::doubleValue)
+                            .sum());
+            rows.accept(
+                    memory.with(Goal.atMost("maps", memory.median(MANY), 400)).noting(large.largest()));
             Turns turns = new Turns(driver, effort);
             for (int count : FLOWS) {
                 Driver.Plan plan = Driver.Plan.of(Addresses.V4, in, count, Frame.toVip(Addresses.V4, Frame.ACK, 1, 1));

@@ -1,7 +1,7 @@
 package io.weir.bench;
 
-import io.weir.dataplane.NodeAbi;
-import io.weir.dataplane.MapShape;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.NodeAbi;
 import io.weir.libbpf.BpfMap;
 import io.weir.libbpf.Btf;
 import io.weir.libbpf.TestRun;

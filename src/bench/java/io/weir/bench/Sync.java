@@ -1,6 +1,6 @@
 package io.weir.bench;
 
-import io.weir.dataplane.ShadowTable;
+import io.weir.dataplane.flows.ShadowTable;
 import io.weir.flow.FlowRecord;
 import io.weir.flow.OwnFlows;
 import io.weir.flow.PeerLink;
@@ -102,7 +102,8 @@ final class Sync implements Part {
             long deadline = System.nanoTime() + PATIENCE_NANOS;
             while (!condition.getAsBoolean()) {
                 if (System.nanoTime() > deadline) {
-                    throw new IllegalStateException("waited in vain until " + what + ": " + one.status() + " " + two.status());
+                    throw new IllegalStateException(
+                            "waited in vain until " + what + ": " + one.status() + " " + two.status());
                 }
                 LockSupport.parkNanos(LOOK_NANOS);
             }
@@ -160,9 +161,11 @@ final class Sync implements Part {
         }
 
         @Override
-public boolean holdsSplices() { return true; }
+        public boolean holdsSplices() {
+            return true;
+        }
 
-@Override
+        @Override
         public boolean offer(byte[] frame) {
             return frames.offer(frame);
         }
@@ -177,7 +180,8 @@ public boolean holdsSplices() { return true; }
     private static FlowRecord flow(int number) {
         return new FlowRecord(
                 Protocol.TCP,
-                new Flow.Peer(new IpAddress(IpAddress.Family.V4, 0, 0x0b000000L + number / 50_000), 1024 + number % 50_000),
+                new Flow.Peer(
+                        new IpAddress(IpAddress.Family.V4, 0, 0x0b000000L + number / 50_000), 1024 + number % 50_000),
                 new Flow.Peer(IpAddress.ofBytes(Addresses.V4.vip()), Addresses.VIP_PORT),
                 new Endpoint(IpAddress.ofBytes(Addresses.V4.target()), Optional.empty(), Addresses.TARGET_PORT),
                 "web",
@@ -191,12 +195,15 @@ public boolean holdsSplices() { return true; }
                 pair.link();
                 pair.await("both are in sync", () -> pair.isTold(TWO, pair.one) && pair.isTold(ONE, pair.two));
                 pair.open(perSecond, until(Duration.ofSeconds(1))); // until it is compiled
-                long end = System.nanoTime() + Duration.ofSeconds(10L * effort.loadSeconds()).toNanos();
+                long end = System.nanoTime()
+                        + Duration.ofSeconds(10L * effort.loadSeconds()).toNanos();
                 pair.open(perSecond, () -> System.nanoTime() > end);
                 pair.await("all is acknowledged", () -> pair.one.status().unprotected() == 0);
                 ReplicationStatus status = pair.one.status();
-                rows.accept(Row.of("lag at " + perSecond + " connections/s, median", "ms", NODE, millis(status.lagMedian())));
-                Row row = Row.of("lag at " + perSecond + " connections/s, 99 of 100", "ms", NODE, millis(status.lag99()));
+                rows.accept(Row.of(
+                        "lag at " + perSecond + " connections/s, median", "ms", NODE, millis(status.lagMedian())));
+                Row row =
+                        Row.of("lag at " + perSecond + " connections/s, 99 of 100", "ms", NODE, millis(status.lag99()));
                 rows.accept(row.with(Goal.atMost(NODE, row.median(NODE), perSecond == 50 ? 10 : 100)));
             }
         }

@@ -3,18 +3,18 @@ package io.weir.bench;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
-import io.weir.dataplane.BpfObjects;
-import io.weir.dataplane.FlowAbi;
-import io.weir.dataplane.MapShape;
-import io.weir.dataplane.NodeAbi;
-import io.weir.dataplane.ObjectFiles;
-import io.weir.dataplane.OwnFlowTable;
-import io.weir.dataplane.Reason;
-import io.weir.dataplane.ServiceAbi;
-import io.weir.dataplane.ShadowTable;
-import io.weir.dataplane.Sizes;
-import io.weir.dataplane.VipFilter;
-import io.weir.dataplane.TargetAbi;
+import io.weir.dataplane.abi.FlowAbi;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.NodeAbi;
+import io.weir.dataplane.abi.ObjectFiles;
+import io.weir.dataplane.abi.Reason;
+import io.weir.dataplane.abi.ServiceAbi;
+import io.weir.dataplane.abi.Sizes;
+import io.weir.dataplane.abi.TargetAbi;
+import io.weir.dataplane.abi.VipFilter;
+import io.weir.dataplane.flows.OwnFlowTable;
+import io.weir.dataplane.flows.ShadowTable;
+import io.weir.dataplane.maps.BpfObjects;
 import io.weir.flow.OwnFlows;
 import io.weir.libbpf.BpfMap;
 import io.weir.libbpf.BpfProgram;
@@ -58,7 +58,14 @@ final class WeirTables implements AutoCloseable {
      *
      * @param hz jiffies a second
      */
-    record Wire(int clientSide, int serverSide, byte[] clientMac, byte[] serverMac, byte[] clientSideMac, byte[] serverSideMac, int hz) {}
+    record Wire(
+            int clientSide,
+            int serverSide,
+            byte[] clientMac,
+            byte[] serverMac,
+            byte[] clientSideMac,
+            byte[] serverSideMac,
+            int hz) {}
 
     WeirTables(int connections, Wire wire) {
         this(connections, wire, TCP);
@@ -221,7 +228,8 @@ final class WeirTables implements AutoCloseable {
 
     private static void writePort(MappedArray ports, int port, long bits) {
         int word = port / ServiceAbi.PORTS_IN_WORD;
-        ports.writeLong(word, 0, ports.readLong(word, 0) | bits << ServiceAbi.PORT_BITS * (port % ServiceAbi.PORTS_IN_WORD));
+        ports.writeLong(
+                word, 0, ports.readLong(word, 0) | bits << ServiceAbi.PORT_BITS * (port % ServiceAbi.PORTS_IN_WORD));
     }
 
     private void writeTarget(int index, Addresses net, int offset) {

@@ -1,7 +1,7 @@
 package io.weir.bench;
 
-import io.weir.dataplane.MapShape;
-import io.weir.dataplane.ServiceAbi;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.ServiceAbi;
 import io.weir.libbpf.BpfMap;
 import io.weir.libbpf.MappedArray;
 import java.io.IOException;

@@ -17,7 +17,7 @@ public final class Refusal extends RuntimeException {
     public record Detail(String path, String message) {}
 
     /** The body of every answer from 400 on. */
-    record ErrorView(String error, String code, List<Detail> details) {}
+    public record ErrorView(String error, String code, List<Detail> details) {}
 
     /**
      * @param status of HTTP
@@ -32,7 +32,7 @@ public final class Refusal extends RuntimeException {
         this.headers = Map.copyOf(headers);
     }
 
-    Refusal(int status, String code, String message) {
+    public Refusal(int status, String code, String message) {
         this(status, code, message, List.of(), Map.of());
     }
 
@@ -44,28 +44,28 @@ public final class Refusal extends RuntimeException {
         return new Refusal(422, "invalid", first + details.getFirst().message() + more, details, Map.of());
     }
 
-    static Refusal invalid(String path, String message) {
+    public static Refusal invalid(String path, String message) {
         return invalid(List.of(new Detail(path, message)));
     }
 
-    int status() {
+    public int status() {
         return status;
     }
 
-    String code() {
+    public String code() {
         return code;
     }
 
     /** The same refusal with more to say. */
-    Refusal with(String more) {
+    public Refusal with(String more) {
         return new Refusal(status, code, getMessage() + more, details, headers);
     }
 
-    Map<String, String> headers() {
+    public Map<String, String> headers() {
         return headers;
     }
 
-    ErrorView view() {
+    public ErrorView view() {
         return new ErrorView(String.valueOf(getMessage()), code, details);
     }
 }

@@ -12,13 +12,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Maps each failure to its HTTP answer. */
-final class Refusals {
+public final class Refusals {
 
     private static final Logger LOG = LoggerFactory.getLogger(Refusals.class);
 
     private Refusals() {}
 
-    static Refusal of(Exception failed) {
+    public static Refusal of(Exception failed) {
         return switch (failed) {
             case Refusal refusal -> refusal;
             case CompletionException wrapped when wrapped.getCause() instanceof RuntimeException cause -> of(cause);
@@ -34,7 +34,7 @@ final class Refusals {
         };
     }
 
-    static Refusal unavailable(String code, String message) {
+    public static Refusal unavailable(String code, String message) {
         return new Refusal(503, code, message, List.of(), Map.of("Retry-After", "1"));
     }
 
@@ -52,7 +52,7 @@ final class Refusals {
         };
     }
 
-    static String kebab(Enum<?> constant) {
+    public static String kebab(Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 }

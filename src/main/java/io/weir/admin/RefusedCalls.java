@@ -24,7 +24,7 @@ public final class RefusedCalls {
     private static final Duration PAUSE = Duration.ofSeconds(5);
 
     /** Why a request was refused. */
-    enum Reason {
+    public enum Reason {
         /** Browsers come without a key at first, so this is not logged. */
         NO_KEY(""),
         WRONG_KEY("with a wrong key"),
@@ -68,7 +68,7 @@ public final class RefusedCalls {
         }
     }
 
-    void add(Reason reason, IpAddress caller) {
+    public void add(Reason reason, IpAddress caller) {
         Tally tally = Objects.requireNonNull(tallies.get(reason));
         tally.count().incrementAndGet();
         if (!reason.words.isEmpty()) {

@@ -21,7 +21,7 @@ public record Finding(Level level, String text) {
             this.mark = mark;
         }
 
-        String mark() {
+        public String mark() {
             return mark;
         }
     }

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** Writes and reads JSON. Field names are in kebab case, as in the configuration file. */
-final class Json {
+public final class Json {
 
     private static final ObjectMapper MAPPER = JsonMapper.builder()
             .propertyNamingStrategy(PropertyNamingStrategies.KEBAB_CASE)
@@ -21,7 +21,7 @@ final class Json {
 
     private Json() {}
 
-    static String write(Object view) {
+    public static String write(Object view) {
         try {
             return MAPPER.writeValueAsString(view);
         } catch (JsonProcessingException e) {
@@ -30,22 +30,22 @@ final class Json {
     }
 
     /** Writes a node on one line. */
-    static String line(JsonNode view) {
+    public static String line(JsonNode view) {
         return view.toString();
     }
 
     /** Converts an object to maps, lists and plain values. */
-    static Map<?, ?> map(JsonNode object) {
+    public static Map<?, ?> map(JsonNode object) {
         return MAPPER.convertValue(object, Map.class);
     }
 
     /** @throws IOException if the text is not JSON */
-    static JsonNode read(byte[] text) throws IOException {
+    public static JsonNode read(byte[] text) throws IOException {
         return MAPPER.readTree(text);
     }
 
     /** A string at the top of an object; empty if there is none, or if the text is not JSON. */
-    static Optional<String> peek(byte[] text, String field) {
+    public static Optional<String> peek(byte[] text, String field) {
         try (JsonParser parser = MAPPER.createParser(text)) {
             parser.nextToken();
             for (String name = parser.nextFieldName(); name != null; name = parser.nextFieldName()) {

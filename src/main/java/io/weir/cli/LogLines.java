@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * An event as text, behind its time and level. For systemd's journal, which knows the time, the level's number in angle brackets
  * (sd-daemon(3)) stands before each line: one without it would be of another level.
  */
-final class LogLines extends LayoutBase<ILoggingEvent> {
+public final class LogLines extends LayoutBase<ILoggingEvent> {
 
     private static final boolean JOURNAL = isJournal(System.getenv("JOURNAL_STREAM"), Path.of("/proc/self/fd/2"));
     private static final DateTimeFormatter TIME =
@@ -37,7 +37,7 @@ final class LogLines extends LayoutBase<ILoggingEvent> {
     }
 
     /** A problem that ends the program: with its priority, or as it is where that means nothing. */
-    static String ofProblem(String problem) {
+    public static String ofProblem(String problem) {
         return JOURNAL ? withPriority(Level.ERROR, problem) : problem;
     }
 

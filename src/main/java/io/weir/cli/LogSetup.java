@@ -24,7 +24,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
     private static final String EXCEPTIONS = "weir.log.exceptions";
 
     /** Asks for all of Weir's events, with stack traces. It must come before the first logger is made. */
-    static void beVerbose() {
+    public static void beVerbose() {
         System.setProperty(LEVEL, "DEBUG");
         System.setProperty(EXCEPTIONS, "true");
     }

@@ -1,5 +1,7 @@
 package io.weir.config;
 
+import io.weir.config.edn.Finding;
+
 /**
  * One error in a configuration.
  *

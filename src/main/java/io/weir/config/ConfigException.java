@@ -1,5 +1,6 @@
 package io.weir.config;
 
+import io.weir.config.edn.Finding;
 import java.util.List;
 import java.util.stream.Collectors;
 

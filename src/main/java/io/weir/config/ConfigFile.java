@@ -1,5 +1,22 @@
 package io.weir.config;
 
+import io.weir.config.edn.Edn;
+import io.weir.config.edn.EdnReader;
+import io.weir.config.edn.Finding;
+import io.weir.config.edn.Findings;
+import io.weir.config.edn.Lines;
+import io.weir.config.edn.Mistyped;
+import io.weir.config.edn.OtherFormat;
+import io.weir.config.edn.Paths;
+import io.weir.config.keys.ListenKeys;
+import io.weir.config.keys.ProxyKeys;
+import io.weir.config.keys.SettingsKeys;
+import io.weir.config.lint.Contradictions;
+import io.weir.config.lint.Exposures;
+import io.weir.config.lint.Ineffective;
+import io.weir.config.schema.Kind;
+import io.weir.config.schema.Section;
+import io.weir.config.schema.Value;
 import io.weir.files.FileAccess;
 import io.weir.model.Desired;
 import io.weir.model.Destination;

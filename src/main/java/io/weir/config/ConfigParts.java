@@ -1,5 +1,15 @@
 package io.weir.config;
 
+import io.weir.config.edn.Findings;
+import io.weir.config.edn.PlainTree;
+import io.weir.config.keys.ControlKeys;
+import io.weir.config.keys.GroupKind;
+import io.weir.config.keys.HealthCheckKeys;
+import io.weir.config.keys.ProxyKeys;
+import io.weir.config.keys.RouteKeys;
+import io.weir.config.schema.Kind;
+import io.weir.config.schema.Reader;
+import io.weir.config.schema.Value;
 import io.weir.model.ControlPlane.RateLimits;
 import io.weir.model.Group;
 import io.weir.model.HealthCheck;

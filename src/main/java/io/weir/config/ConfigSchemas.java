@@ -1,5 +1,16 @@
 package io.weir.config;
 
+import io.weir.config.keys.CircuitBreakerKeys;
+import io.weir.config.keys.ControlKeys;
+import io.weir.config.keys.GroupKind;
+import io.weir.config.keys.HealthCheckKeys;
+import io.weir.config.keys.ListenKeys;
+import io.weir.config.keys.ProxyKeys;
+import io.weir.config.keys.RouteKeys;
+import io.weir.config.keys.SettingsKeys;
+import io.weir.config.keys.TargetKeys;
+import io.weir.config.schema.JsonSchema;
+import io.weir.config.schema.Structure;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

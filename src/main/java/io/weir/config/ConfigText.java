@@ -1,5 +1,6 @@
 package io.weir.config;
 
+import io.weir.config.schema.Keyword;
 import io.weir.model.Desired;
 import java.util.Iterator;
 import java.util.List;

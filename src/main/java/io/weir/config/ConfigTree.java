@@ -1,5 +1,9 @@
 package io.weir.config;
 
+import io.weir.config.keys.GroupKind;
+import io.weir.config.keys.ProxyKeys;
+import io.weir.config.keys.RouteKeys;
+import io.weir.config.keys.SettingsKeys;
 import io.weir.model.Desired;
 import io.weir.model.Group;
 import io.weir.model.MappedList;
@@ -12,7 +16,7 @@ import java.util.Map;
 
 /**
  * A configuration as plain maps with the keys of the file. Values are maps, lists, strings, numbers, booleans and {@link
- * Keyword}s. Where nil differs from a missing key, the value is an {@code Optional}. The items of lists are made
+ * io.weir.config.schema.Keyword}s. Where nil differs from a missing key, the value is an {@code Optional}. The items of lists are made
  * when they are read, so a tree takes little memory.
  */
 public final class ConfigTree {

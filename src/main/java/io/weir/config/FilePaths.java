@@ -1,5 +1,9 @@
 package io.weir.config;
 
+import io.weir.config.edn.Paths;
+import io.weir.config.keys.SettingsKeys;
+import io.weir.config.schema.Key;
+import io.weir.config.schema.Structure;
 import io.weir.model.Desired;
 import io.weir.model.Settings;
 import java.nio.file.Path;

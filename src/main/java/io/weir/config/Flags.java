@@ -1,5 +1,11 @@
 package io.weir.config;
 
+import io.weir.config.edn.Edn;
+import io.weir.config.edn.Findings;
+import io.weir.config.keys.ListenKeys;
+import io.weir.config.keys.TargetKeys;
+import io.weir.config.schema.Kind;
+import io.weir.config.schema.Value;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.Group;

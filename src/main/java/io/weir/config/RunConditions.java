@@ -1,5 +1,9 @@
 package io.weir.config;
 
+import io.weir.config.edn.Finding;
+import io.weir.config.edn.Findings;
+import io.weir.config.edn.Lines;
+import io.weir.config.edn.Paths;
 import io.weir.model.Cluster;
 import io.weir.model.Desired;
 import io.weir.model.SniRoute;

@@ -1,5 +1,15 @@
 package io.weir.dataplane;
 
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.attach.Attachments;
+import io.weir.dataplane.attach.TcHook;
+import io.weir.dataplane.flows.FlowTable;
+import io.weir.dataplane.host.HostRecord;
+import io.weir.dataplane.host.KernelErrors;
+import io.weir.dataplane.host.MapSets;
+import io.weir.dataplane.host.PinDirectory;
+import io.weir.dataplane.maps.ConfigTables;
+import io.weir.dataplane.maps.Counters;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.image.Image;
 import io.weir.libbpf.BpfMap;

@@ -1,5 +1,10 @@
 package io.weir.dataplane;
 
+import io.weir.dataplane.abi.ObjectFiles;
+import io.weir.dataplane.abi.Sizes;
+import io.weir.dataplane.attach.ModeChoice;
+import io.weir.dataplane.host.KernelErrors;
+import io.weir.dataplane.maps.BpfObjects;
 import io.weir.libbpf.PermissionAdvice;
 import io.weir.model.Desired;
 import io.weir.model.Proxy;

@@ -1,5 +1,15 @@
 /**
- * The data path from the node's side: layouts of {@code bpf/abi.h}, maps, programs, pins, attachments, counters and events.
- * Implements the ports of {@code engine}, {@code stats} and {@code flow} with {@code libbpf}.
+ * The data path from the node's side. {@link io.weir.dataplane.KernelDataplane} implements the ports of {@code engine},
+ * {@code stats} and {@code flow} with {@code libbpf}. It connects the packages below, each of which uses only those
+ * before it:
+ *
+ * <ul>
+ *   <li>{@code abi}: the structs, enums and maps that Java shares with the programs
+ *   <li>{@code host}: pins, interfaces and kernel settings
+ *   <li>{@code maps}: the loaded programs, and the maps of configuration and counters
+ *   <li>{@code flows}: the flow table
+ *   <li>{@code attach}: the hooks on interfaces
+ *   <li>{@code upgrade}: taking over from an earlier data path
+ * </ul>
  */
 package io.weir.dataplane;

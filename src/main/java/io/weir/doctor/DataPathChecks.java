@@ -6,7 +6,7 @@ import static io.weir.cli.Finding.warning;
 
 import io.weir.cli.Finding;
 import io.weir.dataplane.PinnedDataplane;
-import io.weir.dataplane.Reason;
+import io.weir.dataplane.abi.Reason;
 import io.weir.engine.image.Image;
 import io.weir.host.PinLock;
 import io.weir.libbpf.Interfaces;

@@ -5,7 +5,7 @@ import static io.weir.cli.Finding.problem;
 import static io.weir.cli.Finding.warning;
 
 import io.weir.cli.Finding;
-import io.weir.dataplane.KernelNeeds;
+import io.weir.dataplane.host.KernelNeeds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

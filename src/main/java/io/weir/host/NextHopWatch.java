@@ -1,6 +1,6 @@
 package io.weir.host;
 
-import io.weir.dataplane.NextHopNeighbours;
+import io.weir.dataplane.host.NextHopNeighbours;
 import io.weir.libbpf.Interfaces;
 import io.weir.libbpf.NetworkLink;
 import io.weir.libbpf.Routes;

@@ -1,6 +1,6 @@
 package io.weir.host;
 
-import io.weir.dataplane.NextHop;
+import io.weir.dataplane.host.NextHop;
 import io.weir.libbpf.Routes.Hop;
 import io.weir.libbpf.Routes.Route;
 import io.weir.model.Cidr;

@@ -1,6 +1,6 @@
 package io.weir.host;
 
-import io.weir.dataplane.Detach;
+import io.weir.dataplane.attach.Detach;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -7,7 +7,7 @@ import io.weir.cluster.NodeNames;
 import io.weir.cluster.SharedFacts;
 import io.weir.cluster.link.Keyring;
 import io.weir.dataplane.KernelDataplane;
-import io.weir.dataplane.ShadowTable;
+import io.weir.dataplane.flows.ShadowTable;
 import io.weir.engine.Snapshot;
 import io.weir.engine.loop.Engine;
 import io.weir.flow.DisabledReplication;

@@ -1,7 +1,7 @@
 package io.weir.reload;
 
 import io.weir.config.ConfigTree;
-import io.weir.config.Secrets;
+import io.weir.config.edn.Secrets;
 import io.weir.model.Desired;
 import java.util.LinkedHashMap;
 import java.util.List;

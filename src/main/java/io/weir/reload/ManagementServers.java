@@ -1,6 +1,6 @@
 package io.weir.reload;
 
-import io.weir.admin.AdminServer;
+import io.weir.admin.server.AdminServer;
 import io.weir.metrics.MetricsServer;
 import io.weir.model.AdminApi;
 import io.weir.model.ControlPlane;

@@ -3,7 +3,7 @@ package io.weir.reload;
 import io.weir.config.Changes;
 import io.weir.config.ConfigFile;
 import io.weir.config.ConfigParts;
-import io.weir.config.Secrets;
+import io.weir.config.edn.Secrets;
 import io.weir.model.Change;
 import io.weir.model.Desired;
 import java.nio.file.Path;

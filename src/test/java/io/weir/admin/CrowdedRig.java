@@ -23,19 +23,19 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** A node with a thousand targets in five proxies under traffic. Some targets are out, with each possible reason. */
-final class CrowdedRig implements AutoCloseable {
+public final class CrowdedRig implements AutoCloseable {
 
-    static final int PROXIES = 5;
-    static final int EACH = 200;
+    public static final int PROXIES = 5;
+    public static final int EACH = 200;
 
     private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(40);
 
-    final Rig rig = new Rig(Rig.OPEN, config());
+    public final Rig rig = new Rig(Rig.OPEN, config());
     private final Random random = new Random(1);
     private final Thread traffic;
     private volatile boolean ended;
 
-    CrowdedRig() {
+    public CrowdedRig() {
         Map<ProxyTarget, Optional<Checked>> checked = new HashMap<>();
         for (int proxy = 1; proxy <= PROXIES; proxy++) {
             for (int number = 1; number <= EACH; number++) {

@@ -2,6 +2,9 @@ package io.weir.admin;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.weir.admin.routes.EventStreams;
+import io.weir.admin.routes.RouteTable;
+import io.weir.admin.server.AdminServer;
 import io.weir.api.Connections;
 import io.weir.api.Operations;
 import io.weir.api.Stats;
@@ -84,24 +87,24 @@ public final class Rig implements AutoCloseable {
     public final MemoryDataplane dataplane = MemoryDataplane.attachedTo("eth0");
     public final Flows flows = new Flows();
     public final FakeCounts counted = new FakeCounts();
-    final Map<Endpoint, TargetLatencies> latencies = new ConcurrentHashMap<>();
-    final Feed<FlowEvent> events = new Feed<>();
+    public final Map<Endpoint, TargetLatencies> latencies = new ConcurrentHashMap<>();
+    public final Feed<FlowEvent> events = new Feed<>();
     /** Finished lookups of host names. */
-    final Feed<NameStatus> lookups = new Feed<>();
+    public final Feed<NameStatus> lookups = new Feed<>();
     /** The active connections of each target in the data path's counters. */
     public final AtomicLong active = new AtomicLong();
 
     /** The addresses of this host. */
-    Predicate<IpAddress> isOwn = IpAddress::isLoopback;
+    public Predicate<IpAddress> isOwn = IpAddress::isLoopback;
 
     /** Counts the refused requests. */
-    final RefusedCalls refused = new RefusedCalls();
+    public final RefusedCalls refused = new RefusedCalls();
 
     /** The state of the cluster. */
     public final CannedCluster cluster = new CannedCluster();
 
-    volatile Optional<String> firstChecks = Optional.empty();
-    final Engine engine = new Engine(dataplane, index -> active.get(), Tallies.NONE).start();
+    public volatile Optional<String> firstChecks = Optional.empty();
+    public final Engine engine = new Engine(dataplane, index -> active.get(), Tallies.NONE).start();
 
     /** Targets that other nodes check. */
     public final Map<ProxyTarget, Set<NodeId>> elsewhere = new ConcurrentHashMap<>();
@@ -119,7 +122,7 @@ public final class Rig implements AutoCloseable {
     }
 
     /** @param config a configuration in EDN */
-    Rig(AdminApi settings, String config) {
+    public Rig(AdminApi settings, String config) {
         engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2), "eth1", new Event.Link(3))));
         operations.apply(ConfigFile.parse(config, "web.edn"));
         admin = AdminServer.start(settings, node());
@@ -193,9 +196,9 @@ public final class Rig implements AutoCloseable {
         }
     }
 
-    volatile List<Outage.Ongoing> outages = List.of();
+    public volatile List<Outage.Ongoing> outages = List.of();
 
-    ManagedNode node() {
+    public ManagedNode node() {
         return new ManagedNode(
                 operations,
                 connections,
@@ -293,7 +296,7 @@ public final class Rig implements AutoCloseable {
 
     /** Connections of the clients from 198.51.100.1 on, with the targets in turns. */
     public static final class Flows implements TrackedFlows {
-        final List<TrackedFlow> table = new CopyOnWriteArrayList<>();
+        public final List<TrackedFlow> table = new CopyOnWriteArrayList<>();
 
         public void add(int clients) {
             for (int i = 1; i <= clients; i++) {
@@ -328,7 +331,7 @@ public final class Rig implements AutoCloseable {
         return flows.table.size();
     }
 
-    RouteTable table() {
+    public RouteTable table() {
         return AdminServer.tableOf(node(), new EventStreams(node()));
     }
 
@@ -344,23 +347,23 @@ public final class Rig implements AutoCloseable {
                 Optional.empty());
     }
 
-    HttpResponse<String> get(String path, String... headers) {
+    public HttpResponse<String> get(String path, String... headers) {
         return send("GET", path, Optional.empty(), headers);
     }
 
-    HttpResponse<String> delete(String path) {
+    public HttpResponse<String> delete(String path) {
         return send("DELETE", path, Optional.empty());
     }
 
-    HttpResponse<String> post(String path, String json, String... headers) {
+    public HttpResponse<String> post(String path, String json, String... headers) {
         return send("POST", path, Optional.of(json), headers);
     }
 
-    HttpResponse<String> put(String path, String json) {
+    public HttpResponse<String> put(String path, String json) {
         return send("PUT", path, Optional.of(json));
     }
 
-    HttpResponse<String> send(String method, String path, Optional<String> json, String... headers) {
+    public HttpResponse<String> send(String method, String path, Optional<String> json, String... headers) {
         HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(admin.url() + path))
                 .method(method, json.map(BodyPublishers::ofString).orElseGet(BodyPublishers::noBody));
         json.ifPresent(body -> request.header("Content-Type", "application/json"));
@@ -377,7 +380,7 @@ public final class Rig implements AutoCloseable {
         }
     }
 
-    static JsonNode json(HttpResponse<String> response) {
+    public static JsonNode json(HttpResponse<String> response) {
         try {
             return MAPPER.readTree(response.body());
         } catch (IOException e) {
@@ -393,7 +396,7 @@ public final class Rig implements AutoCloseable {
     }
 
     /** Gives the first proxy the routes n0.example, n1.example and so on, in one step. */
-    void setSniRoutes(int count) {
+    public void setSniRoutes(int count) {
         Desired running = operations.status().desired().orElseThrow();
         List<Proxy> proxies = new ArrayList<>(running.proxies());
         Proxy first = proxies.getFirst();

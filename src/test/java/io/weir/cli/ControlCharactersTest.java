@@ -2,6 +2,7 @@ package io.weir.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.cli.render.Table;
 import org.junit.jupiter.api.Test;
 
 class ControlCharactersTest {

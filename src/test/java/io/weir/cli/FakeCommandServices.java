@@ -23,28 +23,28 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /** Returns fixed results and records the calls. */
-final class FakeCommandServices implements CommandServices {
+public final class FakeCommandServices implements CommandServices {
     static final List<Change> CHANGES = List.of(
             new Change("settings.udp-timeout-sec", Optional.of("60"), Optional.of("30"), false),
             new Change("settings.max-connections", Optional.of("10"), Optional.of("20"), true));
 
-    final Map<String, String> environment = new HashMap<>();
-    final Map<String, Desired> files = new HashMap<>();
-    Optional<Flow.Totals> totals = Optional.empty();
-    Optional<String> elsewhere = Optional.empty();
-    List<String> obstacles = List.of();
+    public final Map<String, String> environment = new HashMap<>();
+    public final Map<String, Desired> files = new HashMap<>();
+    public Optional<Flow.Totals> totals = Optional.empty();
+    public Optional<String> elsewhere = Optional.empty();
+    public List<String> obstacles = List.of();
 
-    List<String> missing = List.of();
-    List<String> stoppers = List.of();
-    Optional<NodeLocation> location = Optional.empty();
-    List<Finding> findings = List.of();
-    final Map<Path, String> written = new HashMap<>();
+    public List<String> missing = List.of();
+    public List<String> stoppers = List.of();
+    public Optional<NodeLocation> location = Optional.empty();
+    public List<Finding> findings = List.of();
+    public final Map<Path, String> written = new HashMap<>();
     List<String> warnings = List.of();
-    List<String> refusals = List.of();
+    public List<String> refusals = List.of();
     List<String> notes = List.of();
-    Desired started;
-    Path detached;
-    boolean forced;
+    public Desired started;
+    public Path detached;
+    public boolean forced;
 
     @Override
     public Optional<String> environment(String name) {
@@ -52,9 +52,9 @@ final class FakeCommandServices implements CommandServices {
     }
 
     /** The answer to every question; empty: there is no terminal. */
-    Optional<String> answer = Optional.empty();
+    public Optional<String> answer = Optional.empty();
 
-    String asked = "";
+    public String asked = "";
 
     @Override
     public Optional<String> ask(String question) {
@@ -63,9 +63,9 @@ final class FakeCommandServices implements CommandServices {
     }
 
     /** The lines that a user types before the input ends. */
-    final Deque<String> typed = new ArrayDeque<>();
+    public final Deque<String> typed = new ArrayDeque<>();
 
-    final List<String> prompts = new ArrayList<>();
+    public final List<String> prompts = new ArrayList<>();
 
     @Override
     public Optional<String> askUnlessEnded(String question) {

@@ -3,6 +3,9 @@ package io.weir.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.weir.config.edn.Edn;
+import io.weir.config.edn.PlainTree;
+import io.weir.config.schema.Keyword;
 import io.weir.model.Listen;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;

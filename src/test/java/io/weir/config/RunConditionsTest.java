@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.weir.config.edn.Finding;
+import io.weir.config.edn.Lines;
 import io.weir.model.Desired;
 import java.nio.file.Path;
 import java.util.List;

@@ -2,6 +2,8 @@ package io.weir.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.config.edn.Finding;
+import io.weir.config.edn.Lines;
 import io.weir.model.Change;
 import io.weir.model.Desired;
 import io.weir.model.Proxy;

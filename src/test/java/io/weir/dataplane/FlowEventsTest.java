@@ -2,6 +2,11 @@ package io.weir.dataplane;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.dataplane.abi.AbiCheck;
+import io.weir.dataplane.abi.ObjectFiles;
+import io.weir.dataplane.attach.Detach;
+import io.weir.dataplane.upgrade.AdoptedFlows;
+import io.weir.dataplane.upgrade.EarlierFlow;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Write;
 import io.weir.model.Endpoint;

@@ -2,6 +2,15 @@ package io.weir.dataplane;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.dataplane.abi.AbiCheck;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.ObjectFiles;
+import io.weir.dataplane.abi.Sizes;
+import io.weir.dataplane.attach.Detach;
+import io.weir.dataplane.attach.TcHook;
+import io.weir.dataplane.maps.BpfObjects;
+import io.weir.dataplane.upgrade.LoadedPrograms;
+import io.weir.dataplane.upgrade.Takeover;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Write;
 import io.weir.libbpf.BpfMap;

@@ -2,6 +2,16 @@ package io.weir.dataplane;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.dataplane.abi.AbiCheck;
+import io.weir.dataplane.abi.FlowState;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.ObjectFiles;
+import io.weir.dataplane.attach.Detach;
+import io.weir.dataplane.flows.HalfOpenTargets;
+import io.weir.dataplane.host.MapSets;
+import io.weir.dataplane.maps.Counters;
+import io.weir.dataplane.upgrade.AdoptedFlows;
+import io.weir.dataplane.upgrade.EarlierFlow;
 import io.weir.engine.image.Write;
 import io.weir.libbpf.BpfMap;
 import io.weir.model.Endpoint;

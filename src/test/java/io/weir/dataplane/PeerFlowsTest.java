@@ -2,6 +2,14 @@ package io.weir.dataplane;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.dataplane.abi.AbiCheck;
+import io.weir.dataplane.abi.FlowState;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.ObjectFiles;
+import io.weir.dataplane.abi.OrderAbi;
+import io.weir.dataplane.attach.Detach;
+import io.weir.dataplane.flows.FlowTable;
+import io.weir.dataplane.flows.ShadowTable;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Write;
 import io.weir.flow.FlowRecord;

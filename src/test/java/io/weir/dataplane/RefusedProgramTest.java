@@ -3,6 +3,14 @@ package io.weir.dataplane;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.weir.dataplane.abi.ObjectFiles;
+import io.weir.dataplane.abi.Sizes;
+import io.weir.dataplane.attach.Detach;
+import io.weir.dataplane.attach.ModeChoice;
+import io.weir.dataplane.attach.TcHook;
+import io.weir.dataplane.maps.BpfObjects;
+import io.weir.dataplane.upgrade.LoadedPrograms;
+import io.weir.dataplane.upgrade.Takeover;
 import io.weir.engine.image.Dataplane.Attachment;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Write;

@@ -3,7 +3,17 @@ package io.weir.dataplane;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.weir.dataplane.Takeover.Step;
+import io.weir.dataplane.abi.AbiCheck;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.NodeAbi;
+import io.weir.dataplane.abi.Sizes;
+import io.weir.dataplane.attach.Detach;
+import io.weir.dataplane.flows.FlowTable;
+import io.weir.dataplane.host.MapSets;
+import io.weir.dataplane.host.PinDirectory;
+import io.weir.dataplane.maps.Counters;
+import io.weir.dataplane.maps.SettingsTable;
+import io.weir.dataplane.upgrade.Takeover.Step;
 import io.weir.engine.DataplaneException;
 import io.weir.libbpf.BpfException;
 import io.weir.libbpf.BpfLink;

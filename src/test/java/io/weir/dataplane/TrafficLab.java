@@ -2,6 +2,11 @@ package io.weir.dataplane;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.dataplane.abi.ObjectFiles;
+import io.weir.dataplane.attach.Detach;
+import io.weir.dataplane.attach.TcHook;
+import io.weir.dataplane.upgrade.LoadedPrograms;
+import io.weir.dataplane.upgrade.Takeover;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Write;
 import io.weir.libbpf.Interfaces;

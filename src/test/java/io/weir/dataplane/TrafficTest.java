@@ -3,6 +3,7 @@ package io.weir.dataplane;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.api.Connections;
+import io.weir.dataplane.maps.Counters;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Write;
 import io.weir.libbpf.Interfaces;

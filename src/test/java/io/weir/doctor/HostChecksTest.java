@@ -5,7 +5,7 @@ import static io.weir.cli.Finding.warning;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.cli.Finding;
-import io.weir.dataplane.Reason;
+import io.weir.dataplane.abi.Reason;
 import io.weir.libbpf.NetworkLink;
 import io.weir.model.Settings.XdpMode;
 import io.weir.stats.DataPathCounts.Table;

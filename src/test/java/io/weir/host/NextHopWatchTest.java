@@ -2,7 +2,7 @@ package io.weir.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.Detach;
+import io.weir.dataplane.attach.Detach;
 import io.weir.libbpf.NetworkNamespace;
 import io.weir.model.Endpoint;
 import io.weir.testing.LabTest;

@@ -2,7 +2,7 @@ package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.ObjectFiles;
+import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.testing.BpfElf;
 import io.weir.testing.LabTest;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.weir.packet;
 
-import io.weir.dataplane.Abi;
-import io.weir.dataplane.Field;
+import io.weir.dataplane.abi.Abi;
+import io.weir.dataplane.abi.Field;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import java.lang.foreign.MemorySegment;

@@ -9,10 +9,10 @@ import static io.weir.packet.Transport.TCP;
 import static io.weir.packet.Transport.UDP;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.MapShape;
-import io.weir.dataplane.NodeAbi;
-import io.weir.dataplane.ObjectFiles;
-import io.weir.dataplane.OrderAbi;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.NodeAbi;
+import io.weir.dataplane.abi.ObjectFiles;
+import io.weir.dataplane.abi.OrderAbi;
 import io.weir.libbpf.RingBuffer;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;

@@ -1,8 +1,8 @@
 package io.weir.packet;
 
-import static io.weir.dataplane.Reason.CONNECTION_UNKNOWN;
-import static io.weir.dataplane.Reason.HELLO_DROPPED;
-import static io.weir.dataplane.Reason.HELLO_TAKEN;
+import static io.weir.dataplane.abi.Reason.CONNECTION_UNKNOWN;
+import static io.weir.dataplane.abi.Reason.HELLO_DROPPED;
+import static io.weir.dataplane.abi.Reason.HELLO_TAKEN;
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.THIRD_TARGET;
@@ -13,7 +13,7 @@ import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.SYN;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.Reason;
+import io.weir.dataplane.abi.Reason;
 import io.weir.model.ControlPlane.Rate;
 import io.weir.model.ControlPlane.RateLimits;
 import io.weir.packet.Counters.Count;

@@ -10,7 +10,7 @@ import static io.weir.packet.Role.THIRD_TARGET;
 import static io.weir.packet.Role.VIP;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.Reason;
+import io.weir.dataplane.abi.Reason;
 import io.weir.model.HashSeed;
 import io.weir.model.IpAddress;
 import io.weir.model.Protocol;

@@ -1,7 +1,7 @@
 package io.weir.packet;
 
-import static io.weir.dataplane.Reason.HELLO_DROPPED;
-import static io.weir.dataplane.Reason.HELLO_TAKEN;
+import static io.weir.dataplane.abi.Reason.HELLO_DROPPED;
+import static io.weir.dataplane.abi.Reason.HELLO_TAKEN;
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.THIRD_TARGET;
@@ -11,7 +11,7 @@ import static io.weir.packet.Transport.FIN;
 import static io.weir.packet.Transport.RST;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.Reason;
+import io.weir.dataplane.abi.Reason;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Hellos.Outcome;
 import java.util.List;

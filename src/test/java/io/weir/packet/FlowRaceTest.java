@@ -5,8 +5,8 @@ import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.SYN;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.ObjectFiles;
-import io.weir.dataplane.Reason;
+import io.weir.dataplane.abi.ObjectFiles;
+import io.weir.dataplane.abi.Reason;
 import io.weir.model.IpAddress.Family;
 import io.weir.testing.KernelTest;
 import io.weir.testing.Seed;

@@ -19,7 +19,7 @@ import static io.weir.packet.Role.VIP;
 import static io.weir.packet.Transport.ACK;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.Reason;
+import io.weir.dataplane.abi.Reason;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;
 import java.util.List;

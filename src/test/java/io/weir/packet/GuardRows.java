@@ -14,7 +14,7 @@ import static io.weir.packet.Transport.FIN;
 import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.SYN;
 
-import io.weir.dataplane.Reason;
+import io.weir.dataplane.abi.Reason;
 import io.weir.model.ControlPlane.Rate;
 import io.weir.model.ControlPlane.RateLimits;
 import io.weir.model.IpAddress;

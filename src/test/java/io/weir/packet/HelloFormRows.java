@@ -1,15 +1,15 @@
 package io.weir.packet;
 
-import static io.weir.dataplane.Reason.CONNECTION_UNKNOWN;
-import static io.weir.dataplane.Reason.HELLO_DROPPED;
-import static io.weir.dataplane.Reason.HELLO_TAKEN;
-import static io.weir.dataplane.Reason.SYN_ANSWERED;
+import static io.weir.dataplane.abi.Reason.CONNECTION_UNKNOWN;
+import static io.weir.dataplane.abi.Reason.HELLO_DROPPED;
+import static io.weir.dataplane.abi.Reason.HELLO_TAKEN;
+import static io.weir.dataplane.abi.Reason.SYN_ANSWERED;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.FIN;
 import static io.weir.packet.Transport.SYN;
 
-import io.weir.dataplane.Reason;
+import io.weir.dataplane.abi.Reason;
 import io.weir.model.IpAddress;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Hellos.Outcome;

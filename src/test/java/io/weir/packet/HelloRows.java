@@ -1,7 +1,7 @@
 package io.weir.packet;
 
-import static io.weir.dataplane.Reason.CONNECTION_UNKNOWN;
-import static io.weir.dataplane.Reason.HELLO_TAKEN;
+import static io.weir.dataplane.abi.Reason.CONNECTION_UNKNOWN;
+import static io.weir.dataplane.abi.Reason.HELLO_TAKEN;
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.OTHER_TARGET;
 import static io.weir.packet.Role.OTHER_VIP;

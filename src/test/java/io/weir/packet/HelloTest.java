@@ -3,8 +3,8 @@ package io.weir.packet;
 import static io.weir.packet.Role.OTHER_TARGET;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.ObjectFiles;
-import io.weir.dataplane.Reason;
+import io.weir.dataplane.abi.ObjectFiles;
+import io.weir.dataplane.abi.Reason;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Hellos.Outcome;
 import io.weir.packet.Transport.Tcp;

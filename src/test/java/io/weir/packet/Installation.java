@@ -1,11 +1,11 @@
 package io.weir.packet;
 
-import io.weir.dataplane.BpfObjects;
-import io.weir.dataplane.MapShape;
-import io.weir.dataplane.NodeAbi;
-import io.weir.dataplane.ServiceAbi;
-import io.weir.dataplane.TargetAbi;
-import io.weir.dataplane.VipFilter;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.NodeAbi;
+import io.weir.dataplane.abi.ServiceAbi;
+import io.weir.dataplane.abi.TargetAbi;
+import io.weir.dataplane.abi.VipFilter;
+import io.weir.dataplane.maps.BpfObjects;
 import io.weir.libbpf.BpfMap;
 import io.weir.libbpf.MappedArray;
 import io.weir.model.ControlPlane.Rate;

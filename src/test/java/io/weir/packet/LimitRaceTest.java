@@ -2,8 +2,8 @@ package io.weir.packet;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.BpfObjects;
-import io.weir.dataplane.ObjectFiles;
+import io.weir.dataplane.abi.ObjectFiles;
+import io.weir.dataplane.maps.BpfObjects;
 import io.weir.libbpf.BpfProgram;
 import io.weir.libbpf.TestRun;
 import io.weir.model.IpAddress.Family;

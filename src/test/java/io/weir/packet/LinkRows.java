@@ -6,7 +6,7 @@ import static io.weir.packet.Role.NEAR_LINK_TARGET;
 import static io.weir.packet.Role.VIP;
 import static io.weir.packet.Transport.ACK;
 
-import io.weir.dataplane.Reason;
+import io.weir.dataplane.abi.Reason;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.weir.packet;
 
-import io.weir.dataplane.NodeAbi;
+import io.weir.dataplane.abi.NodeAbi;
 
 /** An Ethernet address as a number of 48 bits. */
 public record Mac(long bits) {

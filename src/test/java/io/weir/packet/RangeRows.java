@@ -15,9 +15,9 @@ import static io.weir.packet.Transport.TCP;
 import static io.weir.packet.Transport.UDP;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.MapShape;
-import io.weir.dataplane.Reason;
-import io.weir.dataplane.TargetAbi;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.Reason;
+import io.weir.dataplane.abi.TargetAbi;
 import io.weir.flow.FlowRecord;
 import io.weir.libbpf.BpfMap;
 import io.weir.model.Endpoint;

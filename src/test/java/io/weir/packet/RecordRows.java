@@ -9,9 +9,9 @@ import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.TCP;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.MapShape;
-import io.weir.dataplane.NodeAbi;
-import io.weir.dataplane.Reason;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.NodeAbi;
+import io.weir.dataplane.abi.Reason;
 import io.weir.libbpf.RingBuffer;
 import io.weir.packet.Counters.Count;
 import java.lang.foreign.MemorySegment;

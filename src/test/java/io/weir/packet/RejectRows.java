@@ -14,7 +14,7 @@ import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.SYN;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.Reason;
+import io.weir.dataplane.abi.Reason;
 import io.weir.libbpf.Cpus;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;

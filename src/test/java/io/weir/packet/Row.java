@@ -1,6 +1,6 @@
 package io.weir.packet;
 
-import io.weir.dataplane.Reason;
+import io.weir.dataplane.abi.Reason;
 import io.weir.model.IpAddress.Family;
 import java.util.EnumSet;
 import java.util.Set;

@@ -2,10 +2,10 @@ package io.weir.packet;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.MapShape;
-import io.weir.dataplane.ObjectFiles;
-import io.weir.dataplane.OrderAbi;
-import io.weir.dataplane.ShadowTable;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.ObjectFiles;
+import io.weir.dataplane.abi.OrderAbi;
+import io.weir.dataplane.flows.ShadowTable;
 import io.weir.flow.FlowRecord;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.NodeId;

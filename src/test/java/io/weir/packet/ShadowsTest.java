@@ -15,11 +15,11 @@ import static io.weir.packet.Transport.TCP;
 import static io.weir.packet.Transport.UDP;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.FlowAbi;
-import io.weir.dataplane.MapShape;
-import io.weir.dataplane.NodeAbi;
-import io.weir.dataplane.ObjectFiles;
-import io.weir.dataplane.ShadowTable;
+import io.weir.dataplane.abi.FlowAbi;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.NodeAbi;
+import io.weir.dataplane.abi.ObjectFiles;
+import io.weir.dataplane.flows.ShadowTable;
 import io.weir.flow.FlowRecord;
 import io.weir.flow.Shadows;
 import io.weir.libbpf.RingBuffer;

@@ -1,6 +1,6 @@
 package io.weir.packet;
 
-import static io.weir.dataplane.Reason.HELLO_TAKEN;
+import static io.weir.dataplane.abi.Reason.HELLO_TAKEN;
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.ROUTER;
 import static io.weir.packet.Role.SERVER_ROUTER;
@@ -9,7 +9,7 @@ import static io.weir.packet.Role.VIP;
 import static io.weir.packet.Transport.ACK;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.Reason;
+import io.weir.dataplane.abi.Reason;
 import io.weir.model.Flow;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Transport.Tcp;

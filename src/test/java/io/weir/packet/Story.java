@@ -4,7 +4,7 @@ import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.SYN;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.Reason;
+import io.weir.dataplane.abi.Reason;
 import io.weir.flow.FlowRecord;
 import io.weir.model.IpAddress.Family;
 import java.util.Arrays;

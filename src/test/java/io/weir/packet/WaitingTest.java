@@ -6,11 +6,11 @@ import static io.weir.packet.Role.VIP;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.BpfObjects;
-import io.weir.dataplane.MapShape;
-import io.weir.dataplane.NodeAbi;
-import io.weir.dataplane.ObjectFiles;
-import io.weir.dataplane.Reason;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.NodeAbi;
+import io.weir.dataplane.abi.ObjectFiles;
+import io.weir.dataplane.abi.Reason;
+import io.weir.dataplane.maps.BpfObjects;
 import io.weir.libbpf.BpfMap;
 import io.weir.libbpf.TestRun;
 import io.weir.model.IpAddress.Family;

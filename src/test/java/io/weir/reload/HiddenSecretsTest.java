@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.config.ConfigFile;
 import io.weir.config.ConfigParts;
-import io.weir.config.Keyword;
+import io.weir.config.schema.Keyword;
 import io.weir.model.Desired;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param paths the routing table of this count, compared by identity
  * @param targets by interface name
  */
-record ReplyPaths(Optional<Map<Endpoint, String>> paths, Map<String, Integer> targets) {
+public record ReplyPaths(Optional<Map<Endpoint, String>> paths, Map<String, Integer> targets) {
 
     static final ReplyPaths UNKNOWN = new ReplyPaths(Optional.empty(), Map.of());
 

@@ -1,6 +1,6 @@
 package io.weir.packet.model;
 
-import io.weir.dataplane.Reason;
+import io.weir.dataplane.abi.Reason;
 import io.weir.model.Cidr;
 import io.weir.model.HashSeed;
 import io.weir.model.IpAddress;

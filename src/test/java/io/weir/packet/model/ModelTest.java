@@ -2,9 +2,9 @@ package io.weir.packet.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.ObjectFiles;
-import io.weir.dataplane.Reason;
-import io.weir.dataplane.ShadowTable;
+import io.weir.dataplane.abi.ObjectFiles;
+import io.weir.dataplane.abi.Reason;
+import io.weir.dataplane.flows.ShadowTable;
 import io.weir.libbpf.BpfException;
 import io.weir.model.IpAddress;
 import io.weir.packet.Counters;

@@ -5,7 +5,7 @@ import static io.weir.packet.Transport.ICMPV6;
 import static io.weir.packet.Transport.TCP;
 import static io.weir.packet.Transport.UDP;
 
-import io.weir.dataplane.Reason;
+import io.weir.dataplane.abi.Reason;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Packet;

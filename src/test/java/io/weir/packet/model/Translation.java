@@ -3,7 +3,7 @@ package io.weir.packet.model;
 import static io.weir.packet.Transport.TCP;
 import static io.weir.packet.Transport.UDP;
 
-import io.weir.dataplane.Reason;
+import io.weir.dataplane.abi.Reason;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Mac;
 import io.weir.packet.Side;

@@ -1,0 +1,178 @@
+package io.weir.admin.openapi;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.PropertyNamingStrategies;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.weir.admin.Refusals;
+import io.weir.admin.routes.Shape;
+import io.weir.admin.views.ConfigShape;
+import io.weir.admin.views.Json;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.RecordComponent;
+import java.lang.reflect.Type;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** Makes the JSON schemas (2020-12, as in OpenAPI 3.1) of shapes, and collects named ones. */
+final class Schemas {
+
+    private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
+    private static final PropertyNamingStrategies.KebabCaseStrategy KEBAB =
+            new PropertyNamingStrategies.KebabCaseStrategy();
+
+    /** Parts of the configuration, and bodies of requests that no view describes. */
+    private final ObjectNode written = requests();
+
+    private final Map<String, JsonNode> components = new TreeMap<>();
+    private final Map<String, Class<?>> views = new HashMap<>();
+
+    /** @param configuration {@link io.weir.admin.ConfigCodec#schemas} */
+    Schemas(Map<String, Object> configuration) {
+        configuration.forEach((name, schema) -> written.set(name, Json.node(schema)));
+    }
+
+    private static ObjectNode requests() {
+        try (InputStream resource = Objects.requireNonNull(
+                Schemas.class.getResourceAsStream("request-schemas.json"), "is packed with it")) {
+            return new ObjectMapper().readValue(resource, ObjectNode.class);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** The named schemas that were used so far. */
+    ObjectNode components() {
+        ObjectNode all = NODES.objectNode();
+        components.forEach(all::set);
+        return all;
+    }
+
+    ObjectNode of(Shape shape) {
+        return switch (shape) {
+            case Shape.OfType(Type type) -> of(type);
+            case Shape.Config(String name) -> config(name);
+            case Shape.ListOf(Shape item) -> array(of(item));
+            case Shape.MapOf(Shape value) -> map(of(value));
+            case Shape.Events(Shape data) -> of(data);
+            case Shape.Anything _ -> type("object");
+        };
+    }
+
+    private ObjectNode config(String name) {
+        // These schemas refer to each other, so all of them are added.
+        written.properties().forEach(part -> components.putIfAbsent(part.getKey(), part.getValue()));
+        if (!components.containsKey(name)) {
+            throw new IllegalArgumentException("there is no schema of " + name);
+        }
+        return reference(name);
+    }
+
+    private ObjectNode of(Type type) {
+        if (type instanceof ParameterizedType generic) {
+            return generic(generic);
+        }
+        Class<?> plain = (Class<?>) type;
+        if (plain == String.class) {
+            return type("string");
+        }
+        if (plain == int.class || plain == long.class || plain == Integer.class || plain == Long.class) {
+            return type("integer");
+        }
+        if (plain == double.class || plain == Double.class) {
+            return type("number");
+        }
+        if (plain == boolean.class || plain == Boolean.class) {
+            return type("boolean");
+        }
+        if (plain.isEnum()) {
+            return constants(plain);
+        }
+        if (plain.isRecord()) {
+            return named(plain);
+        }
+        throw new IllegalArgumentException("views have no " + plain);
+    }
+
+    private ObjectNode generic(ParameterizedType type) {
+        Class<?> raw = (Class<?>) type.getRawType();
+        Type[] arguments = type.getActualTypeArguments();
+        if (Collection.class.isAssignableFrom(raw)) {
+            return array(of(arguments[0]));
+        }
+        if (Map.class.isAssignableFrom(raw)) {
+            return map(of(arguments[1]));
+        }
+        if (raw == Optional.class) {
+            ObjectNode either = NODES.objectNode();
+            either.putArray("anyOf").add(of(arguments[0])).add(type("null"));
+            return either;
+        }
+        throw new IllegalArgumentException("views have no " + type);
+    }
+
+    private ObjectNode named(Class<?> view) {
+        String name = name(view);
+        Class<?> known = views.putIfAbsent(name, view);
+        if (known != null && known != view) {
+            throw new IllegalArgumentException("two views are called " + name);
+        }
+        if (known == null) {
+            components.put(name, NODES.objectNode()); // added first, because a view may refer to itself
+            components.put(name, object(view));
+        }
+        return reference(name);
+    }
+
+    /** The schema of {@code ProxyView} is called {@code Proxy}, unless the configuration has a schema of that name. */
+    private String name(Class<?> view) {
+        String shown = view.getSimpleName().replaceFirst("View$", "");
+        return written.has(shown) ? view.getSimpleName() : shown;
+    }
+
+    private ObjectNode object(Class<?> view) {
+        ObjectNode schema = type("object");
+        ObjectNode properties = schema.putObject("properties");
+        ArrayNode required = schema.putArray("required");
+        for (RecordComponent component : view.getRecordComponents()) {
+            String name = KEBAB.translate(component.getName());
+            ConfigShape part = component.getAnnotation(ConfigShape.class);
+            properties.set(name, part == null ? of(component.getGenericType()) : config(part.value()));
+            required.add(name);
+        }
+        return schema.put("additionalProperties", false);
+    }
+
+    private static ObjectNode constants(Class<?> type) {
+        ObjectNode schema = type("string");
+        ArrayNode names = schema.putArray("enum");
+        Arrays.stream(type.getEnumConstants()).forEach(constant -> names.add(Refusals.kebab((Enum<?>) constant)));
+        return schema;
+    }
+
+    private static ObjectNode array(JsonNode items) {
+        return type("array").set("items", items);
+    }
+
+    private static ObjectNode map(JsonNode values) {
+        return type("object").set("additionalProperties", values);
+    }
+
+    private static ObjectNode type(String name) {
+        return NODES.objectNode().put("type", name);
+    }
+
+    private static ObjectNode reference(String name) {
+        return NODES.objectNode().put("$ref", "#/components/schemas/" + name);
+    }
+}

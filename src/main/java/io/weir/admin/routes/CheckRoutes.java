@@ -1,0 +1,94 @@
+package io.weir.admin.routes;
+
+import io.weir.admin.ManagedNode;
+import io.weir.admin.Refusal;
+import io.weir.engine.RefusedException;
+import io.weir.engine.Snapshot;
+import io.weir.model.ControlPlane;
+import io.weir.model.Endpoint;
+import io.weir.model.HealthCheck;
+import io.weir.model.HealthCheck.Type;
+import io.weir.model.Settings;
+import io.weir.probe.Probe;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Single checks of any address, with the keys of {@code :health-check}. Their results have no effect. */
+final class CheckRoutes {
+
+    private static final String INTERVAL = "interval-ms";
+
+    /** A single check has no interval. This one allows every timeout. */
+    private static final int LONGEST_TIMEOUT_MS = 60_000;
+
+    private final ManagedNode node;
+
+    CheckRoutes(ManagedNode node) {
+        this.node = node;
+    }
+
+    List<Route> routes() {
+        return List.of(Route.post("checks", "Check any address once; the result counts for nothing")
+                .takes(Shape.config("CheckRequest"))
+                .answers(Shape.of(ProbeRoutes.CheckView.class))
+                .by(this::check));
+    }
+
+    private Answer check(Request request) {
+        Probe probe = probe(request.body());
+        return Answer.ok(ProbeRoutes.view(node.operations().health().once(probe)))
+                .about(probe.target().toString());
+    }
+
+    private Probe probe(Object body) {
+        if (!(body instanceof Map<?, ?> map)) {
+            throw Refusal.invalid("", "the body is an object such as {\"target\": \"10.0.0.1:8080\"}");
+        }
+        Map<Object, Object> keys = new HashMap<>(map);
+        Endpoint target = TargetRoutes.target(text(keys, "target")
+                .orElseThrow(() -> Refusal.invalid("target", "is missing; write " + TargetRoutes.TARGET)));
+        Probe base = text(keys, "proxy")
+                .map(proxy -> configured(proxy, target))
+                .orElseGet(() -> new Probe(target, HealthCheck.DEFAULT));
+        keys.putIfAbsent(INTERVAL, LONGEST_TIMEOUT_MS);
+        HealthCheck check = node.config().healthCheck(keys, base.check());
+        if (check.type() == Type.NONE) {
+            throw Refusal.invalid("type", "write tcp, http or https");
+        }
+        if (!target.hasPort() && check.port().isEmpty()) {
+            throw Refusal.invalid("port", "is missing: the target '" + target + "' has none to check");
+        }
+        return new Probe(target, base.name(), check);
+    }
+
+    private static Optional<String> text(Map<Object, Object> keys, String name) {
+        Object value = keys.remove(name);
+        if (value == null || value instanceof Optional<?>) {
+            return Optional.empty();
+        }
+        if (value instanceof String text) {
+            return Optional.of(text);
+        }
+        throw Refusal.invalid(name, "write a string");
+    }
+
+    /** The check that a target has by the configuration, also if checks are switched off. */
+    private Probe configured(String proxy, Endpoint target) {
+        ProxyRoutes.require(node, proxy);
+        Snapshot snapshot = node.operations().status();
+        HealthCheck defaults = snapshot.settings()
+                .map(Settings::control)
+                .map(ControlPlane::health)
+                .orElse(ControlPlane.HealthChecks.DEFAULT)
+                .defaults();
+        return snapshot.proxy(proxy).stream()
+                .flatMap(status -> status.allTargets())
+                .filter(known -> known.endpoint().filter(target::equals).isPresent())
+                .map(known -> Probe.of(known.target(), target, defaults))
+                .findFirst()
+                .orElseThrow(() -> new RefusedException(
+                        RefusedException.Reason.UNKNOWN_TARGET, "proxy '" + proxy + "' has no target " + target));
+    }
+}

@@ -1,0 +1,88 @@
+package io.weir.admin.routes;
+
+import io.weir.admin.ManagedNode;
+import io.weir.admin.Refusal;
+import io.weir.admin.Refusals;
+import io.weir.admin.views.Json;
+import io.weir.model.Change;
+import io.weir.model.Desired;
+import io.weir.model.MappedList;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** The whole configuration. */
+final class ConfigRoutes {
+
+    private static final String DRY_RUN = "dry-run";
+
+    private final ManagedNode node;
+
+    /** @param changes the changes, or those that a reload would make */
+    record ReloadView(boolean success, String message, List<ChangeView> changes) {}
+
+    /**
+     * @param path of the value; list elements by name
+     * @param before as in the file; null: added
+     * @param after as in the file; null: removed
+     * @param needsRestart whether it takes effect only after a restart
+     */
+    record ChangeView(String path, Optional<String> before, Optional<String> after, boolean needsRestart) {
+
+        static ChangeView of(Change change) {
+            return new ChangeView(change.path(), change.before(), change.after(), change.needsRestart());
+        }
+    }
+
+    ConfigRoutes(ManagedNode node) {
+        this.node = node;
+    }
+
+    List<Route> routes() {
+        List<Route> routes = new ArrayList<>();
+        routes.add(Route.get("config", "What is configured now, under the keys of the file; without secrets")
+                .answers(Shape.config("Configuration"))
+                .by(request -> Answer.ok(new Json.Tree(node.config().tree(desired())))));
+        node.reload().ifPresent(reload -> routes.addAll(of(reload)));
+        return routes;
+    }
+
+    private static List<Route> of(ManagedNode.Reload reload) {
+        return List.of(
+                Route.post("reload", "Read the configuration file again and apply it, whole or not at all")
+                        .query(DRY_RUN, "only say what would change", Shape.of(boolean.class))
+                        .answers(Shape.of(ReloadView.class))
+                        .by(request -> {
+                            request.admitReload();
+                            return answer(reload.file(isDry(request)));
+                        }),
+                Route.post("config", "Apply a whole configuration, as GET prints it, until the file is read again")
+                        .query(DRY_RUN, "only say what would change", Shape.of(boolean.class))
+                        .takes(Shape.config("Configuration"))
+                        .answers(Shape.of(ReloadView.class))
+                        .by(request -> {
+                            Object body = request.body();
+                            request.admitReload();
+                            return answer(reload.sent(body, isDry(request)));
+                        }));
+    }
+
+    private static boolean isDry(Request request) {
+        String dry = request.query(DRY_RUN).orElse("false");
+        if (!dry.equals("true") && !dry.equals("false")) {
+            throw Refusal.invalid("?" + DRY_RUN, "write true or false");
+        }
+        return dry.equals("true");
+    }
+
+    private static Answer answer(ManagedNode.Outcome outcome) {
+        return Answer.ok(new ReloadView(true, outcome.message(), MappedList.of(outcome.changes(), ChangeView::of)));
+    }
+
+    private Desired desired() {
+        return node.operations()
+                .status()
+                .desired()
+                .orElseThrow(() -> Refusals.unavailable("not-configured", "no configuration is applied yet"));
+    }
+}

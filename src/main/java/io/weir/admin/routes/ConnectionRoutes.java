@@ -1,0 +1,207 @@
+package io.weir.admin.routes;
+
+import com.fasterxml.jackson.annotation.JsonPropertyOrder;
+import io.weir.admin.ManagedNode;
+import io.weir.admin.Refusal;
+import io.weir.admin.Refusals;
+import io.weir.admin.routes.Route.Access;
+import io.weir.api.Connections;
+import io.weir.model.Cidr;
+import io.weir.model.Endpoint;
+import io.weir.model.Flow;
+import io.weir.model.Protocol;
+import io.weir.stats.ConnectionFilter;
+import io.weir.stats.Connections.Entry;
+import io.weir.stats.Connections.Page;
+import io.weir.stats.Connections.Totals;
+import io.weir.stats.Cursor;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/** The connections in the flow table. An answer may walk the whole table, so only one request is handled at a time. */
+final class ConnectionRoutes {
+
+    private static final int PAGE = 100;
+    private static final int LARGEST_PAGE = 1000;
+
+    private final ManagedNode node;
+    private final Connections connections;
+    private final ReentrantLock walking = new ReentrantLock();
+
+    ConnectionRoutes(ManagedNode node) {
+        this.node = node;
+        this.connections = node.connections();
+    }
+
+    /**
+     * @param proxy null if it was removed
+     * @param target null if it was removed
+     * @param helloRead whether it came through a listener with SNI routes
+     * @param sniRoute null if it took none, began on another node, or no proxy has that route any more
+     * @param packetsForward from client to target; null without statistics
+     * @param packetsReverse from target to client
+     */
+    record ConnectionView(
+            Protocol protocol,
+            String client,
+            String vip,
+            Optional<String> proxy,
+            Optional<String> target,
+            Flow.State state,
+            long ageSec,
+            long idleSec,
+            boolean helloRead,
+            Optional<String> sniRoute,
+            Optional<Long> packetsForward,
+            Optional<Long> bytesForward,
+            Optional<Long> packetsReverse,
+            Optional<Long> bytesReverse) {}
+
+    /** @param next value of {@code ?after} for the next page; null: this is the last one. It is written first, so that a caller can ask for that page before it has parsed this one. */
+    @JsonPropertyOrder("next")
+    record PageView(List<ConnectionView> connections, Optional<String> next) {}
+
+    record CountView(long count) {}
+
+    record EndedView(long ended) {}
+
+    /** Traffic is zero without statistics. */
+    record ConnectionStatsView(
+            long totalConnections,
+            Map<String, Long> byState,
+            long totalPacketsForward,
+            long totalBytesForward,
+            long totalPacketsReverse,
+            long totalBytesReverse) {}
+
+    List<Route> routes() {
+        return List.of(
+                filtered(Route.get("connections", "Connections, a page at a time"))
+                        .query("limit", "1 to " + LARGEST_PAGE + ", " + PAGE + " without it", Shape.of(int.class))
+                        .query("after", "next of the page before", Shape.of(String.class))
+                        .answers(Shape.of(PageView.class))
+                        .by(this::page),
+                filtered(Route.delete("connections", "End connections: their next packets are those of none"))
+                        .query("all", "true: without any filter", Shape.of(boolean.class))
+                        .answers(Shape.of(EndedView.class))
+                        .by(this::end),
+                filtered(Route.get("connections/count", "How many connections there are"))
+                        .answers(Shape.of(CountView.class))
+                        .by(request -> Answer.ok(new CountView(totals(request).connections()))),
+                filtered(Route.get("connections/stats", "Connections by state, and their traffic"))
+                        .answers(Shape.of(ConnectionStatsView.class))
+                        .by(request -> Answer.ok(view(totals(request)))));
+    }
+
+    private static Route filtered(Route route) {
+        return (route.access() == Access.READ ? route.needs(Access.CLIENTS) : route)
+                .query("proxy", "only of this proxy", Shape.of(String.class))
+                .query(
+                        "target",
+                        "only to this target, as in 10.0.0.1:8080, or 10.0.0.1:any for all ports",
+                        Shape.of(String.class))
+                .query("client", "only of clients in this prefix", Shape.of(String.class))
+                .query("protocol", "tcp or udp", Shape.of(Protocol.class))
+                .query("state", "only in this state", Shape.of(Flow.State.class));
+    }
+
+    private ConnectionFilter filter(Request request) {
+        Optional<String> proxy = request.query("proxy");
+        proxy.ifPresent(name -> ProxyRoutes.require(node, name));
+        return new ConnectionFilter(
+                proxy,
+                parsed(request, "target", Endpoint::parseTarget),
+                parsed(request, "client", Cidr::parse),
+                parsed(request, "protocol", text -> constant(Protocol.values(), text)),
+                parsed(request, "state", text -> constant(Flow.State.values(), text)));
+    }
+
+    private static <T> Optional<T> parsed(Request request, String name, Function<String, T> parser) {
+        return request.query(name).map(text -> {
+            try {
+                return parser.apply(text);
+            } catch (IllegalArgumentException refused) {
+                throw Refusal.invalid("?" + name, String.valueOf(refused.getMessage()));
+            }
+        });
+    }
+
+    private static <E extends Enum<E>> E constant(E[] all, String text) {
+        return Arrays.stream(all)
+                .filter(one -> Refusals.kebab(one).equalsIgnoreCase(text))
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException("write one of "
+                        + Arrays.stream(all).map(Refusals::kebab).collect(Collectors.joining(", "))));
+    }
+
+    private <T> T alone(Supplier<T> walk) {
+        walking.lock();
+        try {
+            return walk.get();
+        } finally {
+            walking.unlock();
+        }
+    }
+
+    private Answer page(Request request) {
+        ConnectionFilter filter = filter(request);
+        Optional<Cursor> after = parsed(request, "after", Cursor::parse);
+        int limit = request.wholeQuery("limit", 1, LARGEST_PAGE).orElse(PAGE);
+        Page page = alone(() -> connections.list(filter, after, limit));
+        return Answer.ok(new PageView(
+                page.connections().stream().map(ConnectionRoutes::view).toList(),
+                page.next().map(Cursor::toString)));
+    }
+
+    private static ConnectionView view(Entry entry) {
+        Flow flow = entry.flow();
+        return new ConnectionView(
+                flow.protocol(),
+                flow.client().toString(),
+                flow.vip().toString(),
+                entry.proxy(),
+                entry.target().map(target -> target.orPort(flow.target().port()).toString()),
+                flow.state(),
+                flow.age().toSeconds(),
+                flow.idle().toSeconds(),
+                flow.splice().isPresent(),
+                flow.sniRoute(),
+                flow.totals().map(Flow.Totals::packetsToTarget),
+                flow.totals().map(Flow.Totals::bytesToTarget),
+                flow.totals().map(Flow.Totals::packetsToClient),
+                flow.totals().map(Flow.Totals::bytesToClient));
+    }
+
+    private Totals totals(Request request) {
+        ConnectionFilter filter = filter(request);
+        return alone(() -> connections.totals(filter));
+    }
+
+    private static ConnectionStatsView view(Totals totals) {
+        Map<String, Long> byState = new TreeMap<>();
+        totals.byState().forEach((state, count) -> byState.put(state.name().toLowerCase(Locale.ROOT), count));
+        return new ConnectionStatsView(
+                totals.connections(),
+                byState,
+                totals.traffic().packetsToTarget(),
+                totals.traffic().bytesToTarget(),
+                totals.traffic().packetsToClient(),
+                totals.traffic().bytesToClient());
+    }
+
+    private Answer end(Request request) {
+        ConnectionFilter filter = filter(request);
+        if (filter.equals(ConnectionFilter.ALL) && !request.query("all").equals(Optional.of("true"))) {
+            throw Refusal.invalid("?all", "name a filter, or say ?all=true to end every connection");
+        }
+        return Answer.ok(new EndedView(alone(() -> connections.end(filter))));
+    }
+}

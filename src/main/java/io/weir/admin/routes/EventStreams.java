@@ -1,0 +1,234 @@
+package io.weir.admin.routes;
+
+import io.weir.admin.ManagedNode;
+import io.weir.admin.Refusal;
+import io.weir.admin.Refusals;
+import io.weir.admin.routes.Route.Access;
+import io.weir.admin.views.EventView;
+import io.weir.admin.views.Json;
+import io.weir.engine.Notice;
+import io.weir.engine.RouteChange;
+import io.weir.model.Feed;
+import io.weir.model.Subscription;
+import io.weir.probe.NameStatus;
+import io.weir.stats.FlowEvent;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Server-sent events (the HTML standard's text/event-stream). Each reader has a bounded queue. A reader that is too slow is
+ * disconnected and counted, so it never delays the node or other readers.
+ */
+public final class EventStreams implements AutoCloseable {
+
+    private static final int STREAMS = 32;
+    private static final int WAITING = 1024;
+    private static final int BATCH = 256;
+    private static final Duration LOOK = Duration.ofMillis(100);
+    private static final Duration HEARTBEAT = Duration.ofSeconds(10);
+
+    private final ManagedNode node;
+    private final AtomicInteger open = new AtomicInteger();
+    private final AtomicLong dropped = new AtomicLong();
+    private final RecentEvents recent = new RecentEvents();
+    private final AtomicInteger disconnections = new AtomicInteger();
+    private final Set<RouteBacklog> backlogs = ConcurrentHashMap.newKeySet();
+    private volatile boolean closed;
+
+    public EventStreams(ManagedNode node) {
+        this.node = node;
+    }
+
+    /**
+     * @param streams open streams
+     * @param dropped readers that were disconnected because they were too slow
+     */
+    record StreamsView(int streams, long dropped) {}
+
+    StreamsView view() {
+        return new StreamsView(open.get(), dropped.get());
+    }
+
+    List<Route> routes() {
+        return List.of(
+                Route.get("events/recent", "The latest events but weights and connections, the newest first")
+                        .answers(Shape.listOf(EventView.class))
+                        .by(request -> Answer.ok(recent.latest())),
+                Route.get("events", "What becomes otherwise from now on, as server-sent events")
+                        .query(
+                                "kinds",
+                                "only these, separated by commas: " + String.join(", ", EventView.KINDS)
+                                        + "; without it all but " + EventView.DNS + " and " + EventView.CONNECTIONS,
+                                Shape.of(String.class))
+                        .answers(new Shape.Events(Shape.of(EventView.class)))
+                        .by(request -> Answer.ok(stream(request))));
+    }
+
+    /** Starts to remember events, and to bound what waits for readers that are stuck. */
+    public void remember() {
+        Sources sources = new Sources(Set.copyOf(EventView.REMEMBERED));
+        Thread.ofVirtual().name("weir-admin-events").start(() -> {
+            try (sources) {
+                while (!closed) {
+                    sources.next().stream()
+                            .filter(event -> EventView.REMEMBERED.contains(event.kind()))
+                            .forEach(recent::add);
+                    backlogs.forEach(RouteBacklog::collect);
+                }
+            } catch (InterruptedException stopped) {
+                Thread.currentThread().interrupt();
+            }
+        });
+    }
+
+    private Answer.Stream stream(Request request) {
+        Set<String> kinds = request.query("kinds")
+                .map(text -> new TreeSet<>(List.of(text.split(","))))
+                .orElseGet(() -> new TreeSet<>(EventView.COMMON));
+        if (kinds.isEmpty() || !EventView.KINDS.containsAll(kinds)) {
+            throw Refusal.invalid("?kinds", "the kinds are " + String.join(", ", EventView.KINDS));
+        }
+        if (kinds.contains(EventView.CONNECTIONS) && !request.may(Access.CLIENTS)) {
+            throw new Refusal(
+                    403,
+                    "foreign-origin",
+                    "without a key, pages of any origin may not see clients; name the page's origin in :allowed-origins,"
+                            + " or set an :api-key");
+        }
+        return response -> write(response, kinds);
+    }
+
+    private void write(HttpServletResponse response, Set<String> kinds) {
+        if (open.incrementAndGet() > STREAMS) {
+            open.decrementAndGet();
+            throw Refusals.unavailable("too-many-streams", "more than " + STREAMS + " readers of events; close one");
+        }
+        try (Sources sources = new Sources(kinds)) {
+            response.setContentType("text/event-stream");
+            response.setCharacterEncoding("UTF-8");
+            response.setHeader("X-Accel-Buffering", "no"); // HTTP proxies must not buffer them
+            pump(response.getOutputStream(), sources, kinds);
+        } catch (IOException gone) {
+            // The reader disconnected, or read nothing until the idle timeout.
+        } catch (InterruptedException stopped) {
+            Thread.currentThread().interrupt();
+        } finally {
+            open.decrementAndGet();
+        }
+    }
+
+    /** The events for one reader. Lookups and connections only on request, because there are many. */
+    private final class Sources implements AutoCloseable {
+
+        private final Subscription<Notice> notices = node.notices().apply(WAITING);
+        private final RouteBacklog routes;
+        private final Subscription<NameStatus> names;
+        private final Subscription<FlowEvent> flows;
+
+        /** Notices that wait for the routes before them, because weights follow from routes. */
+        private final List<Notice> held = new ArrayList<>();
+
+        Sources(Set<String> kinds) {
+            routes = new RouteBacklog(
+                    kinds.contains(EventView.ROUTES)
+                            ? node.operations().proxies().subscribeRoutes(WAITING)
+                            : new Feed<List<RouteChange>>().subscribe(1));
+            names = kinds.contains(EventView.DNS)
+                    ? node.operations().dns().subscribe(WAITING)
+                    : new Feed<NameStatus>().subscribe(1);
+            flows = kinds.contains(EventView.CONNECTIONS)
+                    ? node.stats().subscribe(WAITING)
+                    : new Feed<FlowEvent>().subscribe(1);
+            backlogs.add(routes);
+        }
+
+        /** The next batch of events. Waits a while if there are none. */
+        List<EventView> next() throws InterruptedException {
+            List<EventView> views = new ArrayList<>();
+            if (held.isEmpty() && routes.isEmpty()) {
+                notices.next(LOOK).ifPresent(held::add);
+            }
+            held.addAll(notices.take(BATCH - held.size()));
+            routes.take(BATCH).forEach(next -> views.add(EventView.of(next)));
+            if (routes.isEmpty()) {
+                held.forEach(next -> views.add(EventView.of(next, node.cluster()::nameOf)));
+                held.clear();
+            }
+            names.take(BATCH).forEach(next -> views.add(EventView.of(next)));
+            flows.take(WAITING).forEach(next -> views.add(EventView.of(next)));
+            return views;
+        }
+
+        boolean hasLost() {
+            return routes.hasLost() || notices.lost() + names.lost() + flows.lost() > 0;
+        }
+
+        @Override
+        public void close() {
+            notices.close();
+            backlogs.remove(routes);
+            routes.close();
+            names.close();
+            flows.close();
+        }
+    }
+
+    private void pump(OutputStream out, Sources sources, Set<String> kinds) throws IOException, InterruptedException {
+        int before = disconnections.get();
+        send(out, ": weir\n\n");
+        long last = System.nanoTime();
+        while (!closed && disconnections.get() == before) {
+            StringBuilder text = new StringBuilder();
+            sources.next().forEach(next -> append(text, next, kinds));
+            if (sources.hasLost()) {
+                dropped.incrementAndGet();
+                send(out, text + "event: dropped\ndata: {\"reason\":\"read too slowly: events were lost\"}\n\n");
+                return;
+            }
+            if (text.isEmpty() && System.nanoTime() - last > HEARTBEAT.toNanos()) {
+                text.append(": alive\n\n");
+            }
+            if (!text.isEmpty()) {
+                send(out, text.toString());
+                last = System.nanoTime();
+            }
+        }
+    }
+
+    private static void append(StringBuilder text, EventView view, Set<String> kinds) {
+        if (kinds.contains(view.kind())) {
+            String json = new String(Json.bytes(view), StandardCharsets.UTF_8);
+            text.append("event: ")
+                    .append(view.kind())
+                    .append("\ndata: ")
+                    .append(json)
+                    .append("\n\n");
+        }
+    }
+
+    private static void send(OutputStream out, String text) throws IOException {
+        out.write(text.getBytes(StandardCharsets.UTF_8));
+        out.flush();
+    }
+
+    /** Disconnects all readers, who can come back. For when other keys are valid: a reader shows its key only at the beginning. */
+    public void disconnectAll() {
+        disconnections.incrementAndGet();
+    }
+
+    /** Disconnects all readers for good. */
+    @Override
+    public void close() {
+        closed = true;
+    }
+}

@@ -1,0 +1,130 @@
+package io.weir.admin.routes;
+
+import io.weir.admin.ManagedNode;
+import io.weir.admin.Refusal;
+import io.weir.admin.views.Views;
+import io.weir.admin.views.Views.ProxyView;
+import io.weir.engine.Snapshot;
+import io.weir.model.Group;
+import io.weir.model.Heap;
+import io.weir.model.HeapNeed;
+import io.weir.model.Listen;
+import io.weir.model.MappedList;
+import io.weir.model.Proxy;
+import io.weir.model.Settings;
+import java.util.List;
+
+/** The proxies. */
+final class ProxyRoutes {
+
+    private final ManagedNode node;
+    private final Views views;
+
+    ProxyRoutes(ManagedNode node) {
+        this.node = node;
+        this.views = new Views(node.config());
+    }
+
+    List<Route> routes() {
+        return List.of(
+                Route.get("proxies", "All proxies, in the order of the configuration")
+                        .answers(Shape.listOf(ProxyView.class))
+                        .by(request -> Answer.ok(
+                                MappedList.of(node.operations().proxies().list(), views::of))),
+                Route.post("proxies", "Add a proxy")
+                        .takes(Shape.config("Proxy"))
+                        .creates(Shape.of(ProxyView.class))
+                        .by(this::add),
+                Route.get("proxies/{name}", "One proxy")
+                        .with("name", "of the proxy")
+                        .answers(Shape.of(ProxyView.class))
+                        .by(request -> Answer.ok(find(request.path("name")))),
+                Route.delete("proxies/{name}", "Remove a proxy; its established connections go on")
+                        .with("name", "of the proxy")
+                        .by(this::remove),
+                Route.put("proxies/{name}/targets", "Give a proxy's default target other addresses or weights")
+                        .with("name", "of the proxy")
+                        .takes(Shape.config("Targets"))
+                        .answers(Shape.of(ProxyView.class))
+                        .by(this::replaceTargets));
+    }
+
+    /** The settings, whose defaults apply to new parts of the configuration. */
+    static Settings settings(ManagedNode node) {
+        return node.operations().status().settings().orElse(Settings.DEFAULT);
+    }
+
+    private ProxyView find(String name) {
+        return views.of(node.operations().proxies().find(name).orElseThrow(() -> unknown(name)));
+    }
+
+    static Refusal unknown(String name) {
+        return new Refusal(404, "unknown-proxy", "there is no proxy '" + name + "'");
+    }
+
+    private Answer add(Request request) {
+        Proxy proxy = node.config().proxy(request.body(), settings(node));
+        requireHeap(node, HeapNeed.of(proxy, settings(node)));
+        node.operations().proxies().add(proxy);
+        return Answer.created(find(proxy.name()), Route.API + "proxies/" + proxy.name());
+    }
+
+    private Answer remove(Request request) {
+        String name = request.path("name");
+        node.operations().proxies().remove(name);
+        return Answer.done("proxy '" + name + "' is removed; its established connections go on");
+    }
+
+    private Answer replaceTargets(Request request) {
+        String name = request.path("name");
+        Listen listen = require(node, name).proxy().listen();
+        node.operations()
+                .proxies()
+                .replaceTargets(
+                        name,
+                        group(
+                                node,
+                                request,
+                                listen,
+                                require(node, name)
+                                        .proxy()
+                                        .defaultGroup()
+                                        .targets()
+                                        .size()));
+        return Answer.ok(find(name));
+    }
+
+    /**
+     * The targets in the body.
+     *
+     * @param replaced how many targets they replace
+     * @throws Refusal if they are invalid, or the heap has no room for them
+     */
+    static Group group(ManagedNode node, Request request, Listen listen, int replaced) {
+        Group group = node.config().group(request.body(), settings(node), listen);
+        if (group.targets().size() > replaced) {
+            requireHeap(node, HeapNeed.of(group, settings(node)));
+        }
+        return group;
+    }
+
+    /**
+     * The size of a file is limited, but nothing else limits what is added piece by piece.
+     *
+     * @param more bytes, by {@link HeapNeed}
+     */
+    static void requireHeap(ManagedNode node, long more) {
+        node.operations()
+                .status()
+                .desired()
+                .flatMap(desired -> HeapNeed.shortage(desired, more, Heap.LIMIT))
+                .ifPresent(why -> {
+                    throw new Refusal(409, "no-room", why);
+                });
+    }
+
+    /** Called first, so that a missing proxy is reported before errors in the body. */
+    static Snapshot.ProxyStatus require(ManagedNode node, String name) {
+        return node.operations().proxies().find(name).orElseThrow(() -> unknown(name));
+    }
+}

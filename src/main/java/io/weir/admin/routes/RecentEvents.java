@@ -1,0 +1,34 @@
+package io.weir.admin.routes;
+
+import io.weir.admin.views.EventView;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+
+/** The last events, for new readers. */
+final class RecentEvents {
+
+    private static final int KEPT = 100;
+
+    /** Routes are counted apart: one reload can change thousands, which would push out all else. */
+    private static final int KEPT_ROUTES = 20;
+
+    private final Deque<EventView> latest = new ArrayDeque<>();
+    private final Deque<EventView> routes = new ArrayDeque<>();
+    private final Deque<EventView> others = new ArrayDeque<>();
+
+    synchronized void add(EventView event) {
+        boolean isRoute = event.kind().equals(EventView.ROUTES);
+        Deque<EventView> alike = isRoute ? routes : others;
+        latest.addFirst(event);
+        alike.addFirst(event);
+        if (alike.size() > (isRoute ? KEPT_ROUTES : KEPT)) {
+            latest.removeLastOccurrence(alike.removeLast());
+        }
+    }
+
+    /** The newest first. */
+    synchronized List<EventView> latest() {
+        return List.copyOf(latest);
+    }
+}

@@ -1,0 +1,190 @@
+package io.weir.admin.routes;
+
+import io.javalin.http.Context;
+import io.javalin.http.HandlerType;
+import io.weir.admin.Refusal;
+import io.weir.admin.routes.Route.Access;
+import io.weir.admin.views.Json;
+import io.weir.model.HeapShare;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** A request, as handlers see it. Until it is closed, it holds the shares of the heap that it has taken. */
+public final class Request implements AutoCloseable {
+
+    /** Enough for ten thousand proxies with a route each. */
+    public static final int MAX_BODY = 4 << 20;
+
+    /** A smaller body never waits for the heap, so that a drain does not queue behind whole configurations. */
+    private static final int SMALL_BODY = 4 << 10;
+
+    private static final String RIGHTS = "rights";
+    private static final Duration PATIENCE = Duration.ofSeconds(10);
+
+    private final Context context;
+    private final Admission admission;
+    private final List<HeapShare.Lease> leases = new ArrayList<>();
+
+    public Request(Context context, Admission admission) {
+        this.context = context;
+        this.admission = admission;
+    }
+
+    /**
+     * Waits until no other request reloads.
+     *
+     * @throws Refusal if that takes too long
+     */
+    void admitReload() {
+        leases.add(admission.reload());
+    }
+
+    /**
+     * Waits until the heap has room for a row of each target.
+     *
+     * @throws Refusal if that takes too long
+     */
+    void admitRows() {
+        leases.add(admission.rows(context.method() != HandlerType.GET && context.method() != HandlerType.HEAD));
+    }
+
+    @Override
+    public void close() {
+        leases.forEach(HeapShare.Lease::close);
+    }
+
+    /** Records what the caller may do, for handlers. */
+    public static void tellRights(Context context, Access rights) {
+        context.attribute(RIGHTS, rights);
+    }
+
+    /** Whether the caller may do this. */
+    boolean may(Access access) {
+        Access rights = Optional.ofNullable(context.<Access>attribute(RIGHTS)).orElse(Access.ANYONE);
+        return rights.compareTo(access) >= 0;
+    }
+
+    /** The decoded path parameter of this name. */
+    String path(String name) {
+        return context.pathParam(name);
+    }
+
+    /**
+     * The decoded query: the values of each parameter. Javalin leaves out what it cannot decode.
+     *
+     * @throws Refusal if it is not percent-encoded
+     */
+    public Map<String, List<String>> query() {
+        Map<String, List<String>> query = new LinkedHashMap<>();
+        for (String field :
+                Optional.ofNullable(context.queryString()).orElse("").split("&")) {
+            if (!field.isEmpty()) {
+                int end = field.indexOf('=') < 0 ? field.length() : field.indexOf('=');
+                query.computeIfAbsent(decoded(field.substring(0, end)), _ -> new ArrayList<>())
+                        .add(decoded(field.substring(Math.min(end + 1, field.length()))));
+            }
+        }
+        return query;
+    }
+
+    private static String decoded(String text) {
+        try {
+            return URLDecoder.decode(text, StandardCharsets.UTF_8);
+        } catch (IllegalArgumentException malformed) {
+            throw new Refusal(400, "malformed-query", "the query is not percent-encoded: write a % itself as %25");
+        }
+    }
+
+    Optional<String> query(String name) {
+        return Optional.ofNullable(context.queryParam(name));
+    }
+
+    /** @throws Refusal if it is not a whole number from min to max */
+    Optional<Integer> wholeQuery(String name, int min, int max) {
+        return query(name).map(text -> {
+            int number = text.matches("0|[1-9][0-9]{0,8}") ? Integer.parseInt(text) : min - 1;
+            if (number < min || number > max) {
+                throw Refusal.invalid("?" + name, "write a whole number, " + min + " to " + max);
+            }
+            return number;
+        });
+    }
+
+    Fields fields() {
+        return new Fields(body());
+    }
+
+    /**
+     * The body as a plain tree.
+     *
+     * @throws Refusal if the body is not JSON, or too large
+     */
+    Object body() {
+        String type = Optional.ofNullable(context.contentType()).orElse("");
+        if (!type.split(";", 2)[0].strip().equalsIgnoreCase("application/json")) {
+            throw new Refusal(415, "unsupported-media-type", "send the body as Content-Type: application/json");
+        }
+        try (InputStream in = context.bodyInputStream()) {
+            return Json.plain(whole(in));
+        } catch (IOException gone) {
+            throw cutOff();
+        }
+    }
+
+    /**
+     * For routes that read no body. An empty object says nothing and is allowed, because some clients always send one.
+     *
+     * @throws Refusal if the request has a body that says something
+     */
+    public void refuseBody() {
+        if (context.contentLength() <= 0 && context.header("Transfer-Encoding") == null) {
+            return;
+        }
+        try (InputStream in = context.bodyInputStream()) {
+            String text = new String(whole(in), StandardCharsets.UTF_8).strip();
+            if (!text.isEmpty() && !text.matches("\\{\\s*}|null")) {
+                throw Refusal.invalid("", "this path takes no body: leave it out, or say it in the query");
+            }
+        } catch (IOException gone) {
+            throw cutOff();
+        }
+    }
+
+    private static Refusal cutOff() {
+        return new Refusal(400, "body-cut-off", "the body did not come whole");
+    }
+
+    /**
+     * Reads the body within a total time. The idle timeout is not enough: a caller who sends single bytes would never reach it.
+     */
+    private byte[] whole(InputStream in) throws IOException {
+        long start = System.nanoTime();
+        ByteArrayOutputStream body = new ByteArrayOutputStream();
+        byte[] part = new byte[8192];
+        for (int read = in.read(part); read >= 0; read = in.read(part)) {
+            if (body.size() <= SMALL_BODY && body.size() + read > SMALL_BODY) {
+                long waitingSince = System.nanoTime();
+                long length = context.req().getContentLengthLong();
+                leases.add(admission.body(length < 0 ? MAX_BODY : Math.min(length, MAX_BODY)));
+                start += System.nanoTime() - waitingSince;
+            }
+            body.write(part, 0, read);
+            if (body.size() > MAX_BODY) {
+                throw new Refusal(413, "body-too-large", "a body has at most " + MAX_BODY + " bytes");
+            }
+            if (System.nanoTime() - start > PATIENCE.toNanos()) {
+                throw new Refusal(408, "body-too-slow", "a body comes within " + PATIENCE.toSeconds() + " seconds");
+            }
+        }
+        return body.toByteArray();
+    }
+}

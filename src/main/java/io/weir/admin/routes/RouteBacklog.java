@@ -1,0 +1,69 @@
+package io.weir.admin.routes;
+
+import io.weir.engine.RouteChange;
+import io.weir.model.Subscription;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.List;
+
+/**
+ * The changes of routes that one reader of events has yet to get. One step, such as a reload, can have thousands. All readers share
+ * its list, and each takes a few at a time.
+ */
+final class RouteBacklog implements AutoCloseable {
+
+    /** A reader that is further behind when the next step comes loses them: they keep old configurations in the heap. */
+    static final int MAX_BEHIND = 32_768;
+
+    private final Subscription<List<RouteChange>> subscription;
+    private final Deque<Iterator<RouteChange>> steps = new ArrayDeque<>();
+    private int waiting;
+    private boolean overflowed;
+
+    /** @param subscription has no empty steps */
+    RouteBacklog(Subscription<List<RouteChange>> subscription) {
+        this.subscription = subscription;
+    }
+
+    /** Takes in new steps. Another thread must call it, too, because the reader's own can be stuck in a write. */
+    synchronized void collect() {
+        for (List<RouteChange> step : subscription.take(Integer.MAX_VALUE)) {
+            if (waiting > MAX_BEHIND) {
+                overflowed = true;
+                steps.clear();
+                waiting = 0;
+            }
+            steps.add(step.iterator());
+            waiting += step.size();
+        }
+    }
+
+    /** The oldest changes, at most {@code limit}. Does not wait. */
+    synchronized List<RouteChange> take(int limit) {
+        collect();
+        List<RouteChange> taken = new ArrayList<>();
+        while (taken.size() < limit && !steps.isEmpty()) {
+            taken.add(steps.getFirst().next());
+            if (!steps.getFirst().hasNext()) {
+                steps.removeFirst();
+            }
+        }
+        waiting -= taken.size();
+        return taken;
+    }
+
+    synchronized boolean isEmpty() {
+        return waiting == 0;
+    }
+
+    synchronized boolean hasLost() {
+        return overflowed || subscription.lost() > 0;
+    }
+
+    @Override
+    public void close() {
+        subscription.close();
+    }
+}

@@ -1,0 +1,36 @@
+package io.weir.admin.routes;
+
+import java.lang.reflect.Type;
+
+/** The type of a body or a parameter. */
+public sealed interface Shape {
+
+    /** As Jackson writes this type. */
+    record OfType(Type type) implements Shape {}
+
+    /** By its name in {@link io.weir.admin.ConfigCodec#schemas} or in {@code request-schemas.json}. */
+    record Config(String name) implements Shape {}
+
+    record ListOf(Shape item) implements Shape {}
+
+    /** An object whose keys are names. */
+    record MapOf(Shape value) implements Shape {}
+
+    /** Server-sent events, each with such a view as data. */
+    record Events(Shape data) implements Shape {}
+
+    /** Any object. */
+    record Anything() implements Shape {}
+
+    static Shape of(Type type) {
+        return new OfType(type);
+    }
+
+    static Shape listOf(Type type) {
+        return new ListOf(of(type));
+    }
+
+    static Shape config(String name) {
+        return new Config(name);
+    }
+}

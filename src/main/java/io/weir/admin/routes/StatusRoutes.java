@@ -1,0 +1,228 @@
+package io.weir.admin.routes;
+
+import io.weir.admin.ManagedNode;
+import io.weir.admin.Refusals;
+import io.weir.admin.routes.EventStreams.StreamsView;
+import io.weir.admin.routes.Route.Access;
+import io.weir.admin.views.Views;
+import io.weir.admin.views.Views.InterfaceView;
+import io.weir.api.Stats;
+import io.weir.engine.Snapshot;
+import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.model.Outage;
+import io.weir.model.Outage.Ongoing;
+import io.weir.stats.DataPathCounts.Verdict;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Liveness, readiness and status of the node. */
+final class StatusRoutes {
+
+    /** Reading all counters from the kernel is expensive. All callers share one read within this time. */
+    private static final Duration OLDEST_VERDICTS = Duration.ofMillis(100);
+
+    /** Asks the firewall for all its rules. */
+    private static final Duration OLDEST_OBSTACLES = Duration.ofSeconds(30);
+
+    private final ManagedNode node;
+    private final EventStreams events;
+    private final SharedReading<List<Verdict>> verdicts;
+    private final SharedReading<List<HelloView>> hellos;
+    private final SharedReading<List<String>> obstacles;
+    private final long started = System.nanoTime();
+
+    StatusRoutes(ManagedNode node, EventStreams events) {
+        this.node = node;
+        this.events = events;
+        this.verdicts = new SharedReading<>(node.stats()::verdicts, OLDEST_VERDICTS, System::nanoTime);
+        this.hellos = new SharedReading<>(() -> hellos(node.stats()), OLDEST_VERDICTS, System::nanoTime);
+        this.obstacles = new SharedReading<>(node.obstacles(), OLDEST_OBSTACLES, System::nanoTime);
+    }
+
+    /**
+     * The rights of the caller, who may read at least.
+     *
+     * @param change whether the caller may make changes
+     */
+    record AccessView(boolean change) {}
+
+    /** @param status {@code ok} */
+    record AliveView(String status) {}
+
+    /** @param why the reason if the node is not ready; else empty */
+    record ReadyView(boolean ready, String why) {}
+
+    /**
+     * @param running always true
+     * @param generation raised with each change
+     * @param synchronised whether the data path holds the whole configuration
+     * @param attachedInterfaces interfaces with the data path
+     * @param proxies number of proxies
+     * @param targets number of target addresses of all proxies
+     * @param lastError the last error that still holds
+     * @param errors number of errors since the start
+     * @param verdicts packets that were not plainly forwarded, by verdict and reason, without zeros; at most a tenth of a second
+     *     old
+     * @param hellos what TLS hellos led to, without zeros; as old as the verdicts
+     * @param vips VRRP roles of this node, from keepalived
+     * @param obstacles settings of the host that stop traffic, and how to correct them; at most half a minute old
+     * @param outages what is wrong at present
+     * @param events readers of {@code GET events}
+     */
+    record StatusView(
+            boolean running,
+            String version,
+            long uptimeMs,
+            long generation,
+            boolean synchronised,
+            List<String> attachedInterfaces,
+            List<InterfaceView> interfaces,
+            int proxies,
+            long targets,
+            boolean statsEnabled,
+            Optional<String> lastError,
+            long errors,
+            List<Verdict> verdicts,
+            List<HelloView> hellos,
+            List<VipView> vips,
+            List<String> obstacles,
+            List<OutageView> outages,
+            StreamsView events) {}
+
+    /**
+     * @param kind as in {@code lb_outages}
+     * @param subject tells it from others of its kind; may be empty
+     * @param message what is wrong, and what to do
+     * @param sinceMs how long it has lasted
+     */
+    record OutageView(String kind, String subject, String message, boolean stopsTraffic, long sinceMs) {
+
+        static OutageView of(Ongoing ongoing) {
+            Outage outage = ongoing.outage();
+            return new OutageView(
+                    outage.kind().word(),
+                    outage.subject(),
+                    outage.text(),
+                    outage.kind().stopsTraffic(),
+                    ongoing.since().toMillis());
+        }
+    }
+
+    /** @param outcome as in {@code lb_tls_hellos_total} */
+    record HelloView(String proxyName, String outcome, long connections) {}
+
+    /**
+     * @param instance keepalived's name for it
+     * @param role {@code master}, {@code backup}, {@code fault} or {@code stopped}
+     * @param sinceMs time in this role
+     */
+    record VipView(String instance, String role, long sinceMs) {}
+
+    List<Route> routes() {
+        return List.of(
+                Route.get("/health", "Whether the process lives")
+                        .open()
+                        .answers(Shape.of(AliveView.class))
+                        .by(request -> Answer.ok(new AliveView("ok"))),
+                Route.get(
+                                "/ready",
+                                "Whether the data path holds all that is wanted and the first health checks and peers' connections are known, and no outage stops traffic; 503 while not")
+                        .open()
+                        .answers(Shape.of(ReadyView.class))
+                        .by(request -> ready()),
+                Route.get("status", "How the node is; its verdicts are read at most ten times a second")
+                        .answers(Shape.of(StatusView.class))
+                        .by(request -> Answer.ok(status())),
+                Route.get("access", "What the caller's key allows")
+                        .answers(Shape.of(AccessView.class))
+                        .by(request -> Answer.ok(new AccessView(request.may(Access.WRITE)))));
+    }
+
+    private Answer ready() {
+        Snapshot snapshot = node.operations().status();
+        if (snapshot.settings().isEmpty()) {
+            throw Refusals.unavailable("not-ready", "no configuration is applied yet");
+        }
+        if (!snapshot.synchronised()) {
+            throw Refusals.unavailable(
+                    "not-ready",
+                    "the data path does not hold all that is wanted yet"
+                            + snapshot.lastError().map(error -> ": " + error).orElse(""));
+        }
+        snapshot.unattached().ifPresent(why -> {
+            throw Refusals.unavailable("not-ready", why);
+        });
+        node.cluster().behind().or(node.firstChecks()).ifPresent(why -> {
+            throw Refusals.unavailable("not-ready", why);
+        });
+        for (Ongoing ongoing : node.outages().get()) {
+            if (ongoing.outage().unready()) {
+                throw Refusals.unavailable("not-ready", ongoing.outage().text());
+            }
+        }
+        return Answer.ok(new ReadyView(true, ""));
+    }
+
+    private StatusView status() {
+        Snapshot snapshot = node.operations().status();
+        List<InterfaceView> interfaces =
+                snapshot.hooks().stream().map(Views::of).toList();
+        List<Ongoing> outages = node.outages().get();
+        return new StatusView(
+                true,
+                node.version(),
+                (System.nanoTime() - started) / 1_000_000,
+                snapshot.generation(),
+                snapshot.synchronised() && snapshot.unattached().isEmpty(),
+                interfaces.stream()
+                        .filter(hook -> hook.mode().isPresent())
+                        .map(InterfaceView::name)
+                        .toList(),
+                interfaces,
+                snapshot.proxies().size(),
+                snapshot.proxies().stream().mapToLong(StatusRoutes::targets).sum(),
+                snapshot.settings().map(settings -> settings.statsEnabled()).orElse(false),
+                snapshot.lastError(),
+                snapshot.errors(),
+                verdicts.get().stream().filter(verdict -> verdict.packets() > 0).toList(),
+                hellos.get(),
+                vips(),
+                obstacles(outages),
+                outages.stream().map(OutageView::of).toList(),
+                events.view());
+    }
+
+    /** Forwarding that is switched off is an obstacle too, and its outage is more recent than the others. */
+    private List<String> obstacles(List<Ongoing> outages) {
+        Stream<String> forwarding = outages.stream()
+                .map(Ongoing::outage)
+                .filter(outage -> outage.kind() == Outage.Kind.FORWARDING_OFF)
+                .map(Outage::text);
+        return Stream.concat(forwarding, obstacles.get().stream()).toList();
+    }
+
+    private static List<HelloView> hellos(Stats stats) {
+        List<HelloView> views = new ArrayList<>();
+        stats.hellos()
+                .forEach((proxy, outcomes) ->
+                        outcomes.forEach((outcome, count) -> views.add(new HelloView(proxy, outcome.text(), count))));
+        return views.stream().filter(view -> view.connections() > 0).toList();
+    }
+
+    private List<VipView> vips() {
+        long now = System.currentTimeMillis();
+        return node.vips().get().entrySet().stream()
+                .map(entry -> new VipView(
+                        entry.getKey(),
+                        entry.getValue().word(),
+                        Math.max(0, now - entry.getValue().since())))
+                .toList();
+    }
+
+    private static long targets(ProxyStatus proxy) {
+        return proxy.groups().mapToLong(List::size).sum();
+    }
+}

@@ -1,0 +1,94 @@
+package io.weir.admin.routes;
+
+import io.weir.admin.ManagedNode;
+import io.weir.api.Operations;
+import io.weir.api.Stats;
+import io.weir.api.Stats.TargetTraffic;
+import io.weir.model.ProxyTarget;
+import io.weir.stats.DataPathCounts.Table;
+import io.weir.stats.DataPathCounts.Traffic;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.locks.ReentrantLock;
+
+/** Traffic of targets. Each answer reads all counters, so only one request is handled at a time. */
+final class TrafficRoutes {
+
+    private final ManagedNode node;
+    private final ReentrantLock reading = new ReentrantLock();
+
+    TrafficRoutes(ManagedNode node) {
+        this.node = node;
+    }
+
+    /**
+     * Counters of a target. A counter that falls has restarted.
+     *
+     * @param active connections now
+     */
+    record VolumeView(
+            long active, long packetsToTarget, long bytesToTarget, long packetsToClient, long bytesToClient) {}
+
+    /**
+     * @param targetId address and port
+     * @param opened new connections by this proxy
+     * @param volume traffic of the target over all proxies
+     */
+    record TargetTrafficView(String proxyName, String targetId, long opened, VolumeView volume) {}
+
+    /**
+     * @param opened new connections over all proxies
+     * @param volume traffic of all targets, also removed ones
+     * @param tables by name
+     * @param eventsLost connection events that were lost because the buffer was full
+     */
+    record TrafficView(
+            long opened,
+            VolumeView volume,
+            List<TargetTrafficView> targets,
+            Map<String, Table> tables,
+            long eventsLost) {}
+
+    List<Route> routes() {
+        return List.of(Route.get("traffic", "Connections, packets and bytes of targets, as the data path counts them")
+                .answers(Shape.of(TrafficView.class))
+                .byListing(request -> Answer.ok(traffic())));
+    }
+
+    private TrafficView traffic() {
+        reading.lock();
+        try {
+            return view(node.operations(), node.stats());
+        } finally {
+            reading.unlock();
+        }
+    }
+
+    private static TrafficView view(Operations operations, Stats stats) {
+        TargetTraffic traffic = stats.traffic();
+        return new TrafficView(
+                traffic.opened().values().stream().mapToLong(Long::longValue).sum(),
+                view(traffic.sum()),
+                operations.status().proxies().stream()
+                        .flatMap(proxy -> proxy.endpoints()
+                                .map(endpoint -> new ProxyTarget(proxy.proxy().name(), endpoint)))
+                        .map(target -> new TargetTrafficView(
+                                target.proxy(),
+                                target.endpoint().toString(),
+                                traffic.opened().getOrDefault(target, 0L),
+                                view(traffic.targets().getOrDefault(target.endpoint(), Traffic.NONE))))
+                        .toList(),
+                new TreeMap<>(stats.tables()),
+                stats.lostEvents());
+    }
+
+    private static VolumeView view(Traffic traffic) {
+        return new VolumeView(
+                traffic.active(),
+                traffic.forward().packets(),
+                traffic.forward().bytes(),
+                traffic.reverse().packets(),
+                traffic.reverse().bytes());
+    }
+}

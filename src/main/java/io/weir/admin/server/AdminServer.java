@@ -1,0 +1,206 @@
+package io.weir.admin.server;
+
+import io.javalin.Javalin;
+import io.javalin.config.JavalinConfig;
+import io.javalin.http.Context;
+import io.javalin.http.HandlerType;
+import io.javalin.http.HttpResponseException;
+import io.javalin.util.JavalinException;
+import io.weir.admin.ManagedNode;
+import io.weir.admin.Refusal;
+import io.weir.admin.Refusals;
+import io.weir.admin.openapi.OpenApi;
+import io.weir.admin.routes.Admission;
+import io.weir.admin.routes.Answer;
+import io.weir.admin.routes.EventStreams;
+import io.weir.admin.routes.Request;
+import io.weir.admin.routes.Route;
+import io.weir.admin.routes.Route.Access;
+import io.weir.admin.routes.Route.Method;
+import io.weir.admin.routes.RouteTable;
+import io.weir.admin.routes.Shape;
+import io.weir.model.AdminApi;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The running admin API. */
+public final class AdminServer implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(AdminServer.class);
+
+    private final EventStreams events;
+    private final Callers callers;
+    private final Listener listener;
+    private final Javalin server;
+
+    private AdminServer(AdminApi settings, ManagedNode node) {
+        this.events = new EventStreams(node);
+        RouteTable table = tableOf(node, events);
+        this.callers = new Callers(Callers.Terms.of(settings), node.isOwn(), node.refused());
+        this.listener = new Listener(settings);
+        Dashboard dashboard = new Dashboard();
+        Gate gate = new Gate(table, dashboard, callers, node.refused());
+        this.server = Javalin.create(config -> {
+            listener.configure(config);
+            addRoutes(
+                    config,
+                    table,
+                    gate,
+                    new KnownNames(node.operations()::status),
+                    new Admission(node.operations()::status));
+            dashboard.addRoutes(config);
+        });
+    }
+
+    /**
+     * Starts to listen.
+     *
+     * @throws IllegalStateException if a key or TLS file is invalid, or the address cannot be bound
+     */
+    public static AdminServer start(AdminApi settings, ManagedNode node) {
+        AdminServer admin = new AdminServer(settings, node);
+        admin.listener.start(admin.server);
+        admin.events.remember();
+        LOG.info("admin API: {}", admin.url());
+        return admin;
+    }
+
+    /**
+     * Checks the key and TLS files without starting to listen.
+     *
+     * @throws IllegalStateException if a file is invalid, with its path and the reason
+     */
+    public static void requireFiles(AdminApi settings) {
+        requireKeys(settings);
+        requireCertificate(settings);
+    }
+
+    /** What {@link #requireFiles} refuses, of every file and not only of the first. */
+    public static List<String> refusedFiles(AdminApi settings) {
+        List<String> found = new ArrayList<>();
+        for (Runnable requirement : List.<Runnable>of(
+                () -> settings.apiKeyFile().ifPresent(Keys::read),
+                () -> settings.readOnlyKeyFile().ifPresent(Keys::read),
+                () -> requireKeys(settings),
+                () -> requireCertificate(settings))) {
+            try {
+                requirement.run();
+            } catch (IllegalStateException refused) {
+                found.add(String.valueOf(refused.getMessage()));
+            }
+        }
+        return found.stream().distinct().toList();
+    }
+
+    /** The same for the key files only. */
+    public static void requireKeys(AdminApi settings) {
+        Keys.of(settings);
+    }
+
+    /** The same for the TLS files only. */
+    public static void requireCertificate(AdminApi settings) {
+        settings.tls().ifPresent(TlsFiles::context);
+    }
+
+    /** All routes, including that of the OpenAPI document. */
+    public static RouteTable tableOf(ManagedNode node, EventStreams events) {
+        RouteTable table = RouteTable.of(node, events);
+        Route self = Route.get("openapi.json", "This document").answers(new Shape.Anything());
+        List<Route> all =
+                Stream.concat(table.routes().stream(), Stream.of(self)).toList();
+        Route document = self.by(_ -> Answer.ok(OpenApi.of(all, node.config().schemas(), node.version())));
+        return new RouteTable(
+                Stream.concat(table.routes().stream(), Stream.of(document)).toList());
+    }
+
+    private static void addRoutes(
+            JavalinConfig config, RouteTable table, Gate gate, KnownNames names, Admission admission) {
+        config.routes.before(gate::pass);
+        config.routes.exception(Exception.class, (failed, context) -> refuse(context, names.hint(Refusals.of(failed))));
+        config.routes.exception(HttpResponseException.class, (failed, context) -> refuse(context, Refusals.of(failed)));
+        for (Route route : table.routes()) {
+            config.routes.addHttpHandler(
+                    HandlerType.findOrCreate(route.method().name()),
+                    route.pattern(),
+                    context -> answer(context, route, admission));
+            if (route.method() == Method.GET) {
+                config.routes.addHttpHandler(
+                        HandlerType.HEAD, route.pattern(), context -> answer(context, route, admission));
+            }
+        }
+    }
+
+    private static void answer(Context context, Route route, Admission admission) {
+        if (!Gate.hasAdmitted(context, route)) {
+            throw new IllegalStateException(route.method() + " " + route.pattern() + " was reached past the gate");
+        }
+        try (Request request = new Request(context, admission)) {
+            answer(context, route, request);
+        }
+    }
+
+    private static void answer(Context context, Route route, Request request) {
+        KnownParameters.require(route, request.query());
+        if (route.request().isEmpty()) {
+            request.refuseBody();
+        }
+        Answer answer = route.handler().answer(request);
+        if (route.access() == Access.WRITE) {
+            LOG.info(
+                    "admin API: {} {} by {}{}",
+                    route.method(),
+                    context.path(),
+                    context.ip(),
+                    answer.subject().map(what -> ": " + what).orElse(""));
+        }
+        answer.headers().forEach(context::header);
+        if (!(answer.body() instanceof Answer.Stream stream)) {
+            AnswerBody.send(context.status(answer.status()), answer.body());
+        } else if (context.method() != HandlerType.HEAD) {
+            stream.write(context.res());
+        }
+    }
+
+    private static void refuse(Context context, Refusal refusal) {
+        refusal.headers().forEach(context::header);
+        AnswerBody.send(context.status(refusal.status()), refusal.view());
+    }
+
+    /** The URL it listens on. */
+    public String url() {
+        return listener.url();
+    }
+
+    /**
+     * Reads the key and TLS files of new settings, or the present ones again. The address, and whether TLS is used, cannot
+     * change.
+     *
+     * @return applies them
+     * @throws IllegalStateException if a file is invalid
+     */
+    public Runnable prepare(AdminApi other) {
+        Callers.Terms terms = Callers.Terms.of(other);
+        Optional<SSLContext> certificate = other.tls().map(TlsFiles::context);
+        return () -> {
+            if (callers.use(terms)) {
+                events.disconnectAll();
+            }
+            certificate.ifPresent(listener::use);
+        };
+    }
+
+    @Override
+    public void close() {
+        events.close();
+        try {
+            server.stop();
+        } catch (JavalinException late) { // the server has stopped anyway
+            LOG.debug("requests were cut off by the end of the admin API", late);
+        }
+    }
+}

@@ -1,0 +1,43 @@
+package io.weir.admin.server;
+
+import io.javalin.http.Context;
+import io.weir.model.IpAddress;
+import java.net.InetSocketAddress;
+import java.util.Optional;
+import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
+
+/**
+ * Who sends a request.
+ *
+ * @param address of the other end of the socket. Headers such as X-Forwarded-For do not count, because anyone can write them.
+ * @param headers of the request
+ */
+record Caller(IpAddress address, HeaderOf headers) {
+
+    /** Returns a header of the request. */
+    @FunctionalInterface
+    interface HeaderOf {
+        Optional<String> named(String name);
+    }
+
+    static Caller of(Context context) {
+        InetSocketAddress peer = (InetSocketAddress) ServletContextRequest.getServletContextRequest(context.req())
+                .getConnectionMetaData()
+                .getConnection()
+                .getEndPoint()
+                .getRemoteSocketAddress();
+        return new Caller(IpAddress.of(peer.getAddress()), name -> Optional.ofNullable(context.header(name)));
+    }
+
+    Optional<String> header(String name) {
+        return headers.named(name);
+    }
+
+    /** The key that the caller shows. */
+    Optional<String> key() {
+        return header("X-API-Key")
+                .or(() -> header("Authorization")
+                        .filter(value -> value.regionMatches(true, 0, "Bearer ", 0, 7))
+                        .map(value -> value.substring(7).strip()));
+    }
+}

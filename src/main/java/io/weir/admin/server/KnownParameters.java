@@ -1,0 +1,51 @@
+package io.weir.admin.server;
+
+import io.weir.admin.Refusal;
+import io.weir.admin.Refusal.Detail;
+import io.weir.admin.routes.Route;
+import io.weir.admin.routes.Route.Parameter;
+import io.weir.model.Spelling;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Refuses what a request says and its route does not read. A misspelt filter that was ignored would end all connections instead
+ * of some.
+ */
+final class KnownParameters {
+
+    private KnownParameters() {}
+
+    /**
+     * Checks the query of a request.
+     *
+     * @param query the values of each parameter
+     * @throws Refusal for parameters that the route does not take, and for those that are empty or repeated
+     */
+    static void require(Route route, Map<String, List<String>> query) {
+        List<String> known = route.parameters().stream()
+                .filter(parameter -> parameter.in().equals("query"))
+                .map(Parameter::name)
+                .toList();
+        List<Detail> wrong = new ArrayList<>();
+        query.forEach((name, values) -> {
+            if (!known.contains(name)) {
+                wrong.add(new Detail("?" + name, "unknown parameter \"" + name + "\"; " + instead(name, known)));
+            } else if (values.size() > 1) {
+                wrong.add(new Detail("?" + name, "is there " + values.size() + " times; once is enough"));
+            } else if (values.getFirst().isBlank()) {
+                wrong.add(new Detail("?" + name, "is empty; give it a value, or leave it out"));
+            }
+        });
+        if (!wrong.isEmpty()) {
+            throw Refusal.invalid(wrong);
+        }
+    }
+
+    private static String instead(String name, List<String> known) {
+        return known.isEmpty()
+                ? "this path takes none"
+                : "the nearest known one is \"" + Spelling.nearest(name, known) + "\"";
+    }
+}

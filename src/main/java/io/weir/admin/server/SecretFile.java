@@ -1,0 +1,30 @@
+package io.weir.admin.server;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** Reads a file with a key or a certificate. */
+final class SecretFile {
+
+    /** Far larger than any certificate chain. */
+    private static final int MAX_BYTES = 1 << 20;
+
+    private SecretFile() {}
+
+    /** Refuses pipes, which may block, and files that are too large for the memory. */
+    static byte[] read(Path file) throws IOException {
+        if (Files.exists(file) && !Files.isRegularFile(file)) {
+            throw new FileSystemException(file.toString(), null, "it is no regular file");
+        }
+        try (InputStream stream = Files.newInputStream(file)) {
+            byte[] bytes = stream.readNBytes(MAX_BYTES + 1);
+            if (bytes.length > MAX_BYTES) {
+                throw new FileSystemException(file.toString(), null, "it is larger than " + (MAX_BYTES >> 20) + " MiB");
+            }
+            return bytes;
+        }
+    }
+}

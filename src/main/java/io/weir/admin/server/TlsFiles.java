@@ -1,0 +1,143 @@
+package io.weir.admin.server;
+
+import io.weir.model.AdminApi;
+import io.weir.model.KeyFile;
+import io.weir.model.PemFile;
+import io.weir.model.UnusableFileException;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
+import java.security.KeyStore;
+import java.security.PrivateKey;
+import java.security.PublicKey;
+import java.security.Signature;
+import java.security.cert.CertificateExpiredException;
+import java.security.cert.CertificateNotYetValidException;
+import java.security.cert.X509Certificate;
+import java.security.interfaces.RSAKey;
+import java.security.spec.PKCS8EncodedKeySpec;
+import java.util.List;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+
+/** A certificate with its chain and its key, from PEM files. One file can hold both. */
+final class TlsFiles {
+
+    private TlsFiles() {}
+
+    /**
+     * @throws UnusableFileException if what a file holds cannot work, with its path and the reason
+     * @throws IllegalStateException if a file cannot be read
+     */
+    static SSLContext context(AdminApi.Tls files) {
+        List<X509Certificate> chain = chain(files.certificate());
+        PrivateKey key = key(files.key(), chain.getFirst().getPublicKey().getAlgorithm());
+        requirePair(files, chain, key);
+        try {
+            char[] password = new char[0]; // password of a key store that exists only in memory
+            KeyStore store = KeyStore.getInstance("PKCS12");
+            store.load(null, password);
+            store.setKeyEntry("admin", key, password, chain.toArray(X509Certificate[]::new));
+            KeyManagerFactory managers = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+            managers.init(store, password);
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(managers.getKeyManagers(), null, null);
+            return context;
+        } catch (GeneralSecurityException | IOException e) {
+            throw new UnusableFileException(
+                    "the TLS key " + files.key() + " does not go with " + files.certificate() + ": " + e.getMessage(),
+                    e);
+        }
+    }
+
+    private static List<X509Certificate> chain(Path file) {
+        String what = "the TLS certificate " + file;
+        PemFile pem = read(file);
+        try {
+            List<X509Certificate> chain = pem.certificates();
+            if (chain.isEmpty()) {
+                throw new UnusableFileException(what + " holds none"
+                        + (pem.hasAnyKey()
+                                ? ", but a key: are :cert and :key swapped?"
+                                : ": write PEM, its chain after it"));
+            }
+            chain.getFirst().checkValidity();
+            return chain;
+        } catch (CertificateExpiredException e) {
+            throw new UnusableFileException(what + " has expired: get another one (" + e.getMessage() + ")", e);
+        } catch (CertificateNotYetValidException e) {
+            throw new UnusableFileException(
+                    what + " is not valid yet: is the clock right? (" + e.getMessage() + ")", e);
+        } catch (GeneralSecurityException e) {
+            throw new UnusableFileException(what + " is no good: " + e.getMessage(), e);
+        }
+    }
+
+    private static PrivateKey key(Path file, String algorithm) {
+        PemFile pem = read(file);
+        try {
+            byte[] encoded = pem.key()
+                    .orElseThrow(() -> new UnusableFileException("the TLS key " + file
+                            + " has no 'BEGIN PRIVATE KEY': "
+                            + (pem.hasAnyKey()
+                                    ? "convert it with openssl pkcs8 -topk8 -nocrypt -in " + file
+                                    : "name the PEM file that has the key")));
+            return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(encoded));
+        } catch (GeneralSecurityException | IllegalArgumentException e) {
+            throw new UnusableFileException(
+                    "the TLS key " + file + " is no " + algorithm + " key, which its certificate has", e);
+        }
+    }
+
+    /** Java takes any pair, and then no handshake succeeds. */
+    private static void requirePair(AdminApi.Tls files, List<X509Certificate> chain, PrivateKey key) {
+        if (isPair(chain.getFirst().getPublicKey(), key)) {
+            return;
+        }
+        boolean isBehind = chain.stream().anyMatch(certificate -> isPair(certificate.getPublicKey(), key));
+        throw new UnusableFileException("the TLS key " + files.key()
+                + (isBehind
+                        ? " belongs to a later certificate in " + files.certificate() + ": put that one first"
+                        : " does not belong to the certificate " + files.certificate()
+                                + ": it is the key of another one"));
+    }
+
+    /** Whether a signature by the private key is one by the public key. RSA keys have their modulus in common. */
+    private static boolean isPair(PublicKey open, PrivateKey secret) {
+        if (open instanceof RSAKey one && secret instanceof RSAKey other) {
+            return one.getModulus().equals(other.getModulus());
+        }
+        try {
+            Signature signature = Signature.getInstance(
+                    switch (secret.getAlgorithm()) {
+                        case "EC" -> "SHA256withECDSA";
+                        case "DSA" -> "SHA256withDSA";
+                        default -> secret.getAlgorithm();
+                    });
+            byte[] text = {1, 2, 3};
+            signature.initSign(secret);
+            signature.update(text);
+            byte[] signed = signature.sign();
+            signature.initVerify(open);
+            signature.update(text);
+            return signature.verify(signed);
+        } catch (GeneralSecurityException notOfOneKind) {
+            return false;
+        }
+    }
+
+    private static PemFile read(Path file) {
+        try {
+            return PemFile.of(SecretFile.read(file));
+        } catch (NoSuchFileException e) {
+            throw new IllegalStateException("the TLS file " + file + " cannot be read: it does not exist", e);
+        } catch (AccessDeniedException e) {
+            throw new IllegalStateException("the TLS file " + file + " " + KeyFile.NOT_READABLE, e);
+        } catch (IOException e) {
+            throw new IllegalStateException("the TLS file " + file + " cannot be read: " + e.getMessage(), e);
+        }
+    }
+}

@@ -1,0 +1,200 @@
+package io.weir.admin.views;
+
+import io.weir.admin.Refusals;
+import io.weir.engine.Notice;
+import io.weir.engine.RouteChange;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import io.weir.model.NodeId;
+import io.weir.model.Plural;
+import io.weir.model.ProxyTarget;
+import io.weir.model.Target;
+import io.weir.probe.NameStatus;
+import io.weir.stats.FlowEvent;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/**
+ * One event.
+ *
+ * @param kind kind for {@code ?kinds}, and the name of the server-sent event
+ * @param time time of the event (RFC 3339)
+ * @param proxy null when it was removed
+ * @param state the new state
+ * @param detail for people; may be empty
+ * @param route the server name or the source of the route that has changed; null for other kinds
+ * @param nodeName what people call the node whose id begins the detail; null for other kinds than {@code cluster}
+ */
+public record EventView(
+        String kind,
+        String type,
+        String time,
+        Optional<String> proxy,
+        Optional<String> targetId,
+        String state,
+        String detail,
+        Optional<String> route,
+        Optional<String> nodeName) {
+
+    public static final String CONNECTIONS = "connections";
+
+    public static final String DNS = "dns";
+    public static final String ROUTES = "routes";
+
+    /** The detail of a route names this many targets. */
+    private static final int MAX_NAMED = 8;
+
+    /** Kinds that are sent by default. */
+    public static final List<String> COMMON =
+            List.of("health", "circuit", "drain", "vip", "cluster", ROUTES, "weights");
+
+    /** Kinds that are remembered. Not weights: they follow from these, and change every second with least connections. */
+    public static final List<String> REMEMBERED = List.of("health", "circuit", "drain", "vip", "cluster", ROUTES);
+
+    public static final List<String> KINDS =
+            List.of("health", "circuit", "drain", "vip", "cluster", ROUTES, "weights", DNS, CONNECTIONS);
+
+    private EventView(
+            String kind,
+            String type,
+            String time,
+            Optional<String> proxy,
+            Optional<String> targetId,
+            String state,
+            String detail) {
+        this(kind, type, time, proxy, targetId, state, detail, Optional.empty(), Optional.empty());
+    }
+
+    public static EventView of(Notice notice, Function<NodeId, String> names) {
+        return switch (notice) {
+            case Notice.HealthNotice(var target, var status, var error) ->
+                of("health", "target-" + Refusals.kebab(status), target, Refusals.kebab(status), error);
+            case Notice.ForcedNotice(var target, var healthy) -> {
+                String state = healthy.map(is -> is ? "healthy" : "unhealthy").orElse("auto");
+                yield of("health", "target-forced", target, state, "by the operator");
+            }
+            case Notice.CircuitNotice(var target, var from, var to) ->
+                of("circuit", "circuit-" + Refusals.kebab(to.state()), target, Refusals.kebab(to.state()), to.why());
+            case Notice.DrainNotice(var target, var status) ->
+                of(
+                        "drain",
+                        "drain-" + Refusals.kebab(status.state()),
+                        target,
+                        Refusals.kebab(status.state()),
+                        status.current() + " of " + Plural.of(status.initial(), "connection") + " left");
+            case Notice.WeightsNotice(String proxy) ->
+                new EventView("weights", "weights-updated", now(), Optional.of(proxy), Optional.empty(), "updated", "");
+            case Notice.VipNotice(String instance, var role, String why) ->
+                new EventView(
+                        "vip",
+                        "vip-" + role.word(),
+                        now(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        role.word(),
+                        "VRRP instance " + instance + (why.isEmpty() ? "" : ", " + why));
+            case Notice.MemberNotice(var node, var change, var detail) ->
+                new EventView(
+                        "cluster",
+                        "node-" + Refusals.kebab(change),
+                        now(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        state(change),
+                        detail.isEmpty() ? node.name() : node + ", " + detail,
+                        Optional.empty(),
+                        Optional.of(names.apply(node)));
+        };
+    }
+
+    public static EventView of(FlowEvent event) {
+        FlowEvent.Connection connection = event.connection();
+        String peers = Refusals.kebab(connection.protocol()) + " " + connection.client() + " to " + connection.vip();
+        String state = event instanceof FlowEvent.Opened ? "opened" : "closed";
+        String detail = event instanceof FlowEvent.Closed closed
+                ? peers + ", " + Refusals.kebab(closed.ending()) + " after "
+                        + closed.duration().toMillis() + " ms, "
+                        + Plural.of(closed.totals().bytesToTarget(), "byte") + " to target, "
+                        + closed.totals().bytesToClient() + " to client"
+                : peers;
+        return new EventView(
+                CONNECTIONS,
+                "connection-" + state,
+                event.time().toString(),
+                connection.proxy(),
+                connection.place().map(Endpoint::toString),
+                state,
+                detail);
+    }
+
+    public static EventView of(RouteChange change) {
+        String state = Refusals.kebab(change.action());
+        return new EventView(
+                ROUTES,
+                Refusals.kebab(change.kind()) + "-route-" + state,
+                now(),
+                Optional.of(change.proxy()),
+                Optional.empty(),
+                state,
+                change.route() + " to " + named(change.group().targets())
+                        + (change.sessionPersistence() ? ", with session persistence" : ""),
+                Optional.of(change.route()),
+                Optional.empty());
+    }
+
+    private static String named(List<Target> targets) {
+        String more = targets.size() > MAX_NAMED ? " and " + (targets.size() - MAX_NAMED) + " more" : "";
+        return targets.stream()
+                .limit(MAX_NAMED)
+                .map(target ->
+                        target.destination().text() + (targets.size() == 1 ? "" : " (weight " + target.weight() + ")"))
+                .collect(Collectors.joining(", ", "", more));
+    }
+
+    /** The event of a finished lookup. */
+    public static EventView of(NameStatus name) {
+        String state = name.lastError().isPresent() ? "failed" : "resolved";
+        String addresses = name.isUnresolved()
+                ? "no address"
+                : name.addresses().stream().map(IpAddress::toString).collect(Collectors.joining(", "));
+        return new EventView(
+                DNS,
+                "dns-" + state,
+                now(),
+                Optional.empty(),
+                Optional.empty(),
+                state,
+                name.host() + ": "
+                        + name.lastError()
+                                .map(error -> error + "; still " + addresses)
+                                .orElse(addresses));
+    }
+
+    private static String state(Notice.MemberChange change) {
+        return switch (change) {
+            case JOIN, RESTART, RECOVER -> "alive";
+            case SUSPECT -> "suspected";
+            case LEAVE -> "left";
+            case DEAD -> "dead";
+            case NAME_TAKEN -> "left-out";
+        };
+    }
+
+    private static EventView of(String kind, String type, ProxyTarget target, String state, String detail) {
+        return new EventView(
+                kind,
+                type,
+                now(),
+                Optional.of(target.proxy()),
+                Optional.of(target.endpoint().toString()),
+                state,
+                detail);
+    }
+
+    private static String now() {
+        return Instant.now().toString();
+    }
+}

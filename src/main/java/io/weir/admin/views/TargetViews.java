@@ -1,0 +1,189 @@
+package io.weir.admin.views;
+
+import io.weir.api.CircuitReport;
+import io.weir.api.DrainReport;
+import io.weir.api.TargetHealth;
+import io.weir.engine.CircuitStatus;
+import io.weir.engine.DrainStatus;
+import io.weir.engine.GroupName;
+import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.engine.Snapshot.RouteStatus;
+import io.weir.engine.Snapshot.SniRouteStatus;
+import io.weir.engine.Snapshot.TargetStatus;
+import io.weir.model.Endpoint;
+import io.weir.model.NodeId;
+import io.weir.model.ProxyTarget;
+import io.weir.model.SourceRoute.Source;
+import io.weir.policy.HealthTrack;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+
+/** Health, drains and circuits of targets as JSON. */
+public final class TargetViews {
+
+    private TargetViews() {}
+
+    /**
+     * @param targetId its address and port; its name and port while the name has no address
+     * @param destination as configured
+     * @param source of its source route, else null
+     * @param sniHostname of its SNI route, else null
+     * @param status result of the checks; unknown without checks, and before the first result
+     * @param forced the operator's override; null: none
+     * @param lastError of the last failed check
+     * @param sinceMs time since the last change; null before the first result
+     * @param checkedHere whether this node checks it
+     * @param checkedBy nodes that check it instead of this one
+     * @param checkedByNames what people call them
+     */
+    record TargetHealthView(
+            String targetId,
+            String destination,
+            Optional<String> source,
+            Optional<String> sniHostname,
+            HealthTrack.Status status,
+            Optional<Boolean> forced,
+            String lastError,
+            Optional<Long> sinceMs,
+            boolean checkedHere,
+            List<String> checkedBy,
+            List<String> checkedByNames,
+            int originalWeight,
+            int effectiveWeight,
+            String reason) {}
+
+    /**
+     * @param targets the default targets, then those of the routes
+     * @param originalWeights as configured, in their order
+     * @param effectiveWeights as they are now
+     */
+    public record HealthView(
+            String proxyName,
+            List<TargetHealthView> targets,
+            List<Integer> originalWeights,
+            List<Integer> effectiveWeights) {}
+
+    /**
+     * @param elapsedMs time from its start to its end, or to now
+     * @param uncountedPeers nodes that have not reported their connections yet
+     * @param uncountedPeerNames what people call them
+     */
+    public record DrainView(
+            String targetId,
+            String proxyName,
+            DrainStatus.State status,
+            long elapsedMs,
+            long timeoutMs,
+            long currentConnections,
+            long initialConnections,
+            List<String> uncountedPeers,
+            List<String> uncountedPeerNames) {}
+
+    /**
+     * @param errorRate 0 to 1, in the window while closed, in the trial while half-open
+     * @param why it opened; empty while closed
+     * @param sinceMs time since it opened; null while closed
+     * @param held whether the operator opened it; it stays open until the operator closes it
+     */
+    public record CircuitView(
+            String targetId,
+            String proxyName,
+            CircuitStatus.State state,
+            double errorRate,
+            String why,
+            Optional<Long> sinceMs,
+            boolean held) {}
+
+    /** @param health of all targets */
+    public static HealthView health(
+            ProxyStatus proxy, Map<ProxyTarget, TargetHealth> health, Function<NodeId, String> nameOf) {
+        List<TargetStatus> targets = proxy.allTargets().toList();
+        return new HealthView(
+                proxy.proxy().name(),
+                views(proxy, health, nameOf),
+                targets.stream().map(target -> target.target().weight()).toList(),
+                targets.stream().map(TargetStatus::weight).toList());
+    }
+
+    private static List<TargetHealthView> views(
+            ProxyStatus proxy, Map<ProxyTarget, TargetHealth> health, Function<NodeId, String> nameOf) {
+        String name = proxy.proxy().name();
+        List<TargetHealthView> views = new ArrayList<>();
+        proxy.targets()
+                .forEach(target -> views.add(view(new GroupName(name, Optional.empty()), target, health, nameOf)));
+        for (RouteStatus route : proxy.routes()) {
+            GroupName group = new GroupName(name, Optional.of(route.route().source()));
+            route.targets().forEach(target -> views.add(view(group, target, health, nameOf)));
+        }
+        for (SniRouteStatus route : proxy.sniRoutes()) {
+            GroupName group = GroupName.of(name, route.route());
+            route.targets().forEach(target -> views.add(view(group, target, health, nameOf)));
+        }
+        return views;
+    }
+
+    private static TargetHealthView view(
+            GroupName group,
+            TargetStatus status,
+            Map<ProxyTarget, TargetHealth> health,
+            Function<NodeId, String> nameOf) {
+        Optional<TargetHealth> known =
+                status.endpoint().map(endpoint -> health.get(new ProxyTarget(group.proxy(), endpoint)));
+        Set<NodeId> checkers = known.map(TargetHealth::checkedBy).orElse(Set.of());
+        return new TargetHealthView(
+                status.endpoint()
+                        .map(Endpoint::toString)
+                        .orElse(status.target().destination().text()),
+                status.target().destination().text(),
+                group.route().map(Source::text),
+                group.serverName(),
+                known.map(TargetHealth::status).orElse(HealthTrack.Status.UNKNOWN),
+                known.flatMap(TargetHealth::forced),
+                known.map(TargetHealth::error).orElse(""),
+                known.flatMap(TargetHealth::since).map(TargetViews::millisSince),
+                known.flatMap(TargetHealth::checks).isPresent(),
+                names(checkers, NodeId::name),
+                names(checkers, nameOf),
+                status.target().weight(),
+                status.weight(),
+                status.reason().text());
+    }
+
+    private static long millisSince(Instant moment) {
+        return Math.max(0, Duration.between(moment, Instant.now()).toMillis());
+    }
+
+    private static List<String> names(Set<NodeId> nodes, Function<NodeId, String> nameOf) {
+        return nodes.stream().sorted().map(nameOf).toList();
+    }
+
+    public static DrainView of(DrainReport drain, Function<NodeId, String> nameOf) {
+        return new DrainView(
+                drain.target().endpoint().toString(),
+                drain.target().proxy(),
+                drain.state(),
+                drain.elapsed().toMillis(),
+                drain.timeout().toMillis(),
+                drain.current(),
+                drain.initial(),
+                names(drain.uncounted(), NodeId::name),
+                names(drain.uncounted(), nameOf));
+    }
+
+    public static CircuitView of(CircuitReport circuit) {
+        return new CircuitView(
+                circuit.target().endpoint().toString(),
+                circuit.target().proxy(),
+                circuit.state(),
+                circuit.errorRate(),
+                circuit.why(),
+                circuit.since().map(TargetViews::millisSince),
+                circuit.isHeld());
+    }
+}

@@ -1,0 +1,108 @@
+package io.weir.admin.views;
+
+import io.weir.admin.ConfigCodec;
+import io.weir.engine.Snapshot.HookStatus;
+import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.engine.Snapshot.Purpose;
+import io.weir.engine.Snapshot.RouteStatus;
+import io.weir.engine.Snapshot.SniRouteStatus;
+import io.weir.engine.Snapshot.TargetStatus;
+import io.weir.model.MappedList;
+import io.weir.model.Settings.XdpMode;
+import java.util.List;
+import java.util.Optional;
+
+/** Proxies, routes, targets and interfaces as JSON. */
+public final class Views {
+
+    private final ConfigCodec codec;
+
+    public Views(ConfigCodec codec) {
+        this.codec = codec;
+    }
+
+    /**
+     * @param targetId address or name and port, as configured
+     * @param address its address; null while its name has none
+     * @param weight the configured one
+     * @param effectiveWeight the present weight
+     * @param reason the reason for the effective weight
+     */
+    public record TargetView(
+            String targetId, Optional<String> address, int weight, int effectiveWeight, String reason) {}
+
+    /**
+     * @param config in the form that POST takes
+     * @param prefixes several when the source is a host name with several addresses
+     */
+    public record SourceRouteView(
+            String source,
+            @ConfigShape("SourceRoute") Json.Tree config,
+            List<String> prefixes,
+            List<TargetView> targets) {}
+
+    /**
+     * @param sniHostname as clients send it
+     * @param config in the form that POST takes
+     */
+    public record SniRouteView(
+            String sniHostname, @ConfigShape("SniRoute") Json.Tree config, List<TargetView> targets) {}
+
+    /**
+     * @param config in the form that POST takes
+     * @param targets of the default target
+     */
+    public record ProxyView(
+            String name,
+            @ConfigShape("Proxy") Json.Tree config,
+            List<TargetView> targets,
+            List<SourceRouteView> sourceRoutes,
+            List<SniRouteView> sniRoutes) {}
+
+    /**
+     * @param mode the mode of the data path; null: not attached
+     * @param why one sentence
+     */
+    public record InterfaceView(String name, Optional<XdpMode> mode, String why, List<Purpose> purposes) {}
+
+    public ProxyView of(ProxyStatus status) {
+        return new ProxyView(
+                status.proxy().name(),
+                new Json.Tree(codec.tree(status.proxy())),
+                targets(status.targets()),
+                MappedList.of(status.routes(), this::of),
+                MappedList.of(status.sniRoutes(), this::of));
+    }
+
+    public SniRouteView of(SniRouteStatus status) {
+        return new SniRouteView(
+                status.route().hostname(), new Json.Tree(codec.tree(status.route())), targets(status.targets()));
+    }
+
+    public SourceRouteView of(RouteStatus status) {
+        return new SourceRouteView(
+                status.route().source().text(),
+                new Json.Tree(codec.tree(status.route())),
+                status.prefixes().stream().map(Object::toString).toList(),
+                targets(status.targets()));
+    }
+
+    static List<TargetView> targets(List<TargetStatus> targets) {
+        return targets.stream()
+                .map(status -> new TargetView(
+                        status.target().destination().text(),
+                        status.endpoint().map(Object::toString),
+                        status.target().weight(),
+                        status.weight(),
+                        status.reason().text()))
+                .toList();
+    }
+
+    public static InterfaceView of(HookStatus hook) {
+        return new InterfaceView(
+                hook.interfaceName(),
+                hook.attached(),
+                hook.why(),
+                hook.purposes().stream().sorted().toList());
+    }
+}

@@ -1,0 +1,28 @@
+package io.weir.cli.client;
+
+import io.weir.cli.CommandFailure;
+import io.weir.cli.ExitCode;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Parameters;
+
+/** The configuration file that is given as an argument, without an option. */
+public final class FileArgument {
+
+    @Parameters(index = "0", arity = "0..1", paramLabel = "FILE", description = "Configuration file, as with -c")
+    private @Nullable Path file;
+
+    /**
+     * Combines the argument with the option.
+     *
+     * @param option the file of -c
+     * @throws CommandFailure if both are given and differ
+     */
+    public Optional<Path> or(@Nullable Path option) {
+        if (file != null && option != null && !file.equals(option)) {
+            throw new CommandFailure(ExitCode.USAGE, "one configuration at a time: " + file + ", or -c " + option);
+        }
+        return Optional.ofNullable(file == null ? option : file);
+    }
+}

@@ -1,0 +1,167 @@
+package io.weir.cli.client;
+
+import io.weir.cli.CommandFailure;
+import io.weir.cli.CommandServices;
+import io.weir.cli.ControlCharacters;
+import io.weir.cli.ExitCode;
+import io.weir.model.AdminApi;
+import io.weir.model.IpAddress;
+import io.weir.model.KeyFile;
+import io.weir.model.NodeLocation;
+import io.weir.model.Problems;
+import java.io.IOException;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+
+/**
+ * The address of a node's admin API, with the credentials for it.
+ *
+ * @param url without a slash at the end
+ * @param key for the requests; empty for none
+ * @param trust which certificates to trust; empty for Java's default trust store
+ * @param pinPath pin path of the node, if a configuration file names one
+ * @param without why the node has no admin API; empty if it should have one
+ * @param isNamed whether the caller named this node with a URL, so that no other source may be used instead
+ */
+public record NodeAddress(
+        URI url,
+        Optional<String> key,
+        Optional<SSLContext> trust,
+        Optional<Path> pinPath,
+        Optional<String> without,
+        boolean isNamed) {
+
+    /**
+     * Determines the address from options, environment and configuration file.
+     *
+     * @param note gets a warning if the configuration file has errors
+     * @throws CommandFailure if another file cannot be used
+     */
+    public static NodeAddress of(NodeOptions options, CommandServices services, Consumer<String> note) {
+        Optional<Path> config = options.config(services);
+        Optional<URI> named = options.url(services).map(NodeAddress::parse);
+        Optional<NodeLocation> file = config.flatMap(path -> locate(path, named.isPresent(), services, note));
+        Optional<AdminApi> api = file.map(NodeLocation::adminApi);
+        return new NodeAddress(
+                named.orElseGet(() -> url(api.orElse(AdminApi.DEFAULT))),
+                options.keyFile(services)
+                        .map(NodeAddress::read)
+                        .or(() -> options.key(services)
+                                .map(text -> key(text.getBytes(StandardCharsets.UTF_8), "WEIR_KEY")))
+                        .or(() -> api.flatMap(NodeAddress::key)),
+                options.caFile(services)
+                        .map(TrustedCertificates::signedBy)
+                        .or(() -> api.flatMap(AdminApi::tls).map(tls -> TrustedCertificates.only(tls.certificate()))),
+                file.map(NodeLocation::pinPath),
+                api.filter(settings -> named.isEmpty() && !settings.enabled())
+                        .flatMap(_ -> config)
+                        .map(path -> path + " switches no admin API on: set :admin-api {:enabled true} under :settings,"
+                                + " or name a node with --url"),
+                named.isPresent());
+    }
+
+    /**
+     * The node goes on while its file has errors, and that is when operators need to reach it. Only the name of a file that is not
+     * there, and that no node runs, is an error: a mistyped one must not lead to another node.
+     */
+    public static Optional<NodeLocation> locate(
+            Path file, boolean isNamed, CommandServices services, Consumer<String> note) {
+        try {
+            return Optional.of(NodeLocation.of(services.load(file).desired().settings()));
+        } catch (CommandFailure wrong) {
+            Optional<NodeLocation> found = services.locateDespiteErrors(file);
+            if (found.isEmpty() && !isNamed && Files.notExists(file)) {
+                throw wrong;
+            }
+            int more = wrong.problems().size() - 1;
+            note.accept("warning: "
+                    + ControlCharacters.replaceInLines(Problems.foremost(wrong.problems()))
+                    + (more > 0 ? " (and " + more + " more: see 'weir check')" : ""));
+            return found;
+        }
+    }
+
+    private static URI parse(String text) {
+        String given = text.replaceFirst("/+$", "");
+        try {
+            URI url = new URI(given);
+            if (url.getUserInfo() != null) {
+                throw new CommandFailure(
+                        ExitCode.USAGE,
+                        "the address of an admin API has no user and no password: name the file of the key with --key-file");
+            }
+            boolean isWeb = "http".equals(url.getScheme()) || "https".equals(url.getScheme());
+            if (isWeb
+                    && url.getHost() != null
+                    && (url.getPath() == null || url.getPath().isEmpty())) {
+                return url;
+            }
+        } catch (URISyntaxException wrong) {
+            // reported below
+        }
+        throw new CommandFailure(
+                ExitCode.USAGE,
+                "'" + text.replaceFirst("//.*@", "//")
+                        + "' is no address of an admin API: write it as http://127.0.0.1:8081");
+    }
+
+    private static URI url(AdminApi api) {
+        String host = api.bind().isUnspecified()
+                ? api.bind().family() == IpAddress.Family.V4 ? "127.0.0.1" : "[::1]"
+                : api.bind().beforePort();
+        return URI.create((api.tls().isPresent() ? "https://" : "http://") + host + ":" + api.port());
+    }
+
+    /**
+     * The key in the configuration file, or in the first key file that this user may read. The key with full access
+     * comes before the read-only one.
+     */
+    private static Optional<String> key(AdminApi api) {
+        return api.apiKey()
+                .or(() -> Stream.concat(api.apiKeyFile().stream(), api.readOnlyKeyFile().stream())
+                        .filter(Files::isReadable)
+                        .findFirst()
+                        .map(NodeAddress::read));
+    }
+
+    private static String read(Path file) {
+        String what = "the key file " + KeyFile.name(file);
+        try {
+            return key(Files.readAllBytes(file), what);
+        } catch (NoSuchFileException missing) { // no cause: it has the name
+            throw new CommandFailure(ExitCode.USAGE, what + " cannot be read: it does not exist; name another one");
+        } catch (IOException unreadable) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    what + " cannot be read: " + TrustedCertificates.reason(unreadable) + "; name another one",
+                    unreadable);
+        }
+    }
+
+    /**
+     * The key in a text. Errors never quote it.
+     *
+     * @param what where it is, for errors
+     */
+    private static String key(byte[] text, String what) {
+        String key = KeyFile.text(text);
+        if (!key.matches("[\\x21-\\x7e]+")) {
+            throw new CommandFailure(ExitCode.USAGE, what + " holds no key: a key is one line without blanks");
+        }
+        return key;
+    }
+
+    /** The URL, without the key. */
+    @Override
+    public String toString() {
+        return url.toString();
+    }
+}

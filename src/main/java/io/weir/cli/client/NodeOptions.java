@@ -1,0 +1,100 @@
+package io.weir.cli.client;
+
+import io.weir.cli.CommandServices;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/**
+ * The options that select a node. The environment applies where an option is missing, then the configuration file, then
+ * the default.
+ */
+public final class NodeOptions {
+
+    @Option(
+            names = "--url",
+            paramLabel = "URL",
+            description = "Admin API of the node (or WEIR_URL; default: what FILE says, or http://127.0.0.1:8081)")
+    private @Nullable String url;
+
+    @Option(
+            names = "--key-file",
+            paramLabel = "FILE",
+            description = "File that holds the key (or WEIR_KEY_FILE, or the key itself in WEIR_KEY)")
+    private @Nullable Path keyFile;
+
+    @Option(
+            names = "--ca-file",
+            paramLabel = "FILE",
+            description = "PEM certificates to trust for https (or WEIR_CA_FILE)")
+    private @Nullable Path caFile;
+
+    @Option(
+            names = {"-c", "--config"},
+            paramLabel = "FILE",
+            description = "Configuration file of the node: its address, key and certificate (or WEIR_CONFIG)")
+    private @Nullable Path config;
+
+    /**
+     * The value of an option, or else of its environment variable. An empty variable counts as missing, because scripts
+     * often leave it so.
+     */
+    private static Optional<String> optionOr(@Nullable Object option, CommandServices services, String variable) {
+        return option == null
+                ? services.environment(variable).filter(value -> !value.isBlank())
+                : Optional.of(option.toString());
+    }
+
+    Optional<String> url(CommandServices services) {
+        return optionOr(url, services, "WEIR_URL");
+    }
+
+    Optional<Path> keyFile(CommandServices services) {
+        return optionOr(keyFile, services, "WEIR_KEY_FILE").map(Path::of);
+    }
+
+    /** The key. It only comes from the environment, because every user of the host can read command lines. */
+    Optional<String> key(CommandServices services) {
+        return optionOr(null, services, "WEIR_KEY");
+    }
+
+    Optional<Path> caFile(CommandServices services) {
+        return optionOr(caFile, services, "WEIR_CA_FILE").map(Path::of);
+    }
+
+    /** The names of the options that are given, other than -c. */
+    List<String> given() {
+        List<String> given = new ArrayList<>();
+        if (url != null) {
+            given.add("--url");
+        }
+        if (keyFile != null) {
+            given.add("--key-file");
+        }
+        if (caFile != null) {
+            given.add("--ca-file");
+        }
+        return given;
+    }
+
+    /** The value of -c, without the environment. */
+    Optional<Path> givenConfig() {
+        return Optional.ofNullable(config);
+    }
+
+    /**
+     * Uses the file argument as the node's configuration file.
+     *
+     * @throws io.weir.cli.CommandFailure if -c names another one
+     */
+    void config(FileArgument argument) {
+        config = argument.or(config).orElse(null);
+    }
+
+    Optional<Path> config(CommandServices services) {
+        return optionOr(config, services, "WEIR_CONFIG").map(Path::of);
+    }
+}

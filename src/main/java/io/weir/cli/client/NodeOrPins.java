@@ -1,0 +1,101 @@
+package io.weir.cli.client;
+
+import io.weir.cli.CommandFailure;
+import io.weir.cli.CommandServices;
+import io.weir.cli.ExitCode;
+import io.weir.model.Settings;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/**
+ * The options of a command that can use either a node or a pinned data path of this host. It asks the node first,
+ * unless {@code --pin-path} is given.
+ */
+public final class NodeOrPins {
+
+    @Mixin
+    private final NodeOptions node = new NodeOptions();
+
+    @Option(
+            names = "--pin-path",
+            paramLabel = "DIR",
+            description = "Read the data path that is pinned there, and ask no node")
+    private @Nullable Path pins;
+
+    /** Whether -c names a file to check, and not that of the node. */
+    private boolean checksFile;
+
+    /**
+     * Uses the file argument as the configuration file, which is checked.
+     *
+     * @throws CommandFailure if -c names another one
+     */
+    public void config(FileArgument argument) {
+        node.config(argument);
+        checksFile = true;
+    }
+
+    /** The configuration file of the node, if one is given. */
+    public Optional<Path> config(CommandServices services) {
+        return node.config(services);
+    }
+
+    /** The names of the options that are given, other than -c. */
+    public List<String> given() {
+        List<String> given = new ArrayList<>(node.given());
+        if (pins != null) {
+            given.add("--pin-path");
+        }
+        return given;
+    }
+
+    /**
+     * @param ofNode reads from the node
+     * @param ofPins reads from a pin path, if it is given or no node answers
+     * @param note gets the reason why the node was not used, and errors of its configuration file
+     */
+    public <T> T read(
+            CommandServices services, Function<NodeClient, T> ofNode, Function<Path, T> ofPins, Consumer<String> note) {
+        if (pins != null) {
+            if (!node.given().isEmpty()) {
+                throw new CommandFailure(
+                        ExitCode.USAGE,
+                        node.given().getFirst()
+                                + " and --pin-path cannot go together: with --pin-path no node is asked");
+            }
+            if (!checksFile) {
+                PinOptions.requireSame(pins, node.givenConfig(), services, note);
+            }
+            return ofPins.apply(pins);
+        }
+        NodeAddress address = NodeAddress.of(node, services, note);
+        try (NodeClient client = new NodeClient(address)) {
+            return ofNode.apply(client);
+        } catch (CommandFailure failed) {
+            if (failed.exitCode() != ExitCode.UNREACHABLE || address.isNamed()) {
+                throw failed;
+            }
+            return readPins(address.pinPath().orElse(Settings.DEFAULT.pinPath()), failed, ofPins, note);
+        }
+    }
+
+    private static <T> T readPins(Path path, CommandFailure failed, Function<Path, T> ofPins, Consumer<String> note) {
+        try {
+            T read = ofPins.apply(path);
+            note.accept("no node answers; this is what the data path under " + path + " says (" + failed.getMessage()
+                    + ")");
+            return read;
+        } catch (CommandFailure neither) {
+            throw neither.exitCode() == ExitCode.UNREACHABLE
+                    ? new CommandFailure(ExitCode.UNREACHABLE, failed.getMessage() + "; and " + neither.getMessage())
+                    : neither;
+        }
+    }
+}

@@ -1,0 +1,71 @@
+package io.weir.cli.client;
+
+import io.weir.cli.CommandFailure;
+import io.weir.cli.CommandServices;
+import io.weir.cli.ExitCode;
+import io.weir.model.NodeLocation;
+import io.weir.model.Settings;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options that select a pinned data path. */
+public final class PinOptions {
+
+    @Option(
+            names = "--pin-path",
+            paramLabel = "DIR",
+            description = "Where the data path is pinned (default: what FILE says, or /sys/fs/bpf/weir)")
+    private @Nullable Path path;
+
+    @Option(
+            names = {"-c", "--config"},
+            paramLabel = "FILE",
+            description = "Configuration file that says where (or WEIR_CONFIG)")
+    private @Nullable Path config;
+
+    /** @throws CommandFailure if both options are given and differ, or the file tells no pin path */
+    public Path path(CommandServices services, Consumer<String> note) {
+        if (path != null) {
+            requireSame(path, Optional.ofNullable(config), services, note);
+            return path;
+        }
+        return Optional.ofNullable(config)
+                .or(() -> services.environment("WEIR_CONFIG")
+                        .filter(name -> !name.isBlank())
+                        .map(Path::of))
+                .map(file -> pinPath(file, services, note))
+                .orElse(Settings.DEFAULT.pinPath());
+    }
+
+    /** @throws CommandFailure if the file has another pin path than the option */
+    static void requireSame(Path option, Optional<Path> file, CommandServices services, Consumer<String> note) {
+        file.flatMap(config -> NodeAddress.locate(config, false, services, note))
+                .map(NodeLocation::pinPath)
+                .filter(configured -> !configured.equals(option.normalize()))
+                .ifPresent(configured -> {
+                    throw new CommandFailure(
+                            ExitCode.USAGE,
+                            "one data path at a time: --pin-path " + option + ", or that of -c, " + configured);
+                });
+    }
+
+    /** A file with errors counts only if it names a pin path. Its key may be the error, and the default another node's data path. */
+    private static Path pinPath(Path config, CommandServices services, Consumer<String> note) {
+        List<String> errors = new ArrayList<>();
+        Path pins = NodeAddress.locate(config, false, services, errors::add)
+                .map(NodeLocation::pinPath)
+                .orElse(Settings.DEFAULT.pinPath());
+        errors.forEach(note);
+        if (!errors.isEmpty() && pins.equals(Settings.DEFAULT.pinPath())) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    config + " does not tell which data path is meant: name it, as in --pin-path " + pins);
+        }
+        return pins;
+    }
+}

@@ -1,0 +1,75 @@
+package io.weir.cli.render;
+
+import io.weir.model.Desired;
+import io.weir.model.IpAddress;
+import io.weir.model.Listen;
+import io.weir.model.Plural;
+import io.weir.model.Proxy;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** Describes where a configuration listens, and warns of listeners that take more on this host than was meant. */
+public final class ConfigurationSummary {
+
+    private static final List<Path> FORWARDING =
+            List.of(Path.of("/proc/sys/net/ipv4/ip_forward"), Path.of("/proc/sys/net/ipv6/conf/all/forwarding"));
+
+    private ConfigurationSummary() {}
+
+    /** The listeners, as in {@code web on eth0 192.0.2.80:80, dns on eth0 *:53}. */
+    public static String describe(Desired desired) {
+        return desired.proxies().isEmpty() ? "no proxy, so nothing is forwarded" : listeners(desired);
+    }
+
+    private static String listeners(Desired desired) {
+        return desired.proxies().stream()
+                .map(proxy ->
+                        proxy.name() + " on " + String.join("+", proxy.listen().interfaces()) + " "
+                                + address(proxy.listen()) + ":" + proxy.listen().portsText() + sniRoutes(proxy))
+                .collect(Collectors.joining(", "));
+    }
+
+    private static String sniRoutes(Proxy proxy) {
+        int routes = proxy.sniRoutes().size();
+        return routes == 0 ? "" : " with " + Plural.of(routes, "SNI route");
+    }
+
+    /**
+     * Warns of listeners without an address on a host that forwards packets. They also take traffic that the host only
+     * routes.
+     */
+    public static List<String> warnings(Desired desired) {
+        return forwardsPackets()
+                ? desired.proxies().stream()
+                        .filter(proxy -> proxy.listen().address().isEmpty())
+                        .map(ConfigurationSummary::warning)
+                        .toList()
+                : List.of();
+    }
+
+    private static String warning(Proxy proxy) {
+        return "proxy '" + proxy.name() + "' listens without :address on a host that forwards: it also takes port "
+                + proxy.listen().portsText()
+                + " of traffic that is only routed through; give it the :address of the service";
+    }
+
+    private static String address(Listen listen) {
+        return listen.address().map(IpAddress::beforePort).orElse("*");
+    }
+
+    private static boolean forwardsPackets() {
+        for (Path file : FORWARDING) {
+            try {
+                if (!Files.readString(file).strip().equals("0")) {
+                    return true;
+                }
+            } catch (IOException absent) {
+                // a kernel without this family forwards nothing of it
+            }
+        }
+        return false;
+    }
+}

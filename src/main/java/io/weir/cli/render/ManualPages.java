@@ -1,0 +1,135 @@
+package io.weir.cli.render;
+
+import io.weir.cli.Version;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import picocli.CommandLine;
+import picocli.CommandLine.Help.Ansi;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+
+/** The manual pages of the program and of each verb: what {@code --help} says, in the format of man(7). */
+public final class ManualPages {
+
+    private final CommandLine program;
+
+    public ManualPages(CommandLine program) {
+        this.program = program;
+    }
+
+    /** The pages by their names, as in {@code weir-status}. */
+    public Map<String, String> pages() {
+        Map<String, String> pages = new TreeMap<>();
+        pages.put("weir", page("weir", program));
+        verbs().forEach(verb -> pages.put(name(verb), page(name(verb), verb)));
+        return pages;
+    }
+
+    private Stream<CommandLine> verbs() {
+        return program.getSubcommands().values().stream()
+                .filter(verb -> !verb.getCommandSpec().usageMessage().hidden());
+    }
+
+    private static String name(CommandLine verb) {
+        return "weir-" + verb.getCommandName();
+    }
+
+    private String page(String name, CommandLine command) {
+        CommandSpec spec = command.getCommandSpec();
+        StringBuilder page = new StringBuilder();
+        page.append(".TH ")
+                .append(name.toUpperCase(Locale.ROOT))
+                .append(" 8 \"\" \"")
+                .append(text(Version.text()))
+                .append("\"\n.SH NAME\n")
+                .append(name)
+                .append(" \\- ")
+                .append(text(summary(spec).replaceFirst("\\.$", "")))
+                .append("\n.SH SYNOPSIS\n.nh\n.ad l\n")
+                .append(text(synopsis(command)))
+                .append("\n.ad b\n.hy\n.SH DESCRIPTION\n")
+                .append(paragraphs(spec.usageMessage().description()));
+        section(page, "OPTIONS", spec.options().stream().filter(option -> !option.hidden()), ManualPages::names);
+        section(page, "ARGUMENTS", spec.positionalParameters().stream(), ArgSpec::paramLabel);
+        if (command == program) {
+            page.append(".SH COMMANDS\n");
+            verbs().forEach(verb ->
+                    item(page, "\\fB" + text(verb.getCommandName()) + "\\fR", summary(verb.getCommandSpec())));
+        }
+        if (spec.usageMessage().footer().length > 0) {
+            page.append(".SH NOTES\n").append(paragraphs(spec.usageMessage().footer()));
+        }
+        return page.append(".SH SEE ALSO\n")
+                .append(seeAlso(command))
+                .append('\n')
+                .toString();
+    }
+
+    private String seeAlso(CommandLine command) {
+        return command == program
+                ? verbs().map(verb -> ".BR " + text(name(verb)) + " (8)").collect(Collectors.joining(",\n"))
+                : ".BR weir (8)";
+    }
+
+    private static <T extends ArgSpec> void section(
+            StringBuilder page, String title, Stream<T> arguments, Function<T, String> name) {
+        List<T> all = arguments.toList();
+        if (!all.isEmpty()) {
+            page.append(".SH ").append(title).append('\n');
+            all.forEach(argument ->
+                    item(page, "\\fB" + text(name.apply(argument)) + "\\fR", String.join(" ", argument.description())));
+        }
+    }
+
+    private static void item(StringBuilder page, String name, String description) {
+        page.append(".TP\n").append(name).append('\n').append(text(description)).append('\n');
+    }
+
+    private static String names(OptionSpec option) {
+        String names = String.join(", ", option.names());
+        return option.arity().max() == 0 ? names : names + "=" + option.paramLabel();
+    }
+
+    private static String synopsis(CommandLine command) {
+        return command.getHelp().synopsis(0).replaceAll("\\s+", " ").strip();
+    }
+
+    /** The first paragraph of a description. */
+    private static String summary(CommandSpec spec) {
+        return String.join("\n", spec.usageMessage().description())
+                .split("\n\n")[0]
+                .replace('\n', ' ')
+                .strip();
+    }
+
+    /** Paragraphs, which have an empty line between them. Lines that are indented, as those of examples, stay as they are. */
+    private static String paragraphs(String... lines) {
+        StringBuilder page = new StringBuilder();
+        boolean isIndented = false;
+        for (String line : String.join("\n", lines).strip().split("\n")) {
+            if (line.startsWith(" ") != isIndented) {
+                isIndented = !isIndented;
+                page.append(isIndented ? ".nf\n" : ".fi\n");
+            }
+            page.append(line.isBlank() ? ".PP" : text(line)).append('\n');
+        }
+        return page.append(isIndented ? ".fi\n" : "").toString();
+    }
+
+    /** Text as man(7) takes it: a hyphen as typed, and no line that begins like a request. */
+    public static String text(String plain) {
+        String escaped = Ansi.OFF
+                .string(plain)
+                .replace("\\", "\\e")
+                .replace("-", "\\-")
+                .replace("%%", "%")
+                .replace("`", "");
+        return escaped.replaceAll("(?m)^(?=[.'])", "\\\\&");
+    }
+}

@@ -1,0 +1,112 @@
+package io.weir.cli.render;
+
+import io.weir.cli.ControlCharacters;
+import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+
+/** A table of text. Each column is as wide as its longest cell, and numbers are aligned to the right. */
+public final class Table {
+
+    /** The usual width of a terminal, which also keeps lines of a log readable. */
+    public static final int WIDTH = 80;
+
+    /** The narrowest column for wrapped text. In a narrower one, each line would have a single word. */
+    private static final int MIN_TEXT_WIDTH = 24;
+
+    private static final String GAP = "  ";
+
+    private static final Pattern NUMBER = Pattern.compile("[0-9.]+( ?[kMGT])?");
+
+    private final List<List<String>> rows = new ArrayList<>();
+
+    public Table(String... head) {
+        rows.add(List.of(head));
+    }
+
+    public void row(Object... cells) {
+        List<String> row = new ArrayList<>();
+        for (Object cell : cells) {
+            row.add(ControlCharacters.replaceAll(String.valueOf(cell)));
+        }
+        rows.add(row);
+    }
+
+    public void print(PrintWriter out) {
+        out.println(String.join("\n", lines())); // each println is a system call
+    }
+
+    /** Prints the table with its last column wrapped, so that lines are not longer than {@link #WIDTH}. */
+    void printWrapped(PrintWriter out) {
+        int last = rows.getFirst().size() - 1;
+        int indent = 0;
+        for (int column = 0; column < last; column++) {
+            indent += width(column) + GAP.length();
+        }
+        Table wrapped = new Table(rows.getFirst().toArray(String[]::new));
+        for (List<String> row : rows.subList(1, rows.size())) {
+            Object[] cells = row.toArray();
+            for (String part : wrap(row.get(last), Math.max(MIN_TEXT_WIDTH, WIDTH - indent))) {
+                cells[last] = part;
+                wrapped.row(cells);
+                Arrays.fill(cells, "");
+            }
+        }
+        wrapped.print(out);
+    }
+
+    /** Wraps text at blanks. A word that is longer than a line is not divided. */
+    private static List<String> wrap(String text, int width) {
+        List<String> lines = new ArrayList<>();
+        StringBuilder line = new StringBuilder();
+        for (String word : text.split(" ")) {
+            if (!line.isEmpty() && line.length() + 1 + word.length() > width) {
+                lines.add(line.toString());
+                line.setLength(0);
+            }
+            line.append(line.isEmpty() ? "" : " ").append(word);
+        }
+        lines.add(line.toString());
+        return lines;
+    }
+
+    public List<String> lines() {
+        int columns = rows.getFirst().size();
+        int[] widths = IntStream.range(0, columns).map(this::width).toArray();
+        List<Boolean> numeric =
+                IntStream.range(0, columns).mapToObj(this::isNumeric).toList();
+        List<String> lines = new ArrayList<>();
+        for (List<String> row : rows) {
+            StringBuilder line = new StringBuilder();
+            for (int column = 0; column < row.size(); column++) {
+                pad(line, row.get(column), widths[column], numeric.get(column));
+                line.append(GAP);
+            }
+            lines.add(line.toString().stripTrailing());
+        }
+        return lines;
+    }
+
+    private int width(int column) {
+        return rows.stream().mapToInt(row -> row.get(column).length()).max().orElse(0);
+    }
+
+    /** Whether all cells are numbers. Empty cells and dashes stand for missing numbers. */
+    private boolean isNumeric(int column) {
+        List<String> cells = rows.stream()
+                .skip(1)
+                .map(row -> row.get(column))
+                .filter(cell -> !cell.isEmpty() && !cell.equals("-"))
+                .toList();
+        return !cells.isEmpty()
+                && cells.stream().allMatch(cell -> NUMBER.matcher(cell).matches());
+    }
+
+    private static void pad(StringBuilder line, String text, int width, boolean right) {
+        String space = " ".repeat(width - text.length());
+        line.append(right ? space + text : text + space);
+    }
+}

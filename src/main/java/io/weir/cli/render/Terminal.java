@@ -1,0 +1,125 @@
+package io.weir.cli.render;
+
+import java.io.Console;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.lang.ProcessBuilder.Redirect;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The terminal of this process. It shows a page that is redrawn, and reads single keys. Its old state is restored when
+ * this closes or a signal ends the process. Java cannot switch terminal modes, so stty(1) does it.
+ */
+public final class Terminal implements AutoCloseable {
+
+    /** Control sequences of xterm, which compatible terminals understand, too. */
+    private static final String ENTER_PAGE = "\u001b[?1049h\u001b[?25l";
+
+    private static final String LEAVE_PAGE = "\u001b[?25h\u001b[?1049l";
+    private static final String TOP_LEFT = "\u001b[H";
+    private static final String REST_OF_LINE = "\u001b[K";
+    private static final String REST_OF_PAGE = "\u001b[J";
+
+    private static final Size DEFAULT_SIZE = new Size(80, 24);
+
+    private final PrintStream out = System.out;
+    private final BlockingQueue<Integer> keys = new LinkedBlockingQueue<>();
+    private final String before;
+    private final Thread restore = Thread.ofPlatform().unstarted(this::restore);
+
+    /** @param before the old modes, as printed by {@code stty -g} */
+    private Terminal(String before) {
+        this.before = before;
+        Runtime.getRuntime().addShutdownHook(restore);
+        stty(List.of("-icanon", "-echo", "min", "1"));
+        out.print(ENTER_PAGE);
+        Thread.ofPlatform().daemon().start(this::readKeys);
+    }
+
+    public record Size(int columns, int rows) {}
+
+    /** Opens the terminal; empty if input or output is not a terminal, or if it cannot position its cursor. */
+    public static Optional<Terminal> open() {
+        Console console = System.console();
+        String kind = System.getenv("TERM");
+        if (console == null || !console.isTerminal() || kind == null || kind.equals("dumb")) {
+            return Optional.empty();
+        }
+        return stty(List.of("-g")).map(Terminal::new);
+    }
+
+    /** The output of stty(1); empty if it fails. */
+    private static Optional<String> stty(List<String> words) {
+        List<String> command = new ArrayList<>(List.of("stty"));
+        command.addAll(words);
+        try {
+            Process process = new ProcessBuilder(command)
+                    .redirectInput(Redirect.INHERIT)
+                    .redirectError(Redirect.DISCARD)
+                    .start();
+            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.US_ASCII).strip();
+            return process.waitFor() == 0 ? Optional.of(output) : Optional.empty();
+        } catch (IOException absent) {
+            return Optional.empty();
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            return Optional.empty();
+        }
+    }
+
+    private void readKeys() {
+        InputStream in = System.in;
+        try {
+            for (int key = in.read(); key >= 0; key = in.read()) {
+                keys.add(key);
+            }
+        } catch (IOException gone) {
+            // the input is closed
+        }
+    }
+
+    /** The present size, which changes with the window. */
+    public Size size() {
+        return stty(List.of("size"))
+                .map(text -> text.split(" "))
+                .filter(numbers -> numbers.length == 2 && !numbers[0].equals("0") && !numbers[1].equals("0"))
+                .map(numbers -> new Size(Integer.parseInt(numbers[1]), Integer.parseInt(numbers[0])))
+                .orElse(DEFAULT_SIZE);
+    }
+
+    /** @param lines must fit the present size */
+    public void draw(List<String> lines) {
+        StringBuilder page =
+                new StringBuilder(TOP_LEFT); // what was on a line goes first: behind a full one, its end would
+        for (int i = 0; i < lines.size(); i++) {
+            page.append(i == 0 ? "" : "\r\n").append(REST_OF_LINE).append(lines.get(i));
+        }
+        out.print(page.append(REST_OF_PAGE));
+        out.flush();
+    }
+
+    /** The next key; empty if none is pressed within the timeout. */
+    public Optional<Integer> key(Duration timeout) throws InterruptedException {
+        return Optional.ofNullable(keys.poll(timeout.toNanos(), TimeUnit.NANOSECONDS));
+    }
+
+    private void restore() {
+        out.print(LEAVE_PAGE);
+        out.flush();
+        stty(List.of(before));
+    }
+
+    @Override
+    public void close() {
+        Runtime.getRuntime().removeShutdownHook(restore);
+        restore();
+    }
+}

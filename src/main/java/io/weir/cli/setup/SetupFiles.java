@@ -1,0 +1,175 @@
+package io.weir.cli.setup;
+
+import io.weir.cli.CommandFailure;
+import io.weir.cli.CommandServices;
+import io.weir.cli.ExitCode;
+import io.weir.setup.Setup;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.GroupPrincipal;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermission;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** The files of a setup: how they differ from those that are there, and their way to the disk. */
+public final class SetupFiles {
+
+    private static final int KEY_BYTES = 32;
+    private static final String SERVICE_GROUP = "weir";
+
+    private final List<Draft> drafts = new ArrayList<>();
+    private final Path keyring;
+    private final boolean needsKey;
+    private final boolean isWithheld;
+
+    private record Draft(Path path, String text) {
+
+        boolean isChanged() {
+            try {
+                return !Files.exists(path) || !Files.readString(path).equals(text);
+            } catch (IOException unreadable) {
+                return true;
+            }
+        }
+    }
+
+    public SetupFiles(Path etc, Setup setup) {
+        this(etc, setup, SERVICE_GROUP);
+    }
+
+    public SetupFiles(Path etc, Setup setup, String serviceGroup) {
+        drafts.add(new Draft(etc.resolve("weir/weir.edn"), setup.configuration()));
+        setup.keepalived().ifPresent(text -> drafts.add(new Draft(etc.resolve("keepalived/keepalived.conf"), text)));
+        this.keyring = etc.resolve("weir/keyring");
+        this.needsKey = setup.peer().isPresent() && !Files.exists(keyring);
+        this.isWithheld = setup.peer().isPresent() && isWithheld(keyring, serviceGroup);
+    }
+
+    /** Whether the service may not read a file, as one that root has copied from another host. */
+    private static boolean isWithheld(Path file, String serviceGroup) {
+        try {
+            GroupPrincipal group =
+                    file.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByGroupName(serviceGroup);
+            PosixFileAttributes attributes = Files.readAttributes(file, PosixFileAttributes.class);
+            return !attributes.group().equals(group)
+                    || !attributes.permissions().contains(PosixFilePermission.GROUP_READ);
+        } catch (IOException absent) {
+            return false; // the file, or the package with its group
+        }
+    }
+
+    /**
+     * Reads the new configuration as {@code weir check} does.
+     *
+     * @throws CommandFailure with what is wrong with it
+     */
+    public void requireValid(CommandServices services) {
+        Draft configuration = drafts.getFirst();
+        Path trial = null;
+        try {
+            trial = Files.createTempFile("weir", ".edn");
+            Files.writeString(trial, configuration.text());
+            List<String> wrong = problems(services, trial);
+            if (!wrong.isEmpty()) {
+                String name = trial.toString();
+                throw new CommandFailure(
+                        ExitCode.USAGE,
+                        Stream.concat(
+                                        Stream.of("nothing was written, because this could not run:"),
+                                        wrong.stream()
+                                                .map(line -> line.replace(
+                                                        name,
+                                                        configuration.path().toString())))
+                                .toList());
+            }
+        } catch (IOException e) {
+            throw new CommandFailure(ExitCode.FAILED, "cannot write a temporary file: " + e.getMessage(), e);
+        } finally {
+            if (trial != null) {
+                trial.toFile().delete();
+            }
+        }
+    }
+
+    private static List<String> problems(CommandServices services, Path file) {
+        try {
+            return services.load(file).refusals();
+        } catch (CommandFailure refused) {
+            return refused.problems();
+        }
+    }
+
+    public boolean isChanged() {
+        return needsKey || isWithheld || drafts.stream().anyMatch(Draft::isChanged);
+    }
+
+    /** What {@code diff -u} says. */
+    public List<String> difference() {
+        List<String> lines = new ArrayList<>();
+        drafts.stream().filter(Draft::isChanged).forEach(draft -> lines.addAll(difference(draft)));
+        if (needsKey) {
+            lines.add("+++ " + keyring + ": a new key, which both load balancers need");
+        }
+        if (isWithheld) {
+            lines.add("    " + keyring + ": stays as it is, and the service may read it");
+        }
+        return lines;
+    }
+
+    private static List<String> difference(Draft draft) {
+        String there = Files.exists(draft.path()) ? draft.path().toString() : "/dev/null";
+        try {
+            Process diff = new ProcessBuilder(
+                            "diff",
+                            "-u",
+                            "--label",
+                            there,
+                            "--label",
+                            draft.path().toString(),
+                            there,
+                            "-")
+                    .redirectErrorStream(true)
+                    .start();
+            try (var input = diff.outputWriter(StandardCharsets.UTF_8)) {
+                input.write(draft.text());
+            }
+            return diff.inputReader(StandardCharsets.UTF_8).readAllLines();
+        } catch (IOException e) {
+            throw new CommandFailure(ExitCode.FAILED, "cannot run diff: install diffutils", e);
+        }
+    }
+
+    private String key() {
+        try {
+            return Files.readString(keyring);
+        } catch (IOException e) {
+            throw new CommandFailure(ExitCode.FAILED, "cannot read " + keyring + ": run it as root", e);
+        }
+    }
+
+    /** Writes them, and returns what was written, a line each. */
+    public List<String> write(CommandServices services) {
+        List<String> written = new ArrayList<>();
+        drafts.stream().filter(Draft::isChanged).forEach(draft -> {
+            services.writeShared(draft.path(), draft.text());
+            written.add("wrote " + draft.path());
+        });
+        if (needsKey) {
+            byte[] key = new byte[KEY_BYTES];
+            new SecureRandom().nextBytes(key);
+            services.writeSecret(keyring, Base64.getEncoder().encodeToString(key) + "\n");
+            written.add("wrote " + keyring);
+        }
+        if (isWithheld) {
+            services.writeSecret(keyring, key());
+            written.add("let the service read " + keyring);
+        }
+        return written;
+    }
+}

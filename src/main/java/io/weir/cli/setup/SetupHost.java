@@ -1,0 +1,119 @@
+package io.weir.cli.setup;
+
+import io.weir.cli.CommandFailure;
+import io.weir.cli.ExitCode;
+import io.weir.files.OwnFiles;
+import io.weir.libbpf.Interfaces;
+import io.weir.libbpf.OwnAddresses;
+import io.weir.libbpf.RoutingTable;
+import io.weir.model.Cidr;
+import io.weir.model.IpAddress;
+import io.weir.setup.Network;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.nio.file.attribute.UserPrincipalNotFoundException;
+import java.util.List;
+import java.util.Optional;
+
+/** This host, for {@code weir setup}: its network as the kernel knows it, and its files. */
+public final class SetupHost implements Network {
+
+    private static final String SERVICE_GROUP = "weir";
+
+    @Override
+    public String hostName() {
+        try {
+            return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
+        } catch (IOException e) {
+            return "weir";
+        }
+    }
+
+    @Override
+    public List<Held> addresses() {
+        return OwnAddresses.held().stream()
+                .flatMap(own -> Interfaces.name(own.interfaceIndex()).stream()
+                        .map(name -> held(name, IpAddress.ofBytes(own.address()), own.prefixLength())))
+                .filter(held -> !held.address().isLoopback() && !held.address().isLinkLocal())
+                .toList();
+    }
+
+    private static Held held(String name, IpAddress address, int prefixLength) {
+        return new Held(name, address, new Cidr(address, prefixLength));
+    }
+
+    @Override
+    public Optional<String> interfaceTo(IpAddress address) {
+        try (RoutingTable routes = new RoutingTable()) {
+            return routes.interfaceTo(address.bytes()).stream()
+                    .mapToObj(Interfaces::name)
+                    .flatMap(Optional::stream)
+                    .findFirst();
+        }
+    }
+
+    /** Writes a configuration file. What was there is kept beside it. */
+    public static void writeShared(Path file, String text) {
+        written(file, () -> {
+            if (Files.exists(file)) {
+                keep(file);
+            }
+            OwnFiles.replace(file, text, OwnFiles.FOR_ALL);
+        });
+    }
+
+    /** Copies a file as it is, with its owner and permissions: it may hold a password. No earlier copy is lost. */
+    private static void keep(Path file) throws IOException {
+        for (int number = 1; ; number++) {
+            Path copy = file.resolveSibling(file.getFileName() + ".old" + (number == 1 ? "" : "." + number));
+            if (Files.exists(copy) && Files.mismatch(file, copy) == -1) {
+                return;
+            }
+            if (!Files.exists(copy, LinkOption.NOFOLLOW_LINKS)) {
+                Files.copy(file, copy, StandardCopyOption.COPY_ATTRIBUTES);
+                return;
+            }
+        }
+    }
+
+    /** Writes a file that only root and the service may read. */
+    public static void writeSecret(Path file, String text) {
+        written(file, () -> {
+            OwnFiles.replace(file, text, "rw-r-----");
+            try {
+                Files.setAttribute(
+                        file,
+                        "posix:group",
+                        file.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByGroupName(SERVICE_GROUP));
+                // A file that was there may have had fewer.
+                Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r-----"));
+            } catch (UserPrincipalNotFoundException noPackage) {
+                // Weir runs as another user here, or as root.
+            }
+        });
+    }
+
+    private interface Writing {
+        void run() throws IOException;
+    }
+
+    private static void written(Path file, Writing writing) {
+        try {
+            writing.run();
+        } catch (IOException e) {
+            throw new CommandFailure(
+                    ExitCode.FAILED,
+                    "cannot write " + file + ": "
+                            + Optional.ofNullable(e.getMessage()).orElse(e.toString())
+                            + (String.valueOf(e.getMessage()).contains("No space left")
+                                    ? "; make room"
+                                    : "; run it as root")
+                            + ", or choose another place with --etc",
+                    e);
+        }
+    }
+}

@@ -1,0 +1,273 @@
+package io.weir.cli.setup;
+
+import io.weir.cli.CommandFailure;
+import io.weir.cli.CommandServices;
+import io.weir.cli.ExitCode;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import io.weir.model.PortRange;
+import io.weir.model.Protocol;
+import io.weir.setup.Setup;
+import io.weir.setup.SetupException;
+import io.weir.setup.Wish;
+import io.weir.setup.Wish.Part;
+import java.io.PrintWriter;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** Asks what the options of {@code weir setup} leave out, until the answers make a setup. A wrong option ends the command. */
+public final class SetupQuestions {
+
+    private static final String NONE = "none";
+
+    private final CommandServices services;
+    private final PrintWriter out;
+    private final String name;
+    private final boolean unicast;
+    private final Map<Part, List<String>> options;
+    private final Map<Part, List<String>> answers = new EnumMap<>(Part.class);
+
+    /**
+     * @param usual what holds without an option or an answer
+     * @param parser throws what is wrong with a word
+     */
+    private record Question(
+            String option, String text, List<String> usual, boolean takesSeveral, Consumer<String> parser) {
+
+        static Question of(Part part) {
+            return switch (part) {
+                case VIPS ->
+                    new Question(
+                            "--vip",
+                            "Address that clients use (VIP; several with blanks between)",
+                            List.of(),
+                            true,
+                            SetupQuestions::address);
+                case PORTS ->
+                    new Question(
+                            "--port",
+                            "Ports that clients use, as in 443 10000-10100",
+                            List.of("80"),
+                            true,
+                            PortRange::parse);
+                case PROTOCOL ->
+                    new Question("--udp", "Protocol, tcp or udp", List.of("tcp"), false, SetupQuestions::protocol);
+                case TARGETS ->
+                    new Question(
+                            "--target",
+                            "Backends, as in 10.0.0.1:8080 10.0.0.2:8080",
+                            List.of(),
+                            true,
+                            SetupQuestions::target);
+                case PEER ->
+                    new Question(
+                            "--peer",
+                            "The other load balancer's own address, or none",
+                            List.of(NONE),
+                            false,
+                            SetupQuestions::peer);
+                case GATEWAYS ->
+                    new Question(
+                            "--gateway",
+                            "Default gateway of the backends, which will move with the VIP",
+                            List.of(),
+                            true,
+                            SetupQuestions::address);
+                case INTERFACE ->
+                    new Question("--interface", "Interface where clients come in", List.of(), false, _ -> {});
+            };
+        }
+
+        Optional<String> objection(List<String> words) {
+            if (words.size() > 1 && !takesSeveral) {
+                return Optional.of("name only one");
+            }
+            try {
+                words.forEach(parser);
+                return Optional.empty();
+            } catch (IllegalArgumentException wrong) {
+                return Optional.of(String.valueOf(wrong.getMessage()));
+            }
+        }
+    }
+
+    public SetupQuestions(
+            CommandServices services, PrintWriter out, String name, boolean unicast, Map<Part, List<String>> options) {
+        this.services = services;
+        this.out = out;
+        this.name = name;
+        this.unicast = unicast;
+        this.options = options;
+    }
+
+    /**
+     * @param check throws a {@link CommandFailure} if the files of a setup could not run
+     * @throws CommandFailure if an option is wrong, or nobody answers
+     */
+    public Setup setup(Consumer<Setup> check) {
+        Stream.of(Part.values()).forEach(this::requireReadableOption);
+        if (isOpen(Part.VIPS) || isOpen(Part.TARGETS)) {
+            Stream.of(Part.VIPS, Part.PORTS, Part.PROTOCOL, Part.TARGETS, Part.PEER)
+                    .filter(this::isOpen)
+                    .forEach(this::ask);
+        }
+        Refusal last = null;
+        int turn = 0;
+        while (true) {
+            if (peer().isPresent() && words(Part.GATEWAYS).isEmpty()) {
+                ask(Part.GATEWAYS);
+            }
+            Refusal refusal = refusal(check).orElse(null);
+            if (refusal == null) {
+                return Setup.of(wish(), services.network());
+            }
+            List<Part> suspects =
+                    refusal.parts().stream().filter(this::mayCorrect).toList();
+            if (suspects.isEmpty()) {
+                throw new CommandFailure(ExitCode.USAGE, refusal.lines());
+            }
+            // While the same is wrong, the answers that may cause it are asked for in turn.
+            turn = refusal.equals(last) ? turn + 1 : 0;
+            last = refusal;
+            refusal.lines().forEach(out::println);
+            ask(suspects.get(turn % suspects.size()));
+        }
+    }
+
+    /** @param parts those that may be the cause */
+    private record Refusal(List<String> lines, List<Part> parts) {}
+
+    private Optional<Refusal> refusal(Consumer<Setup> check) {
+        if (peer().isEmpty() && !isOpen(Part.GATEWAYS)) {
+            return Optional.of(new Refusal(
+                    List.of(
+                            "--gateway is for a pair, where it moves: name the other load balancer with --peer, or leave it out"),
+                    List.of(Part.PEER)));
+        }
+        try {
+            check.accept(Setup.of(wish(), services.network()));
+            return Optional.empty();
+        } catch (SetupException refused) {
+            return Optional.of(new Refusal(List.of(String.valueOf(refused.getMessage())), refused.parts()));
+        } catch (CommandFailure refused) {
+            if (refused.exitCode() != ExitCode.USAGE) {
+                throw refused;
+            }
+            return Optional.of(
+                    new Refusal(refused.problems(), List.of(Part.VIPS, Part.PORTS, Part.TARGETS, Part.PEER)));
+        }
+    }
+
+    private void requireReadableOption(Part part) {
+        Question question = Question.of(part);
+        question.objection(words(part)).ifPresent(why -> {
+            throw new CommandFailure(ExitCode.USAGE, question.option() + ": " + why);
+        });
+    }
+
+    private boolean isOpen(Part part) {
+        return options.getOrDefault(part, List.of()).isEmpty();
+    }
+
+    /** The interface is asked for only when the host does not tell it. */
+    private boolean mayCorrect(Part part) {
+        return answers.containsKey(part) || (part == Part.INTERFACE && isOpen(part) && !answers.isEmpty());
+    }
+
+    private List<String> words(Part part) {
+        return (isOpen(part) ? answers : options)
+                .getOrDefault(part, Question.of(part).usual());
+    }
+
+    /** An empty answer keeps what holds so far. */
+    private void ask(Part part) {
+        Question question = Question.of(part);
+        List<String> before = words(part);
+        String prompt = question.text() + (before.isEmpty() ? "" : " [" + String.join(" ", before) + "]") + ": ";
+        while (true) {
+            out.flush();
+            String answer = services.askUnlessEnded(prompt).orElseThrow(() -> unanswered(question));
+            List<String> words = answer.isBlank()
+                    ? before
+                    : Stream.of(answer.split("[\\s,]+"))
+                            .filter(word -> !word.isEmpty())
+                            .toList();
+            Optional<String> objection = words.isEmpty() && part != Part.INTERFACE
+                    ? Optional.of("this needs an answer; Ctrl-D ends without a change")
+                    : question.objection(words);
+            if (objection.isEmpty()) {
+                answers.put(part, words);
+                return;
+            }
+            out.println(objection.get());
+        }
+    }
+
+    /** Without a terminal, the option to name is the one that nothing stands in for. */
+    private CommandFailure unanswered(Question question) {
+        Question missing = question.usual().isEmpty() ? question : Question.of(Part.TARGETS);
+        return new CommandFailure(
+                ExitCode.USAGE,
+                "nothing was set up: "
+                        + (answers.isEmpty() ? missing.option() + " is missing" : "the input has ended"));
+    }
+
+    private Wish wish() {
+        return new Wish(
+                name,
+                parsed(Part.VIPS, IpAddress::parse),
+                parsed(Part.PORTS, port -> PortRange.parse(port).toString()),
+                protocol(words(Part.PROTOCOL).getFirst()),
+                parsed(Part.TARGETS, SetupQuestions::target),
+                words(Part.INTERFACE).stream().findFirst(),
+                peer(),
+                peer().isPresent() ? parsed(Part.GATEWAYS, IpAddress::parse) : List.of(),
+                unicast);
+    }
+
+    private <T> List<T> parsed(Part part, Function<String, T> parser) {
+        return words(part).stream().map(parser).toList();
+    }
+
+    private Optional<IpAddress> peer() {
+        return peer(words(Part.PEER).getFirst());
+    }
+
+    private static Optional<IpAddress> peer(String word) {
+        return Optional.of(word.strip())
+                .filter(text -> !text.matches("(?i)|none|no|n"))
+                .map(SetupQuestions::address);
+    }
+
+    /** People copy addresses from what {@code ip address} prints. */
+    private static IpAddress address(String word) {
+        if (word.matches(".+/[0-9]+")) {
+            throw new IllegalArgumentException("'" + word + "' has a prefix length: write the address alone, "
+                    + IpAddress.parse(word.substring(0, word.lastIndexOf('/'))));
+        }
+        return IpAddress.parse(word);
+    }
+
+    private static Protocol protocol(String word) {
+        return switch (word.toLowerCase(Locale.ROOT)) {
+            case "tcp" -> Protocol.TCP;
+            case "udp" -> Protocol.UDP;
+            default -> throw new IllegalArgumentException("'" + word + "' is neither tcp nor udp");
+        };
+    }
+
+    private static Endpoint target(String text) {
+        if (text.matches("\\[[^]]*]")) {
+            return Endpoint.withoutPort(text.substring(1, text.length() - 1));
+        }
+        return text.matches("[0-9.]+|[0-9a-fA-F:]*:[0-9a-fA-F:.]*(%.+)?") && !text.matches("[0-9.]+:[0-9]+")
+                ? Endpoint.withoutPort(text)
+                : Endpoint.parse(text);
+    }
+}

@@ -1,0 +1,63 @@
+package io.weir.cli.verbs;
+
+import io.weir.cli.CommandFailure;
+import io.weir.cli.CommandServices;
+import io.weir.cli.ExitCode;
+import io.weir.cli.client.NodeAddress;
+import io.weir.cli.client.NodeClient;
+import io.weir.cli.client.NodeOptions;
+import io.weir.model.Endpoint;
+import picocli.CommandLine.Mixin;
+
+/** A command that calls the admin API of a node. */
+abstract class NodeCommand extends PrintingCommand {
+
+    private final CommandServices services;
+
+    @Mixin
+    private final NodeOptions node = new NodeOptions();
+
+    NodeCommand(CommandServices services) {
+        this.services = services;
+    }
+
+    @Override
+    public final Integer call() {
+        validateOptions();
+        try (NodeClient client = new NodeClient(NodeAddress.of(node, services, this::note))) {
+            return call(client);
+        }
+    }
+
+    /**
+     * Checks the options before the node is called.
+     *
+     * @throws CommandFailure if they are invalid
+     */
+    void validateOptions() {}
+
+    /** @return the exit code */
+    abstract int call(NodeClient client);
+
+    /** @throws CommandFailure if the text is not an endpoint */
+    static Endpoint target(String text) {
+        try {
+            return Endpoint.parseTarget(text);
+        } catch (IllegalArgumentException none) {
+            throw new CommandFailure(ExitCode.USAGE, none.getMessage() + "; 'weir status' lists the targets", none);
+        }
+    }
+
+    static boolean isTarget(String text) {
+        try {
+            Endpoint.parseTarget(text);
+            return true;
+        } catch (IllegalArgumentException none) {
+            return false;
+        }
+    }
+
+    static CommandFailure misuse(String problem) {
+        return new CommandFailure(ExitCode.USAGE, problem);
+    }
+}

@@ -1,0 +1,185 @@
+package io.weir.cli.verbs;
+
+import io.weir.cli.CommandFailure;
+import io.weir.cli.CommandServices;
+import io.weir.cli.ExitCode;
+import io.weir.cli.setup.SetupFiles;
+import io.weir.cli.setup.SetupQuestions;
+import io.weir.setup.Setup;
+import io.weir.setup.Wish.Part;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code weir setup}: writes the files of a load balancer, or of one of a pair. */
+@Command(
+        name = "setup",
+        description = {
+            "Write the configuration of this host: of a single load balancer, or of one of a pair.",
+            "",
+            "What the options leave out is asked, or found by this host's addresses and routes. The files are shown as a"
+                    + " difference before they are written: weir.edn, and for a pair keepalived.conf and a keyring. What was"
+                    + " there is kept beside them, with the ending .old, or .old.2 and so on if there is one.",
+            "",
+            "Examples:",
+            "  weir setup --vip 192.0.2.80 --target 10.0.0.1:8080 --target 10.0.0.2:8080",
+            "  weir setup --vip 192.0.2.80 --target 10.0.0.1:8080 --peer 10.0.0.252 --gateway 10.0.0.254"
+        })
+final class SetupCommand implements Callable<Integer> {
+
+    private final CommandServices services;
+
+    @Option(names = "--vip", paramLabel = "ADDRESS", description = "The address that clients use; repeatable")
+    private List<String> vips = new ArrayList<>();
+
+    @Option(
+            names = "--port",
+            paramLabel = "PORT",
+            description = "The port that clients use, or a range; repeatable (default: 80)")
+    private List<String> ports = new ArrayList<>();
+
+    @Option(names = "--udp", description = "The service speaks UDP, not TCP")
+    private boolean udp;
+
+    @Option(
+            names = {"-t", "--target"},
+            paramLabel = "IP:PORT",
+            description = "A backend; repeatable. Without a port it gets the one that the client asked for")
+    private List<String> targets = new ArrayList<>();
+
+    @Option(names = "--name", paramLabel = "NAME", description = "Of the service (default: web)")
+    private String name = "web";
+
+    @Option(
+            names = {"-i", "--interface"},
+            paramLabel = "IFACE",
+            description = "Where clients come in (default: where the VIP's network is)")
+    private @Nullable String clients;
+
+    @Option(
+            names = "--peer",
+            paramLabel = "ADDRESS",
+            description = "The other load balancer of a pair, by its own address; 'none' asks no more")
+    private @Nullable String peer;
+
+    @Option(
+            names = "--gateway",
+            paramLabel = "ADDRESS",
+            description =
+                    "What the backends of a pair have as their default gateway; it moves with the VIPs. One for each family")
+    private List<String> gateways = new ArrayList<>();
+
+    @Option(names = "--unicast", description = "Send VRRP to the peer's address, for networks without multicast")
+    private boolean unicast;
+
+    @Option(names = "--etc", paramLabel = "DIR", description = "Where weir/ and keepalived/ are (default: /etc)")
+    private Path etc = Path.of("/etc");
+
+    @Option(names = "--dry-run", description = "Show the difference, and write nothing")
+    private boolean dryRun;
+
+    @Option(names = "--yes", description = "Write without a question")
+    private boolean yes;
+
+    @Mixin
+    private final CommonOptions common = new CommonOptions();
+
+    @Spec
+    private CommandSpec spec;
+
+    SetupCommand(CommandServices services) {
+        this.services = services;
+    }
+
+    @Override
+    public Integer call() {
+        PrintWriter out = spec.commandLine().getOut();
+        Setup setup = new SetupQuestions(services, out, name(), unicast, options())
+                .setup(draft -> new SetupFiles(etc, draft).requireValid(services));
+        SetupFiles files = new SetupFiles(etc, setup);
+        files.difference().forEach(out::println);
+        out.flush();
+        if (dryRun) {
+            return ExitCode.DONE;
+        }
+        if (!files.isChanged()) {
+            out.println("the files are as they should be");
+        } else if (yes || isWanted(out)) {
+            files.write(services).forEach(out::println);
+        } else {
+            out.println("nothing was written");
+            return ExitCode.DONE;
+        }
+        nextSteps(setup).forEach(out::println);
+        return ExitCode.DONE;
+    }
+
+    private Map<Part, List<String>> options() {
+        return Map.of(
+                Part.VIPS,
+                vips,
+                Part.PORTS,
+                ports,
+                Part.PROTOCOL,
+                udp ? List.of("udp") : List.of(),
+                Part.TARGETS,
+                targets,
+                Part.PEER,
+                Stream.ofNullable(peer).toList(),
+                Part.GATEWAYS,
+                gateways,
+                Part.INTERFACE,
+                Stream.ofNullable(clients).toList());
+    }
+
+    private String name() {
+        if (!name.matches("[A-Za-z0-9._-]{1,60}")) {
+            throw new CommandFailure(
+                    ExitCode.USAGE, "--name: '" + name + "' is no name; write 1 to 60 of A-Z a-z 0-9 . _ -");
+        }
+        return name;
+    }
+
+    private boolean isWanted(PrintWriter out) {
+        while (true) {
+            String answer = services.ask("Write this? [y/N] ")
+                    .orElseThrow(
+                            () -> new CommandFailure(
+                                    ExitCode.USAGE,
+                                    "nothing was written: without a terminal nobody can be asked; --yes writes without a question"))
+                    .strip();
+            if (answer.matches("(?i)y|yes|n|no|")) {
+                return answer.matches("(?i)y|yes");
+            }
+            out.println("answer y or n");
+            out.flush();
+        }
+    }
+
+    private List<String> nextSteps(Setup setup) {
+        List<String> steps = new ArrayList<>(List.of("", "Then, on this host:"));
+        setup.missingAddresses()
+                .forEach(address -> steps.add("  ip address add " + address
+                        + "    # unless routers lead it here; the next boot needs it, too"));
+        steps.add("  systemctl restart weir" + (setup.peer().isPresent() ? " keepalived" : ""));
+        setup.optionsOfPeer()
+                .ifPresent(options -> steps.addAll(List.of(
+                        "  scp -p " + etc.resolve("weir/keyring") + " root@"
+                                + setup.peer().orElseThrow().beforePort() + ":/etc/weir/",
+                        "and on the other one, unless that was done:",
+                        "  weir setup " + options + " --yes",
+                        "  systemctl restart weir keepalived")));
+        steps.add("'weir doctor' looks at all that is between clients and backends.");
+        return steps;
+    }
+}

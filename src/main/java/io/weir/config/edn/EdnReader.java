@@ -1,0 +1,298 @@
+package io.weir.config.edn;
+
+import io.weir.model.Heap;
+import java.math.BigInteger;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import us.bpsm.edn.EdnException;
+import us.bpsm.edn.EdnSyntaxException;
+import us.bpsm.edn.Keyword;
+import us.bpsm.edn.Tag;
+import us.bpsm.edn.parser.Scanner;
+import us.bpsm.edn.parser.Scanners;
+import us.bpsm.edn.parser.Token;
+import us.bpsm.edn.util.CharClassify;
+
+/**
+ * Parses EDN text to a tree with line numbers. Uses only the scanner of edn-java. The library's parser does not keep line
+ * numbers, recurses without a limit, and evaluates tags.
+ */
+public final class EdnReader {
+
+    /** The deepest valid configuration has eight levels. */
+    private static final int MAX_DEPTH = 32;
+
+    private final EdnText text;
+    private final int maxValues;
+    private int values;
+
+    /** The line of the first string that does not end on its line; 0: there is none. */
+    private int openString;
+
+    /** The key of the next token if that is a secret. Errors do not quote it, because they are logged. */
+    private Optional<String> secret = Optional.empty();
+
+    private final Scanner scanner = Scanners.newScanner();
+
+    private EdnReader(String text, int maxValues) {
+        this.maxValues = maxValues;
+        this.text = new EdnText(text);
+    }
+
+    /**
+     * Reads a document of one value.
+     *
+     * @throws SyntaxException at the first place that is not valid EDN
+     */
+    static Edn read(String text) {
+        return read(text, Heap.MAX_VALUES);
+    }
+
+    public static Edn read(String text, int maxValues) {
+        EdnReader reader = new EdnReader(text, maxValues);
+        try {
+            return reader.document();
+        } catch (SyntaxException wrong) {
+            // After a missing quote, strings and the text between them have changed places.
+            throw reader.openString > 0 ? new SyntaxException(reader.openString, Mistyped.QUOTE) : wrong;
+        }
+    }
+
+    /** The text is not valid EDN. */
+    public static final class SyntaxException extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+        private final int line;
+
+        SyntaxException(int line, String message) {
+            super(message);
+            this.line = line;
+        }
+
+        public int line() {
+            return line;
+        }
+    }
+
+    private sealed interface Form {}
+
+    private record Value(Edn edn) implements Form {}
+
+    /** A closing bracket, or the end of the text. */
+    private record End(Token token, int line) implements Form {}
+
+    private Edn document() {
+        Edn document = switch (form(0)) {
+            case Value value -> value.edn();
+            case End(Token token, int line)
+            when token == Token.END_OF_INPUT ->
+                throw new SyntaxException(line, "the file is empty; a configuration is a map {:proxies […]}");
+            case End end -> throw unopened(end);
+        };
+        return switch (form(0)) {
+            case Value value ->
+                throw new SyntaxException(
+                        value.edn().line(),
+                        "found " + value.edn().description()
+                                + " after the end of the configuration; a file holds one map");
+            case End(Token token, int line) when token == Token.END_OF_INPUT -> document;
+            case End end -> throw unopened(end);
+        };
+    }
+
+    private Form form(int depth) {
+        while (true) {
+            text.beginToken();
+            int line = text.line();
+            if (depth > MAX_DEPTH) {
+                throw new SyntaxException(line, "nested deeper than " + MAX_DEPTH + " levels");
+            }
+            if (++values > maxValues) {
+                throw new SyntaxException(line, Heap.TOO_MANY_VALUES);
+            }
+            Object token = scan(line);
+            secret = Optional.of(token)
+                    .filter(Keyword.class::isInstance)
+                    .map(keyword -> ((Keyword) keyword).getName())
+                    .filter(Secrets::isKey);
+            if (token == Token.DISCARD) {
+                value("#_", line, depth);
+                continue;
+            }
+            return token instanceof Token mark ? structure(mark, line, depth) : new Value(atom(token, line, depth));
+        }
+    }
+
+    private Form structure(Token token, int line, int depth) {
+        return switch (token) {
+            case BEGIN_VECTOR -> new Value(new Edn.Vector(items('[', Token.END_VECTOR, line, depth), line));
+            case BEGIN_MAP -> new Value(table(line, depth));
+            case BEGIN_LIST -> {
+                items('(', Token.END_LIST, line, depth);
+                yield new Value(new Edn.Foreign("a list", line));
+            }
+            case BEGIN_SET -> {
+                items('{', Token.END_MAP_OR_SET, line, depth);
+                yield new Value(new Edn.Foreign("a set", line));
+            }
+            case NIL -> new Value(new Edn.Nil(line));
+            case DEFAULT_NAMESPACE_FOLLOWS -> {
+                value("#:", line, depth);
+                value("a namespace", line, depth);
+                yield new Value(new Edn.Foreign("a map with a namespace", line));
+            }
+            case END_VECTOR, END_LIST, END_MAP_OR_SET, END_OF_INPUT -> new End(token, line);
+            case DISCARD -> throw new AssertionError("handled before");
+        };
+    }
+
+    private Edn atom(Object token, int line, int depth) {
+        return switch (token) {
+            case String _ when text.line() > line -> new Edn.Foreign(Mistyped.OPEN_STRING, line);
+            case String value -> new Edn.Text(value, line);
+            case Long value -> new Edn.Whole(value, line);
+            case Double value -> new Edn.Fraction(value, line);
+            case Boolean value -> new Edn.Flag(value, line);
+            case Keyword keyword -> new Edn.Word(nameOf(keyword, line), line);
+            case Tag _ when text.beginsLine() -> throw new SyntaxException(line, "a comment begins with ;");
+            case Tag tag -> {
+                value("the tag " + Excerpt.of(tag.toString()), line, depth);
+                yield new Edn.Foreign("the tagged literal " + Excerpt.of(tag.toString()), line);
+            }
+            case BigInteger number
+            when number.bitLength() < Long.SIZE -> // Clojure writes them as 80N
+                new Edn.Whole(number.longValue(), line);
+            case Number _ -> new Edn.Foreign("the number " + Excerpt.of(text.token()), line);
+            case Character character -> new Edn.Foreign("a character", line);
+            default -> new Edn.Foreign("the symbol " + Excerpt.of(token.toString()), line);
+        };
+    }
+
+    /** The scanner accepts any first character in a keyword's name, even a bracket or a blank. */
+    private static String nameOf(Keyword keyword, int line) {
+        String name = keyword.toString().substring(1);
+        if (!name.chars().allMatch(character -> CharClassify.symbolConstituent((char) character))) {
+            throw new SyntaxException(
+                    line,
+                    "a keyword has no name, or '" + Excerpt.of(name)
+                            + "' is none: keys are written without quotes, as in :port 80");
+        }
+        return name;
+    }
+
+    private Edn value(String after, int line, int depth) {
+        return switch (form(depth + 1)) {
+            case Value value -> value.edn();
+            case End end -> throw new SyntaxException(line, after + " is followed by no value");
+        };
+    }
+
+    private List<Edn> items(char open, Token close, int line, int depth) {
+        List<Edn> items = new ArrayList<>();
+        while (true) {
+            switch (form(depth + 1)) {
+                case Value value -> {
+                    if (open == '{' && value.edn() instanceof Edn.Whole) {
+                        text.numberWithCommas().ifPresent(number -> {
+                            throw new SyntaxException(line, withoutCommas(number));
+                        });
+                    }
+                    items.add(value.edn());
+                }
+                case End end
+                when end.token() == close -> {
+                    return items;
+                }
+                case End end
+                when end.token() == Token.END_OF_INPUT ->
+                    throw new SyntaxException(end.line(), "the file ends inside the " + open + " of line " + line);
+                case End end ->
+                    throw new SyntaxException(
+                            end.line(), "found " + bracket(end) + " inside the " + open + " of line " + line);
+            }
+        }
+    }
+
+    private Edn table(int line, int depth) {
+        List<Edn> items = items('{', Token.END_MAP_OR_SET, line, depth);
+        if (items.size() % 2 != 0) {
+            Edn last = items.getLast();
+            boolean mayBeSecret = last instanceof Edn.Text
+                    && items.stream().anyMatch(item -> item instanceof Edn.Word word && Secrets.isKey(word.name()));
+            throw new SyntaxException(
+                    line,
+                    "a map has pairs of key and value; the last of this one, "
+                            + (mayBeSecret ? "a string" : last.description()) + " on line "
+                            + last.line() + ", stands alone");
+        }
+        List<Edn.Entry> entries = new ArrayList<>();
+        for (int i = 0; i < items.size(); i += 2) {
+            entries.add(new Edn.Entry(items.get(i), items.get(i + 1)));
+        }
+        return new Edn.Table(entries, line);
+    }
+
+    private static SyntaxException unopened(End end) {
+        return new SyntaxException(end.line(), "found " + bracket(end) + " that closes nothing");
+    }
+
+    private static String bracket(End end) {
+        return switch (end.token()) {
+            case END_VECTOR -> "]";
+            case END_LIST -> ")";
+            default -> "}";
+        };
+    }
+
+    private Object scan(int line) {
+        try {
+            Object token = scanner.nextToken(text);
+            if (token instanceof String && text.line() > line && openString == 0) {
+                openString = line;
+            }
+            if (token instanceof Number) {
+                refuseMisread(line);
+            }
+            return token;
+        } catch (EdnText.TooLongException refused) {
+            throw new SyntaxException(line, String.valueOf(refused.getMessage()));
+        } catch (EdnException | NumberFormatException | ArithmeticException | AssertionError refused) {
+            throw new SyntaxException(line, explanation(refused));
+        }
+    }
+
+    /** Refuses numbers that mean something else than they say. */
+    private void refuseMisread(int line) {
+        Mistyped.leadingZero(text.token()).ifPresent(advice -> {
+            throw new SyntaxException(
+                    line, text.numberWithCommas().map(EdnReader::withoutCommas).orElse(advice));
+        });
+    }
+
+    private static String withoutCommas(String number) {
+        return "a number has no commas: write " + number.replace(",", "");
+    }
+
+    private String explanation(Throwable refused) {
+        if (text.token().startsWith("\"")) {
+            return refused instanceof EdnSyntaxException syntax && !text.isAtEnd() ? sentence(syntax) : Mistyped.QUOTE;
+        }
+        if (secret.isPresent()) {
+            return (secret.get().startsWith("a") ? "an " : "a ") + secret.get() + " is written in straight quotes";
+        }
+        if (text.isBetweenStrings()) {
+            return "a quote is missing before " + text.word();
+        }
+        // The scanner does not check everything: "1e+" and "a/b/c/d" fail with other exceptions.
+        return Mistyped.explain(text.word())
+                .orElseGet(() -> refused instanceof EdnSyntaxException syntax
+                        ? sentence(syntax)
+                        : "a word that is neither a number nor a name");
+    }
+
+    /** The library's message in the style of our messages. */
+    private static String sentence(EdnSyntaxException refused) {
+        String said = Excerpt.of(refused);
+        return Character.toLowerCase(said.charAt(0)) + said.substring(1, said.length() - (said.endsWith(".") ? 1 : 0));
+    }
+}

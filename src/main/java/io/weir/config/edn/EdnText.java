@@ -1,0 +1,154 @@
+package io.weir.config.edn;
+
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import us.bpsm.edn.EdnSyntaxException;
+import us.bpsm.edn.parser.Parseable;
+import us.bpsm.edn.util.CharClassify;
+
+/** Feeds text to the scanner of edn-java and counts lines, which the library's own sources do not do. */
+final class EdnText implements Parseable {
+
+    /** A longer token is an attack or a broken file. Numbers of this length are still parsed at once. */
+    private static final int MAX_TOKEN = 65_536;
+
+    /** Longer words are not explained. */
+    private static final int MAX_WORD = 100;
+
+    private static final Pattern WITH_COMMAS = Pattern.compile("[0-9]{1,3}(?:,[0-9]{3})+(?![0-9])");
+
+    private final String text;
+    private int position;
+    private int line = 1;
+    private int tokenStart;
+
+    EdnText(String text) {
+        this.text = text;
+    }
+
+    /** A token is longer than any in a configuration. */
+    static final class TooLongException extends EdnSyntaxException {
+
+        private static final long serialVersionUID = 1L;
+
+        TooLongException(String message) {
+            super(message);
+        }
+    }
+
+    boolean isAtEnd() {
+        return position >= text.length();
+    }
+
+    /** Skips blanks and comments, so that {@link #line} is the line of the next token. */
+    void beginToken() {
+        boolean comment = false;
+        while (position < text.length()) {
+            char next = text.charAt(position);
+            if (comment ? isLineEnd(next) : next == ';') {
+                comment = !comment;
+            } else if (!comment && !CharClassify.isWhitespace(next)) {
+                break;
+            }
+            tokenStart = position;
+            read();
+        }
+        tokenStart = position;
+    }
+
+    /** The token that was read last, as it is written. */
+    String token() {
+        return text.substring(tokenStart, Math.min(position, text.length()));
+    }
+
+    /** What stands from the beginning of the present token to the next ASCII blank, comma or bracket. */
+    String word() {
+        int end = tokenStart;
+        while (end < text.length()
+                && end - tokenStart < MAX_WORD
+                && " \t\r\n,;\"[]{}()".indexOf(text.charAt(end)) < 0) {
+            end++;
+        }
+        return text.substring(tokenStart, end);
+    }
+
+    /** Whether the present word stands between two quotes that belong to other strings: an earlier quote is missing. */
+    boolean isBetweenStrings() {
+        int end = tokenStart + word().length();
+        return tokenStart > 0 && text.charAt(tokenStart - 1) == '"' && end < text.length() && text.charAt(end) == '"';
+    }
+
+    /** Whether the present token is the first of its line. */
+    boolean beginsLine() {
+        int before = tokenStart - 1;
+        while (before >= 0 && (text.charAt(before) == ' ' || text.charAt(before) == '\t')) {
+            before--;
+        }
+        return before < 0 || isLineEnd(text.charAt(before));
+    }
+
+    /** The number that the present token is a part of, if it is written with commas, such as 1,000. */
+    Optional<String> numberWithCommas() {
+        Matcher number = WITH_COMMAS.matcher(text);
+        int start = tokenStart;
+        while (start > 0 && tokenStart - start < MAX_WORD && isOfNumber(text.charAt(start - 1))) {
+            start--;
+        }
+        number.region(start, Math.min(text.length(), start + MAX_WORD));
+        return start < tokenStart && number.lookingAt() && number.end() > tokenStart
+                ? Optional.of(number.group())
+                : Optional.empty();
+    }
+
+    private static boolean isOfNumber(char character) {
+        return character == ',' || character >= '0' && character <= '9';
+    }
+
+    /** The present line, from 1. */
+    int line() {
+        return line;
+    }
+
+    @Override
+    public int read() {
+        if (position == text.length()) {
+            position++;
+            return END_OF_INPUT;
+        }
+        if (position > text.length()) {
+            return END_OF_INPUT;
+        }
+        if (position - tokenStart > MAX_TOKEN) {
+            throw new TooLongException("a word or string is longer than " + MAX_TOKEN + " characters");
+        }
+        if (endsLine(position)) {
+            line++;
+        }
+        return text.charAt(position++);
+    }
+
+    @Override
+    public void unread(int character) {
+        position--;
+        if (position < text.length() && endsLine(position)) {
+            line--;
+        }
+    }
+
+    @Override
+    public void close() {
+        // nothing to close
+    }
+
+    private static boolean isLineEnd(char character) {
+        return character == '\n' || character == '\r';
+    }
+
+    /** Whether a line ends with this character: LF, CR LF (at its LF) and CR alone. */
+    private boolean endsLine(int at) {
+        char character = text.charAt(at);
+        boolean beforeLineFeed = at + 1 < text.length() && text.charAt(at + 1) == '\n';
+        return character == '\n' || (character == '\r' && !beforeLineFeed);
+    }
+}

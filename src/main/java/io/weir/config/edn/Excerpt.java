@@ -1,0 +1,44 @@
+package io.weir.config.edn;
+
+/** Makes text from a file fit for an error message: one line, printable and short. */
+public final class Excerpt {
+
+    private static final int MAX_LENGTH = 60;
+    private static final int MAX_MESSAGE = 200;
+
+    private Excerpt() {}
+
+    public static String of(String text) {
+        return of(text, MAX_LENGTH);
+    }
+
+    /** The message of an exception. */
+    public static String of(Exception refused) {
+        return message(String.valueOf(refused.getMessage()));
+    }
+
+    /** A whole message with text from a file in it. */
+    static String message(String text) {
+        return of(text, MAX_MESSAGE);
+    }
+
+    private static String of(String text, int length) {
+        StringBuilder shown = new StringBuilder();
+        text.codePoints().limit(length).forEach(character -> append(shown, character));
+        return text.codePointCount(0, text.length()) > length ? shown + "…" : shown.toString();
+    }
+
+    private static void append(StringBuilder shown, int character) {
+        int type = Character.getType(character);
+        boolean invisible = type == Character.CONTROL
+                || type == Character.FORMAT
+                || type == Character.SURROGATE
+                || type == Character.LINE_SEPARATOR
+                || type == Character.PARAGRAPH_SEPARATOR;
+        if (invisible) {
+            shown.append(String.format("\\u%04x", character));
+        } else {
+            shown.appendCodePoint(character);
+        }
+    }
+}

@@ -1,0 +1,84 @@
+package io.weir.config.edn;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Finds the line in the file for the path of a value. */
+public final class Lines {
+
+    /** For a configuration that was not read from a file. */
+    public static final Lines NONE = new Lines(new Edn.Table(List.of(), 0));
+
+    /** One step of a path: a key, or an index in brackets. */
+    private static final Pattern STEP = Pattern.compile("\\.?([^.\\[\\]]+)|\\[([0-9]+)]");
+
+    private final Edn document;
+
+    private Lines(Edn document) {
+        this.document = document;
+    }
+
+    public static Lines of(Edn document) {
+        return new Lines(document);
+    }
+
+    /**
+     * The line of the value at a path. If the value was not written, the line of the innermost map or vector on its path; 0
+     * without a file.
+     */
+    public int of(String path) {
+        return find(path, true).line();
+    }
+
+    /** The value at a path; nil if it was not written. */
+    public Edn at(String path) {
+        return find(path, false);
+    }
+
+    /** The path of a route's group, by the key that was written. */
+    public String groupOf(String route) {
+        return Paths.key(route, at(Paths.key(route, "target")) instanceof Edn.Nil ? "targets" : "target");
+    }
+
+    private Edn find(String path, boolean orNearest) {
+        Edn nearest = document;
+        Matcher steps = STEP.matcher(path);
+        while (steps.find()) {
+            Optional<Edn> next = step(nearest, steps);
+            if (next.isEmpty()) {
+                return orNearest ? nearest : new Edn.Nil(Edn.NO_LINE);
+            }
+            nearest = next.get();
+        }
+        return nearest;
+    }
+
+    private static Optional<Edn> step(Edn value, Matcher step) {
+        String key = step.group(1);
+        if (key != null) {
+            return value instanceof Edn.Table table ? table.find(key) : Optional.empty();
+        }
+        int index = Integer.parseInt(step.group(2));
+        return value instanceof Edn.Vector vector && index < vector.items().size()
+                ? Optional.of(vector.items().get(index))
+                : Optional.empty();
+    }
+
+    /** The line of the first string that does not end on its line. */
+    public static Optional<Integer> openString(Edn document) {
+        return switch (document) {
+            case Edn.Foreign(String what, int line) when what.equals(Mistyped.OPEN_STRING) -> Optional.of(line);
+            case Edn.Vector vector -> openString(vector.items().stream());
+            case Edn.Table table ->
+                openString(table.entries().stream().flatMap(entry -> Stream.of(entry.key(), entry.value())));
+            default -> Optional.empty();
+        };
+    }
+
+    private static Optional<Integer> openString(Stream<Edn> values) {
+        return values.map(Lines::openString).flatMap(Optional::stream).findFirst();
+    }
+}

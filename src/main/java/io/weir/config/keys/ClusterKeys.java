@@ -1,0 +1,161 @@
+package io.weir.config.keys;
+
+import io.weir.config.schema.HostName;
+import io.weir.config.schema.Keys;
+import io.weir.config.schema.Kind;
+import io.weir.config.schema.Restart;
+import io.weir.config.schema.Structure;
+import io.weir.model.Cluster;
+import io.weir.model.Cluster.Detection;
+import io.weir.model.Cluster.Gossip;
+import io.weir.model.Cluster.Seed;
+import io.weir.model.Cluster.Sync;
+import io.weir.model.Endpoint;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/** The keys of {@code :cluster}. */
+public final class ClusterKeys {
+
+    public static final Structure<Cluster> STRUCTURE = Structure.of(
+            "write a map such as {:enabled true :seeds [\"192.168.1.11:7946\"]}", Cluster.DEFAULT, ClusterKeys::read);
+
+    private ClusterKeys() {}
+
+    private static Optional<Cluster> read(Keys<Cluster> keys) {
+        Keys<Cluster> atStart = keys.restart(Restart.YES);
+        String seed = "a seed is host:port, [v6]:port for IPv6";
+        Cluster read = new Cluster(
+                atStart.key("enabled", "join peers").optional(Kind.flag(), Cluster::enabled),
+                atStart.key("node-id", "the node's name, 1–64 of `[A-Za-z0-9._-]`")
+                        .optional(nodeId(), Cluster::nodeId),
+                atStart.key("bind-address", "address for connections to and from peers; `0.0.0.0` takes no IPv6")
+                        .optional(Kind.address(), Cluster::bindAddress),
+                atStart.key("bind-port", "TCP port for all traffic between nodes")
+                        .optional(Kind.port(), Cluster::bindPort),
+                atStart.key("advertise-address", "address that peers connect to")
+                        .maybe(
+                                Kind.hostAddress("peers connect to the address of this one"),
+                                "the bind address",
+                                Cluster::advertiseAddress),
+                keys.key("seeds", "`[\"host:port\" …]`: peers to ask first, and again as long as they are missing")
+                        .optional(
+                                Kind.vectorOf(Kind.parsed(ClusterKeys::seed, seed), "write a vector; " + seed),
+                                Cluster::seeds),
+                gossip(atStart.part(Cluster::gossip)),
+                detection(atStart.part(Cluster::detection)),
+                sync(keys.part(Cluster::sync)),
+                // The first keyring, and the removal of the last one, split a running cluster into nodes with and
+                // without
+                // encryption.
+                keys.restart(Restart.OF_FIRST_AND_LAST)
+                        .key("keyring-file", "file of the keys that encrypt the traffic")
+                        .maybe(Kind.path(), "none", Cluster::keyringFile),
+                atStart.key("insecure", "run without a keyring on an address that others reach: anyone can join")
+                        .optional(Kind.flag(), Cluster::insecure));
+        return Optional.of(
+                requireForwardSecrecy(keys, read.keyringFile().isPresent()) ? read.withForwardSecrecy() : read);
+    }
+
+    private static boolean requireForwardSecrecy(Keys<Cluster> keys, boolean hasKeyring) {
+        String name = "require-forward-secrecy";
+        boolean required = keys.key(name, "refuse nodes of versions without forward secrecy")
+                .optional(Kind.flag(), Cluster::requireForwardSecrecy);
+        if (required && !hasKeyring) {
+            keys.refuse(name, "needs a :keyring-file: without keys, nothing between the nodes is encrypted");
+        }
+        return required && hasKeyring;
+    }
+
+    private static Kind<Optional<String>> nodeId() {
+        String auto = "auto";
+        Kind<String> text = Kind.text("[A-Za-z0-9._-]{1,64}", "node ids are 1 to 64 of A-Z a-z 0-9 . _ -, or \"auto\"");
+        return Kind.of(
+                value -> text.read(value).map(id -> Optional.of(id).filter(name -> !name.equals(auto))),
+                id -> id.orElse(auto),
+                text::schema);
+    }
+
+    private static Gossip gossip(Keys<Gossip> keys) {
+        return new Gossip(
+                keys.key("gossip-interval-ms", "time between two rounds of gossip")
+                        .optional(Kind.millis(50, 10_000), Gossip::interval),
+                keys.key("gossip-fanout", "members told in each round")
+                        .optional(Kind.whole("peers are", 1, 10), Gossip::fanout),
+                keys.key("push-pull-interval-ms", "time between two full exchanges with a member")
+                        .optional(Kind.millis(1000, 60_000), Gossip::pushPull));
+    }
+
+    private static Detection detection(Keys<Detection> keys) {
+        Detection read = new Detection(
+                keys.key("ping-interval-ms", "time between two pings; members are pinged in turn")
+                        .optional(Kind.millis(100, 30_000), Detection::pingInterval),
+                keys.key("ping-timeout-ms", "of such a ping, not above the interval")
+                        .optional(Kind.millis(50, 10_000), Detection::pingTimeout),
+                keys.key("ping-req-count", "members asked to ping one that did not answer")
+                        .optional(Kind.whole("peers are", 1, 10), Detection::indirectPings),
+                keys.key("suspicion-mult", "a member that does not answer is dead after this × the interval × 2")
+                        .optional(Kind.whole("multipliers are", 1, 10), Detection::suspicionMultiplier));
+        if (read.pingTimeout().compareTo(read.pingInterval()) > 0) {
+            keys.refuse(
+                    "ping-timeout-ms",
+                    read.pingTimeout().toMillis() + " is above the interval; it is at most the ping-interval-ms, here "
+                            + read.pingInterval().toMillis());
+        }
+        return read;
+    }
+
+    private static Sync sync(Keys<Sync> keys) {
+        boolean health = keys.key("sync-health", "share health").optional(Kind.flag(), Sync::health);
+        return new Sync(
+                health,
+                keys.key("sync-circuit-breaker", "share circuits").optional(Kind.flag(), Sync::circuitBreaker),
+                keys.key("sync-drain", "share drains").optional(Kind.flag(), Sync::drain),
+                keys.restart(Restart.YES)
+                        .key("sync-conntrack", "share connections")
+                        .optional(Kind.flag(), Sync::conntrack),
+                checkers(keys, health));
+    }
+
+    private static OptionalInt checkers(Keys<Sync> keys, boolean sharesHealth) {
+        String name = "health-check-share";
+        Optional<Integer> written = keys.key(name, "number of nodes that check each target; needs `:sync-health`")
+                .maybe(
+                        Kind.whole("nodes that check a target are", Sync.FEWEST_CHECKERS, 100),
+                        "all",
+                        sync -> sync.checkers().stream().boxed().findFirst());
+        if (written.isPresent() && !sharesHealth) {
+            keys.refuse(
+                    name,
+                    "needs :sync-health true: who does not check a target takes the word of those that do; leave it out"
+                            + " and every node checks all");
+            return OptionalInt.empty();
+        }
+        return written.map(OptionalInt::of).orElseGet(OptionalInt::empty);
+    }
+
+    /** An address with a port, or a host name with a port. */
+    private static Seed seed(String text) {
+        int colon = text.lastIndexOf(':');
+        boolean name = colon > 0
+                && text.indexOf(':') == colon
+                && text.substring(0, colon).matches(".*[A-Za-z].*");
+        if (!name) {
+            return address(text);
+        }
+        String port = text.substring(colon + 1);
+        if (!port.matches("[1-9][0-9]{0,4}") || Integer.parseInt(port) > 65535) {
+            throw new IllegalArgumentException("'" + port + "' is no port");
+        }
+        return new Seed(HostName.parse(text.substring(0, colon)), Integer.parseInt(port));
+    }
+
+    private static Seed address(String text) {
+        try {
+            Endpoint endpoint = Endpoint.parse(text);
+            return new Seed(endpoint.scopedAddress(), endpoint.port());
+        } catch (IllegalArgumentException noEndpoint) {
+            throw new IllegalArgumentException("'" + text + "' is no seed", noEndpoint);
+        }
+    }
+}

@@ -1,0 +1,78 @@
+package io.weir.config.keys;
+
+import io.weir.config.schema.Kind;
+import io.weir.config.schema.Structure;
+import io.weir.model.AccessLog;
+import io.weir.model.ControlPlane.Algorithm;
+import io.weir.model.ControlPlane.LoadBalancing;
+import io.weir.model.ControlPlane.Metrics;
+import io.weir.model.ControlPlane.Rate;
+import io.weir.model.ControlPlane.RateLimits;
+import java.util.Optional;
+
+/** The keys of the small sections in {@code :settings}. */
+public final class ControlKeys {
+
+    static final Structure<LoadBalancing> LOAD_BALANCING = Structure.of(
+            "write a map such as {:algorithm :weighted-random}",
+            LoadBalancing.DEFAULT,
+            keys -> Optional.of(new LoadBalancing(
+                    keys.key("algorithm", "`:maglev` is the same as `:weighted-random`")
+                            .optional(Kind.oneOf(Algorithm.class), LoadBalancing::algorithm),
+                    keys.key("weighted", "whether `:least-connections` multiplies by the weights")
+                            .optional(Kind.flag(), LoadBalancing::weighted),
+                    keys.key("update-interval-ms", "how often `:least-connections` looks at the counts")
+                            .optional(Kind.millis(100, 60_000), LoadBalancing::updateInterval))));
+
+    public static final Structure<Rate> RATE = Structure.<Rate>of(
+                    "write a map such as {:requests-per-sec 100 :burst 200}", keys -> {
+                        Kind<Integer> rates = Kind.whole("rates are", 1, Rate.MAX);
+                        var perSecond = keys.key("requests-per-sec", "new connections a second, on average")
+                                .required(rates, "rates are 1-" + Rate.MAX, Rate::perSecond);
+                        var burst = keys.key("burst", "new connections at once")
+                                .required(rates, "bursts are 1-" + Rate.MAX, Rate::burst);
+                        var count = keys.key(
+                                        "count",
+                                        "what counts: `:attempts`, also those with forged addresses, or completed `:handshakes` alone, which leaves UDP without a limit")
+                                .optional(Kind.oneOf(Rate.Count.class), Rate.Count.ATTEMPTS, Rate::count);
+                        return perSecond.flatMap(steady -> burst.map(atOnce -> new Rate(steady, atOnce, count)));
+                    })
+            .named("Rate");
+
+    public static final Structure<RateLimits> RATE_LIMITS = Structure.of(
+                    "write a map of :per-source and :per-backend",
+                    RateLimits.NONE,
+                    keys -> Optional.of(new RateLimits(
+                            keys.key("per-source", "RATE of each client (IPv6: each /64)")
+                                    .maybe(RATE, "no limit", RateLimits::perSource),
+                            keys.key("per-backend", "RATE to each target, over all proxies")
+                                    .maybe(RATE, "no limit", RateLimits::perTarget))))
+            .named("RateLimits");
+
+    static final Structure<Metrics> METRICS = Structure.of(
+            "write a map such as {:enabled true}",
+            Metrics.DEFAULT,
+            keys -> Optional.of(new Metrics(
+                    keys.key("enabled", "serve metrics to Prometheus").optional(Kind.flag(), Metrics::enabled),
+                    keys.key("bind", "address to listen on").optional(Kind.address(), Metrics::bind),
+                    keys.key("port", "TCP port").optional(Kind.port(), Metrics::port),
+                    keys.key("path", "of the HTTP request")
+                            .optional(Kind.text("/\\S*", "a path begins with /"), Metrics::path))));
+
+    static final Structure<AccessLog> ACCESS_LOG = Structure.of(
+            "write a map such as {:enabled true}",
+            AccessLog.DEFAULT,
+            keys -> Optional.of(new AccessLog(
+                    keys.key("enabled", "write a line for each connection that ended")
+                            .optional(Kind.flag(), AccessLog::enabled),
+                    keys.key("format", "of a line").optional(Kind.oneOf(AccessLog.Format.class), AccessLog::format),
+                    keys.key("path", "of the file").optional(Kind.path(), AccessLog::path),
+                    keys.key("max-file-size-mb", "size in MiB after which a new file is begun")
+                            .optional(Kind.whole("megabytes are", 1, 1_048_576), AccessLog::maxFileSizeMb),
+                    keys.key("max-files", "files kept")
+                            .optional(Kind.whole("files are", 1, 10_000), AccessLog::maxFiles),
+                    keys.key("buffer-size", "lines that may wait for the disk; more are lost and counted")
+                            .optional(Kind.whole("lines are", 1, 10_000_000), AccessLog::bufferSize))));
+
+    private ControlKeys() {}
+}

@@ -1,0 +1,115 @@
+package io.weir.config.keys;
+
+import io.weir.config.schema.JsonSchema;
+import io.weir.config.schema.Keys;
+import io.weir.config.schema.Kind;
+import io.weir.config.schema.Structure;
+import io.weir.config.schema.Value;
+import io.weir.model.IpAddress;
+import io.weir.model.Listen;
+import io.weir.model.PortRange;
+import io.weir.model.Protocol;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** The keys of a proxy's {@code :listen}, and the rule for names of interfaces. */
+public final class ListenKeys {
+
+    static final String ALLOWED = "write a map such as {:interfaces [\"eth0\"] :port 80}";
+
+    private static final String SOME_INTERFACES = "write a vector of interface names, at least one";
+    private static final String SOME_PROTOCOLS = "write a vector of :tcp and :udp, at least one";
+
+    /** Interface names without duplicates, by the kernel's rule (dev_valid_name): no slash, colon or blank, not "." or "..". */
+    public static final Kind<List<String>> INTERFACES = Kind.distinct(
+            Kind.text(
+                    "(?!\\.{1,2}$)[\\x21-\\x2e\\x30-\\x39\\x3b-\\x7e]{1,15}",
+                    "an interface name is 1 to 15 characters without / : or blanks"),
+            SOME_INTERFACES);
+
+    static final Kind<List<String>> AT_LEAST_ONE = Kind.atLeastOne(INTERFACES, SOME_INTERFACES);
+    private static final Kind<IpAddress> VIP = Kind.address().checked(ListenKeys::refuseNoHost);
+    private static final Kind<List<Protocol>> PROTOCOLS =
+            Kind.atLeastOne(Kind.distinct(Kind.oneOf(Protocol.class), SOME_PROTOCOLS), SOME_PROTOCOLS);
+
+    public static final Structure<Listen> STRUCTURE = Structure.of(ALLOWED, ListenKeys::read)
+            .named("Listen", Map.of("oneOf", JsonSchema.either("port", "ports")));
+
+    /**
+     * The data path holds 65,536 listeners on single ports and as many on ranges. Interfaces and ports multiply, so a small
+     * file can name millions. They are refused before an object is made for each.
+     */
+    public static final int MAX_LISTENERS = 2 * 65_536;
+
+    private ListenKeys() {}
+
+    public static String tooMany(long listeners) {
+        return listeners
+                + " listeners are too many: the data path holds 65536 on single ports and 65536 on ranges; each"
+                + " protocol counts, and without an :address each interface";
+    }
+
+    private static Optional<Listen> read(Keys<Listen> keys) {
+        Optional<List<String>> interfaces = keys.key("interfaces", "interfaces to attach to, at least one")
+                .required(AT_LEAST_ONE, SOME_INTERFACES, Listen::interfaces);
+        Optional<List<PortRange>> ports = ports(keys);
+        Optional<IpAddress> address = keys.key(
+                        "address", "the service's address (VIP), IPv4 or IPv6: only packets to it match")
+                .maybe(VIP, "every address", Listen::address);
+        Optional<List<Protocol>> protocols = keys.key("protocols", "`[:tcp]`, `[:udp]` or both")
+                .maybe(
+                        PROTOCOLS,
+                        "`[:tcp :udp]`",
+                        listen ->
+                                Optional.of(listen.protocols().stream().sorted().toList()));
+        if (keys.has("address") && address.isEmpty() || keys.has("protocols") && protocols.isEmpty()) {
+            // Without its interfaces, the listener would match more than was meant, and seem to conflict with others.
+            return Optional.empty();
+        }
+        Set<Protocol> taken = Set.copyOf(protocols.orElse(List.of(Protocol.values())));
+        return interfaces
+                .flatMap(names -> ports.map(some -> new Listen(names, some, address, taken)))
+                .flatMap(listen -> listen.listeners() > MAX_LISTENERS
+                        ? keys.refuse(tooMany(listen.listeners()))
+                        : Optional.of(listen));
+    }
+
+    /** {@code :ports} is written only for several. */
+    private static Optional<List<PortRange>> ports(Keys<Listen> keys) {
+        Optional<PortRange> one = keys.key("port", "TCP and UDP port, or a range: `\"10000-10100\"`")
+                .maybe(
+                        PortKinds.RANGE,
+                        "this or `:ports`",
+                        listen -> listen.hasPorts()
+                                ? Optional.empty()
+                                : Optional.of(listen.ports().getFirst()));
+        Optional<List<PortRange>> several = keys.key(
+                        "ports",
+                        "ports and ranges: `[443 \"10000-10100\"]`; a target without a `:port` gets the same port")
+                .maybe(
+                        PortKinds.SEVERAL,
+                        "this or `:port`",
+                        listen -> listen.hasPorts() ? Optional.of(listen.ports()) : Optional.empty());
+        if (keys.has("port") && keys.has("ports")) {
+            return keys.refuse("found both :port and :ports; a listener has one of them");
+        }
+        if (!keys.has("port") && !keys.has("ports")) {
+            return keys.refuse("port", "is missing; ports are 1-65535");
+        }
+        return one.map(List::of).or(() -> several);
+    }
+
+    private static Optional<IpAddress> refuseNoHost(Value value, IpAddress address) {
+        if (address.isUnspecified()) {
+            return value.refuse(address + " is every address; leave :address out to match any");
+        }
+        if (address.isMulticast()) {
+            return value.refuse(address + " is a multicast address; a VIP is the address of one host");
+        }
+        return Kind.isOfOneHost(address)
+                ? Optional.of(address)
+                : value.refuse(address + " is the address of no host; a VIP is the address of one host");
+    }
+}

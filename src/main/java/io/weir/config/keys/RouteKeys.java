@@ -1,0 +1,82 @@
+package io.weir.config.keys;
+
+import io.weir.config.schema.HostName;
+import io.weir.config.schema.JsonSchema;
+import io.weir.config.schema.Keys;
+import io.weir.config.schema.Kind;
+import io.weir.config.schema.Structure;
+import io.weir.model.Cidr;
+import io.weir.model.Group;
+import io.weir.model.SniRoute;
+import io.weir.model.SourceRoute;
+import io.weir.model.SourceRoute.Source;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** The keys of source routes and of SNI routes. */
+public final class RouteKeys {
+
+    private static final String SOME_SOURCE = "write a prefix, an address or a host name as a string";
+    private static final String SOME_HOSTNAME = "write a DNS name as a string, *. may be its first label";
+
+    public static final Kind<Source> SOURCE = Kind.parsed(RouteKeys::source, Source::text, SOME_SOURCE);
+    public static final Kind<String> HOSTNAME = Kind.parsed(SniRoute::normalised, SOME_HOSTNAME);
+
+    private static final Map<String, Object> TARGETS_ONCE = Map.of("oneOf", JsonSchema.either("target", "targets"));
+
+    /** For writing, and for the schema. Reading needs the defaults of the present settings. */
+    public static final Structure<SourceRoute> SOURCE_ROUTE = ofSources(GroupKind.ANY);
+
+    public static final Structure<SniRoute> SNI_ROUTE = ofNames(GroupKind.ANY);
+
+    private RouteKeys() {}
+
+    public static Structure<SourceRoute> ofSources(Kind<Group> group) {
+        return Structure.<SourceRoute>of("a source route is a map with :source and :target", keys -> {
+                    Optional<Source> source = keys.key("source", "clients: a prefix, an address, or a host name")
+                            .required(SOURCE, SOME_SOURCE, SourceRoute::source);
+                    Optional<Group> targets = targets(keys, group, SourceRoute::group);
+                    boolean persistent = persistence(keys, SourceRoute::sessionPersistence);
+                    return source.flatMap(from -> targets.map(to -> new SourceRoute(from, to, persistent)));
+                })
+                .named("SourceRoute", TARGETS_ONCE);
+    }
+
+    public static Structure<SniRoute> ofNames(Kind<Group> group) {
+        return Structure.<SniRoute>of("an SNI route is a map with :sni-hostname and :target", keys -> {
+                    Optional<String> hostname = keys.key("sni-hostname", "TLS name; `*.example.com` matches one label")
+                            .required(HOSTNAME, SOME_HOSTNAME, SniRoute::hostname);
+                    Optional<Group> targets = targets(keys, group, SniRoute::group);
+                    boolean persistent = persistence(keys, SniRoute::sessionPersistence);
+                    return hostname.flatMap(name -> targets.map(to -> new SniRoute(name, to, persistent)));
+                })
+                .named("SniRoute", TARGETS_ONCE);
+    }
+
+    /** Either key can have one target or a vector of targets. {@code :targets} is the one that is written. */
+    private static <R> Optional<Group> targets(Keys<R> keys, Kind<Group> group, Function<R, Group> value) {
+        Optional<Group> one = keys.key("target", "a TARGET, or a vector of them")
+                .maybe(group, "this or `:targets`", _ -> Optional.empty());
+        Optional<Group> several =
+                keys.key("targets", "the same").maybe(group, "this or `:target`", value.andThen(Optional::of));
+        if (keys.has("target") == keys.has("targets")) {
+            return keys.refuse(
+                    keys.has("target")
+                            ? "found both :target and :targets; a route has one of them"
+                            : "found neither :target nor :targets; a route has one of them");
+        }
+        return one.or(() -> several);
+    }
+
+    private static <R> boolean persistence(Keys<R> keys, Function<R, Boolean> value) {
+        return keys.key("session-persistence", "as of a proxy, for the clients of this route")
+                .optional(Kind.flag(), false, value);
+    }
+
+    /** A text that could only be an address is parsed as one, so that its error is about addresses. */
+    private static Source source(String text) {
+        boolean address = text.matches("[0-9./]*") || text.indexOf(':') >= 0 || text.indexOf('/') >= 0;
+        return address ? new Source.Prefix(Cidr.parse(text)) : new Source.Host(HostName.parse(text));
+    }
+}

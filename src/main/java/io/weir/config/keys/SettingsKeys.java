@@ -1,0 +1,130 @@
+package io.weir.config.keys;
+
+import io.weir.config.schema.Keys;
+import io.weir.config.schema.Kind;
+import io.weir.config.schema.Restart;
+import io.weir.config.schema.Structure;
+import io.weir.model.ControlPlane;
+import io.weir.model.ControlPlane.Drains;
+import io.weir.model.ControlPlane.HealthChecks;
+import io.weir.model.HashSeed;
+import io.weir.model.Settings;
+import io.weir.model.Settings.Guards;
+import io.weir.model.Settings.OnStop;
+import io.weir.model.Settings.Timeouts;
+import io.weir.model.Settings.XdpMode;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+
+/** The keys of {@code :settings}. */
+public final class SettingsKeys {
+
+    public static final Structure<Settings> STRUCTURE = Structure.of(
+                    "settings are a map", Settings.DEFAULT, SettingsKeys::read)
+            .named(
+                    "Settings",
+                    Map.of(
+                            "description",
+                            "The settings of the configuration file; api-key and hash-seed are never shown"));
+
+    private SettingsKeys() {}
+
+    private static Optional<Settings> read(Keys<Settings> keys) {
+        Keys<Settings> atStart = keys.restart(Restart.YES);
+        return Optional.of(new Settings(
+                keys.key(
+                                "stats-enabled",
+                                "count packets and bytes of each connection, and report its beginning and end")
+                        .optional(Kind.flag(), Settings::statsEnabled),
+                timeouts(keys.part(Settings::timeouts)),
+                atStart.key("max-connections", "size of the flow table")
+                        .optional(Kind.whole("connections are", 1, 16_777_216), Settings::maxConnections),
+                keys.key("xdp-mode", "how the data path is attached")
+                        .optional(Kind.oneOf(XdpMode.class), Settings::xdpMode),
+                keys.key(
+                                "reply-interfaces",
+                                "interfaces by which replies of targets come in, `:auto` or `[\"eth1\" …]`")
+                        .optional(Kind.orAuto(ListenKeys.AT_LEAST_ONE), Settings::replyInterfaces),
+                atStart.key("route-localnet", "let packets to 127.0.0.0/8 come from outside: `:auto`, `true`, `false`")
+                        .optional(Kind.orAuto(Kind.flag("write :auto, true or false")), Settings::routeLocalnet),
+                atStart.key("pin-path", "directory in bpffs for maps and links")
+                        .optional(
+                                Kind.wholePath("write the whole path of a directory in bpffs, from /"),
+                                Settings::pinPath),
+                keys.key("on-stop", "`:keep` leaves the data path when the process is stopped, `:detach` removes it")
+                        .optional(Kind.oneOf(OnStop.class), Settings::onStop),
+                guards(keys.part(Settings::guards)),
+                control(keys.part(Settings::control))));
+    }
+
+    private static Guards guards(Keys<Guards> keys) {
+        Kind<String> text = Kind.secret("a hash-seed", HashSeed.SHORTEST);
+        Kind<HashSeed> seed = Kind.of(value -> text.read(value).map(HashSeed::new), HashSeed::text, text::schema);
+        return new Guards(
+                keys.key("protect-targets", "drop what clients send to the targets' addresses past the listeners")
+                        .optional(Kind.flag(), Guards::protectTargets),
+                keys.key(
+                                "hash-seed",
+                                "a secret, the same on all nodes: clients cannot work out which target a source port leads to")
+                        .maybe(seed, "none", Guards::hashSeed));
+    }
+
+    private static Timeouts timeouts(Keys<Timeouts> keys) {
+        // The data path compares 32-bit ticks: a week is far below their wrap-around of 49 days.
+        Kind<Duration> seconds = Kind.seconds(1, 604_800);
+        return new Timeouts(
+                keys.key(
+                                "connection-timeout-sec",
+                                "idle time that an established TCP connection is granted when the flow table fills; while there is room it is remembered for 2 h 4 min")
+                        .optional(seconds, Timeouts::established),
+                keys.key("udp-timeout-sec", "the same for UDP, and 2 min").optional(seconds, Timeouts::udp),
+                keys.key("syn-timeout-sec", "for a TCP handshake to complete").optional(seconds, Timeouts::syn),
+                keys.key("closing-timeout-sec", "after FIN in both directions, or RST of the backend")
+                        .optional(seconds, Timeouts::closing));
+    }
+
+    private static ControlPlane control(Keys<ControlPlane> keys) {
+        return new ControlPlane(
+                health(keys.part(ControlPlane::health)),
+                drains(keys.part(ControlPlane::drains)),
+                keys.key("load-balancing", "").optional(ControlKeys.LOAD_BALANCING, ControlPlane::loadBalancing),
+                keys.key("rate-limits", "").optional(ControlKeys.RATE_LIMITS, ControlPlane::rateLimits),
+                keys.key("metrics", "").optional(ControlKeys.METRICS, ControlPlane::metrics),
+                keys.key("admin-api", "").optional(AdminApiKeys.STRUCTURE, ControlPlane::adminApi),
+                keys.key("access-log", "").optional(ControlKeys.ACCESS_LOG, ControlPlane::accessLog),
+                keys.restart(Restart.YES)
+                        .key("dns-cache-path", "file that keeps the last addresses of host names")
+                        .maybe(Kind.path(), "none", ControlPlane::dnsCache),
+                keys.key("circuit-breaker", "CIRCUIT-BREAKER of proxies without one")
+                        .maybe(CircuitBreakerKeys.STRUCTURE, "table above", ControlPlane::circuitBreaker),
+                keys.key("cluster", "the peers of this node").optional(ClusterKeys.STRUCTURE, ControlPlane::cluster),
+                keys.key(
+                                "vrrp-notify-fifo",
+                                "keepalived's `vrrp_notify_fifo`, by which Weir learns which VIPs this node has")
+                        .maybe(
+                                Kind.wholePath("write the whole path that keepalived's vrrp_notify_fifo has"),
+                                "none",
+                                ControlPlane::vrrpNotifyFifo));
+    }
+
+    private static HealthChecks health(Keys<HealthChecks> keys) {
+        return new HealthChecks(
+                keys.key("health-check-enabled", "check targets; when `false`, every `:health-check` is ignored")
+                        .optional(Kind.flag(), HealthChecks::enabled),
+                keys.key("health-check-defaults", "HEALTH-CHECK of targets without one")
+                        .optional(HealthCheckKeys.STRUCTURE, HealthChecks::defaults),
+                keys.key(
+                                "recovery-step-sec",
+                                "seconds for each step, while a recovered target gets 25, 50, 75, then 100 % of its weight")
+                        .optional(Kind.seconds(0, 3600), HealthChecks::recoveryStep));
+    }
+
+    private static Drains drains(Keys<Drains> keys) {
+        return new Drains(
+                keys.key("default-drain-timeout-ms", "a drain ends after this time; connections that are left go on")
+                        .optional(Kind.millis(1000, 3_600_000), Drains::timeout),
+                keys.key("drain-check-interval-ms", "how often the connections left are counted")
+                        .optional(Kind.millis(100, 60_000), Drains::checkInterval));
+    }
+}

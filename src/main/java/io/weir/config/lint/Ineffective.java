@@ -1,0 +1,156 @@
+package io.weir.config.lint;
+
+import io.weir.config.edn.Edn;
+import io.weir.config.edn.Finding;
+import io.weir.config.edn.Findings;
+import io.weir.config.edn.Lines;
+import io.weir.config.edn.Paths;
+import io.weir.config.schema.AddressText;
+import io.weir.model.Desired;
+import io.weir.model.Group;
+import io.weir.model.HealthCheck;
+import io.weir.model.Protocol;
+import io.weir.model.Proxy;
+import io.weir.model.WebOrigin;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Finds what a valid configuration says and what has no effect, or probably another one than was meant. */
+public final class Ineffective {
+
+    /** Sections that do nothing unless they are switched on. */
+    private static final List<String> SWITCHED =
+            List.of("metrics", "admin-api", "access-log", "cluster", "circuit-breaker");
+
+    private static final String NEVER = " is never made: write :health-check-enabled true under :settings";
+
+    private final Desired desired;
+    private final Lines lines;
+    private final Findings findings = new Findings();
+
+    /** Whether targets are checked at all. */
+    private final boolean enabled;
+
+    private Ineffective(Desired desired, Lines lines) {
+        this.desired = desired;
+        this.lines = lines;
+        this.enabled = desired.settings().control().health().enabled();
+    }
+
+    /** @param hosts the host names, by path */
+    public static List<Finding> in(Desired desired, Map<String, String> hosts, Lines lines) {
+        Ineffective found = new Ineffective(desired, lines);
+        found.sections();
+        found.checks();
+        found.origins();
+        found.metricsPath();
+        hosts.forEach(found::name);
+        return found.findings.errors();
+    }
+
+    /** A listener takes UDP unless it says otherwise, so HTTP/3 passes its SNI routes without anyone having asked for that. */
+    public static Stream<String> quicNotes(Desired desired) {
+        return desired.proxies().stream()
+                .filter(proxy -> !proxy.sniRoutes().isEmpty()
+                        && proxy.listen().protocols().contains(Protocol.UDP))
+                .map(proxy ->
+                        "proxy '" + proxy.name() + "' also takes UDP, where no server name is read: QUIC (HTTP/3) goes"
+                                + " to its source routes and default target. If they do not serve all names, write"
+                                + " :protocols [:tcp] under :listen");
+    }
+
+    private void tell(String path, String message) {
+        findings.add(path, lines.of(path), message);
+    }
+
+    private void sections() {
+        SWITCHED.forEach(name -> section(Paths.key("settings", name)));
+        boolean breakers = desired.settings()
+                .control()
+                .circuitBreaker()
+                .filter(breaker -> breaker.enabled())
+                .isPresent();
+        for (int i = 0; i < desired.proxies().size() && !breakers; i++) {
+            section(Paths.key(Paths.item("proxies", i), "circuit-breaker"));
+        }
+    }
+
+    /** A section without the switch. One that says {@code :enabled false} is off on purpose. */
+    private void section(String path) {
+        if (lines.at(path) instanceof Edn.Table table
+                && !table.entries().isEmpty()
+                && table.find("enabled").isEmpty()) {
+            tell(path, "does nothing without :enabled true");
+        }
+    }
+
+    private void origins() {
+        List<String> origins =
+                desired.settings().control().adminApi().allowedOrigins().orElse(List.of());
+        for (int i = 0; i < origins.size(); i++) {
+            if (!origins.get(i).equals("*")
+                    && WebOrigin.canonical(origins.get(i)).isEmpty()) {
+                tell(
+                        Paths.item("settings.admin-api.allowed-origins", i),
+                        "matches no web page: write the scheme, one host and its port alone, as in \"https://example.com:8443\"");
+            }
+        }
+    }
+
+    /** A request's path is compared after it has been decoded and normalised. */
+    private void metricsPath() {
+        if (desired.settings().control().metrics().path().matches(".*([?#;]|%\\p{XDigit}{2}|//|/\\.\\.?(/|$)).*")) {
+            tell("settings.metrics.path", "matches no request: write a plain path, as in \"/metrics\"");
+        }
+    }
+
+    private void checks() {
+        boolean offOnPurpose = !(lines.at("settings.health-check-enabled") instanceof Edn.Nil);
+        if (!enabled && !offOnPurpose && lines.at("settings.health-check-defaults") instanceof Edn.Table) {
+            tell("settings.health-check-defaults", "a check by these" + NEVER);
+        }
+        for (int i = 0; i < desired.proxies().size(); i++) {
+            Proxy proxy = desired.proxies().get(i);
+            String path = Paths.item("proxies", i);
+            checks(Paths.key(path, "default-target"), proxy.defaultGroup());
+            for (int j = 0; j < proxy.sourceRoutes().size(); j++) {
+                String route = Paths.item(Paths.key(path, "source-routes"), j);
+                checks(lines.groupOf(route), proxy.sourceRoutes().get(j).group());
+            }
+            for (int j = 0; j < proxy.sniRoutes().size(); j++) {
+                String route = Paths.item(Paths.key(path, "sni-routes"), j);
+                checks(lines.groupOf(route), proxy.sniRoutes().get(j).group());
+            }
+        }
+    }
+
+    private void checks(String path, Group group) {
+        boolean isVector = lines.at(path) instanceof Edn.Vector;
+        for (int i = 0; i < group.targets().size(); i++) {
+            Optional<HealthCheck> check = group.targets().get(i).healthCheck();
+            String place = Paths.key(isVector ? Paths.item(path, i) : path, "health-check");
+            if (check.isPresent() && !enabled && check.get().type() != HealthCheck.Type.NONE) {
+                tell(place, "this check" + NEVER);
+                return; // once for each group, because all its targets usually have the same check
+            }
+            check.filter(found -> found.type() == HealthCheck.Type.TCP).ifPresent(_ -> onlyOfHttp(place));
+        }
+    }
+
+    /** Without {@code :type :http}, a path is never asked for. */
+    private void onlyOfHttp(String check) {
+        for (String key : List.of("path", "expected-codes")) {
+            if (!(lines.at(Paths.key(check, key)) instanceof Edn.Nil)) {
+                tell(Paths.key(check, key), "a check of :type :tcp has none: write :type :http");
+            }
+        }
+    }
+
+    private void name(String path, String host) {
+        if (AddressText.isMistyped(host)) {
+            tell(path, host + " is taken for a host name; if an address is meant, correct it");
+        }
+    }
+}

@@ -1,0 +1,70 @@
+package io.weir.config.schema;
+
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** Tells addresses and names apart, for advice where one is written in the place of the other. */
+public final class AddressText {
+
+    private AddressText() {}
+
+    public static boolean isAddress(String text) {
+        try {
+            IpAddress.parse(text);
+            return true;
+        } catch (IllegalArgumentException other) {
+            return false;
+        }
+    }
+
+    /** Whether it can only be a name. */
+    static boolean isName(String text) {
+        try {
+            return HostName.parse(text).matches(".*[A-Za-z].*") && !isMistyped(text);
+        } catch (IllegalArgumentException other) {
+            return false;
+        }
+    }
+
+    /** Whether it is a valid name that was probably meant as an address: 10.1.0.o has a letter that looks like a digit. */
+    public static boolean isMistyped(String text) {
+        return text.matches("(?:[0-9oOlIBS]{1,3}\\.){3}[0-9oOlIBS]{1,3}") && !isAddress(text);
+    }
+
+    /**
+     * Parses an address. If the text is something else that people write there, the message names it.
+     *
+     * @param ofName what to do with a host name
+     * @throws IllegalArgumentException if it is no address
+     */
+    public static <T> T parse(String text, Function<String, T> parser, String ofName) {
+        try {
+            return parser.apply(text);
+        } catch (IllegalArgumentException noAddress) {
+            String refused = String.valueOf(noAddress.getMessage());
+            throw new IllegalArgumentException(advice(text, ofName).orElse(refused), noAddress);
+        }
+    }
+
+    private static Optional<String> advice(String text, String ofName) {
+        if (isName(text)) {
+            return Optional.of("'" + text + "' is a name: " + ofName);
+        }
+        String bare = text.replaceFirst("^\\[(.*)]$", "$1").strip();
+        if (!bare.equals(text) && isAddress(bare)) {
+            return Optional.of("'" + text + "' has more than the address: write \"" + bare + "\"");
+        }
+        if (text.matches("[^/]+/[0-9]{1,3}") && isAddress(text.substring(0, text.indexOf('/')))) {
+            return Optional.of("'" + text + "' is a prefix: write one address, without its length");
+        }
+        try {
+            Endpoint endpoint = Endpoint.parse(text);
+            return Optional.of("'" + text + "' has a port, too: write \"" + endpoint.scopedAddress() + "\", and :port "
+                    + endpoint.port());
+        } catch (IllegalArgumentException other) {
+            return Optional.empty();
+        }
+    }
+}

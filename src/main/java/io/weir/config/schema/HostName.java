@@ -1,0 +1,59 @@
+package io.weir.config.schema;
+
+import io.weir.model.IpAddress;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Checks DNS names by RFC 1123. The underscore is allowed, too, because names of services use it. */
+public final class HostName {
+
+    private static final int MAX_LENGTH = 253;
+    private static final Pattern LABEL = Pattern.compile("[A-Za-z0-9_]([A-Za-z0-9_-]{0,61}[A-Za-z0-9_])?");
+
+    private static final Pattern HEADER =
+            Pattern.compile("(\\[(?<v6>[0-9A-Fa-f:.]+)]|(?<host>[^:\\[\\]]+))(:(?<port>[0-9]{1,5}))?");
+
+    private HostName() {}
+
+    /**
+     * Checks a name and removes a dot at its end.
+     *
+     * @throws IllegalArgumentException if it is not a name, or looks like an address
+     */
+    public static String parse(String text) {
+        String name = text.endsWith(".") ? text.substring(0, text.length() - 1) : text;
+        String[] labels = name.split("\\.", -1);
+        boolean good = name.length() <= MAX_LENGTH && !labels[labels.length - 1].matches("[0-9]+");
+        for (String label : labels) {
+            good &= LABEL.matcher(label).matches();
+        }
+        if (!good) {
+            throw new IllegalArgumentException("'" + text + "' is no host name");
+        }
+        return name;
+    }
+
+    /**
+     * Checks the value of a Host header: a name or an address, and perhaps a port. It stays as it is written.
+     *
+     * @throws IllegalArgumentException if it is none
+     */
+    public static String requireHeader(String text) {
+        Matcher parts = HEADER.matcher(text);
+        if (!parts.matches() || !isPort(parts.group("port"))) {
+            throw new IllegalArgumentException("'" + text + "' is no Host header");
+        }
+        String address = parts.group("v6") != null ? parts.group("v6") : parts.group("host");
+        if (parts.group("v6") != null || address.matches("[0-9.]+")) {
+            IpAddress.parse(address);
+        } else {
+            parse(address);
+        }
+        return text;
+    }
+
+    private static boolean isPort(@Nullable String digits) {
+        return digits == null || (Integer.parseInt(digits) >= 1 && Integer.parseInt(digits) <= 65_535);
+    }
+}

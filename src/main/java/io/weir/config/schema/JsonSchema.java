@@ -1,0 +1,38 @@
+package io.weir.config.schema;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Builds JSON schemas (2020-12, which OpenAPI 3.1 uses) as plain trees. */
+public final class JsonSchema {
+
+    private JsonSchema() {}
+
+    /** @param more further keywords, each followed by its value */
+    public static Map<String, Object> type(String name, Object... more) {
+        Map<String, Object> schema = new LinkedHashMap<>();
+        schema.put("type", name);
+        schema.putAll(inOrder(more));
+        return schema;
+    }
+
+    /** A map of names, each followed by its value. Keeps their order, so that a document is the same each time it is made. */
+    public static Map<String, Object> inOrder(Object... entries) {
+        Map<String, Object> map = new LinkedHashMap<>();
+        for (int i = 0; i < entries.length; i += 2) {
+            map.put(String.valueOf(entries[i]), entries[i + 1]);
+        }
+        return map;
+    }
+
+    /** A reference to a named schema. */
+    public static Map<String, Object> reference(String name) {
+        return Map.of("$ref", "#/components/schemas/" + name);
+    }
+
+    /** Alternatives for an object that must have exactly one of two keys. */
+    public static List<Map<String, Object>> either(String one, String other) {
+        return List.of(Map.of("required", List.of(one)), Map.of("required", List.of(other)));
+    }
+}

@@ -1,0 +1,133 @@
+package io.weir.config.schema;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Declares and reads the keys of a map that is read to a record. A key is declared only once, where the record's constructor gets
+ * its value. Reading, writing, the JSON schemas and the manual's tables all follow from this declaration.
+ */
+public final class Keys<R> {
+
+    private final Section section;
+    private final Optional<R> defaults;
+    private final Restart restart;
+    private final Consumer<Key<R, ?>> declared;
+
+    private Keys(Section section, Optional<R> defaults, Restart restart, Consumer<Key<R, ?>> declared) {
+        this.section = section;
+        this.defaults = defaults;
+        this.restart = restart;
+        this.declared = declared;
+    }
+
+    /**
+     * For reading a map.
+     *
+     * @param defaults the values of missing keys
+     */
+    public static <R> Keys<R> of(Section section, Optional<R> defaults) {
+        return new Keys<>(section, defaults, Restart.NO, _ -> {});
+    }
+
+    /** Collects the keys that a function declares. The function reads an empty map, and its result is ignored. */
+    static <R> List<Key<R, ?>> declaredBy(Function<Keys<R>, ?> record, Optional<R> defaults) {
+        List<Key<R, ?>> keys = new ArrayList<>();
+        var _ = record.apply(new Keys<>(Section.empty(), defaults, Restart.NO, keys::add));
+        return List.copyOf(keys);
+    }
+
+    /** For keys whose change may need a restart. */
+    public Keys<R> restart(Restart needed) {
+        return new Keys<>(section, defaults, needed, declared);
+    }
+
+    /** For keys of this map whose values belong to a record inside the record. */
+    public <P> Keys<P> part(Function<R, P> part) {
+        return new Keys<>(section, defaults.map(part), restart, key -> declared.accept(key.within(part)));
+    }
+
+    /** @param meaning the description in the manual */
+    public Declaration key(String name, String meaning) {
+        return new Declaration(name, meaning);
+    }
+
+    /** Whether the map has the key, even with an invalid value. */
+    public boolean has(String name) {
+        return section.has(name);
+    }
+
+    /** The map's place in the file, for error messages. */
+    public String place() {
+        return section.place();
+    }
+
+    /** Reports an error in the map as a whole. */
+    public <T> Optional<T> refuse(String message) {
+        return section.refuse(message);
+    }
+
+    /** Reports an error at a key, or at the map if the key is missing. */
+    public <T> Optional<T> refuse(String name, String message) {
+        return section.refuse(name, message);
+    }
+
+    /** Reports unknown keys now, so that they come before the errors that a comparison of values finds. */
+    public void close() {
+        section.close();
+    }
+
+    /** One key. The last argument of each method gets the value from a record. */
+    public final class Declaration {
+
+        private final String name;
+        private final String meaning;
+
+        private Declaration(String name, String meaning) {
+            this.name = name;
+            this.meaning = meaning;
+        }
+
+        private <T> void declare(Kind<T> kind, Optional<T> fallback, String otherwise, Function<R, Optional<T>> value) {
+            declared.accept(new Key<>(name, kind, value, fallback, otherwise, meaning, restart));
+        }
+
+        /** A key with a default. The default is also used after an error, so that the rest can be checked. */
+        public <T> T optional(Kind<T> kind, Function<R, T> value) {
+            return optional(kind, value.apply(defaults.orElseThrow()), value);
+        }
+
+        public <T> T optional(Kind<T> kind, T fallback, Function<R, T> value) {
+            declare(kind, Optional.of(fallback), "", value.andThen(Optional::of));
+            return section.optional(name, kind, fallback);
+        }
+
+        /**
+         * A key without a default. Nil has the same meaning as a missing key.
+         *
+         * @param otherwise what a missing key means, for the manual
+         */
+        public <T> Optional<T> maybe(Kind<T> kind, String otherwise, Function<R, Optional<T>> value) {
+            declare(kind, Optional.empty(), otherwise, value);
+            return section.maybe(name, kind);
+        }
+
+        /**
+         * A key whose default comes from another section. Nil means that there is no value, also no default; it is written as
+         * nil.
+         */
+        public <T> Optional<T> inherited(Kind<T> kind, String otherwise, Function<R, Optional<T>> value) {
+            declare(Kind.orNil(kind), Optional.empty(), otherwise, value.andThen(Optional::of));
+            return section.inherited(name, kind, value.apply(defaults.orElseThrow()));
+        }
+
+        /** A required key. */
+        public <T> Optional<T> required(Kind<T> kind, String allowed, Function<R, T> value) {
+            declare(kind, Optional.empty(), "", value.andThen(Optional::of));
+            return section.required(name, kind, allowed);
+        }
+    }
+}

@@ -1,0 +1,284 @@
+package io.weir.config.schema;
+
+import io.weir.config.edn.Edn;
+import io.weir.config.edn.Excerpt;
+import io.weir.model.IpAddress;
+import io.weir.model.MappedList;
+import io.weir.model.Plural;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+
+/** A type of value in the configuration: how it is read and written, and its JSON schema. */
+public interface Kind<T> extends Reader<T> {
+
+    /** The value as {@link io.weir.config.ConfigTree} represents it. It is read back to an equal value. */
+    Object write(T value);
+
+    /** The JSON schema of the written value. */
+    Map<String, Object> schema();
+
+    /** @param schema is made only on request, because files are read far more often */
+    static <T> Kind<T> of(Reader<T> reader, Function<T, Object> writer, Supplier<Map<String, Object>> schema) {
+        return new Kind<>() {
+            @Override
+            public Optional<T> read(Value value) {
+                return reader.read(value);
+            }
+
+            @Override
+            public Object write(T value) {
+                return writer.apply(value);
+            }
+
+            @Override
+            public Map<String, Object> schema() {
+                return schema.get();
+            }
+        };
+    }
+
+    /** Adds a rule, which reports an error or returns the value. */
+    default Kind<T> checked(BiFunction<Value, T, Optional<T>> rule) {
+        return of(value -> read(value).flatMap(found -> rule.apply(value, found)), this::write, this::schema);
+    }
+
+    /** A whole number from min to max. Errors start with {@code subject}, for example "weights are". */
+    static Kind<Integer> whole(String subject, int min, int max) {
+        return number(subject, min, max, Math::toIntExact, number -> number);
+    }
+
+    static Kind<Integer> port() {
+        return whole("ports are", 1, 65535);
+    }
+
+    /** Milliseconds. */
+    static Kind<Duration> millis(long min, long max) {
+        return number("milliseconds here are", min, max, Duration::ofMillis, Duration::toMillis);
+    }
+
+    /** Seconds. */
+    static Kind<Duration> seconds(long min, long max) {
+        return number("seconds here are", min, max, Duration::ofSeconds, Duration::toSeconds);
+    }
+
+    private static <T> Kind<T> number(
+            String subject, long min, long max, LongFunction<T> as, Function<T, Object> writer) {
+        Reader<T> reader = value -> {
+            if (value.edn() instanceof Edn.Whole(long found, int _) && found >= min && found <= max) {
+                return Optional.of(as.apply(found));
+            }
+            String allowed = subject + " " + min + "-" + max;
+            return switch (value.edn()) {
+                case Edn.Whole(long found, int _) ->
+                    value.refuse(found + (found < min ? " is below " + min : " is above " + max) + "; " + allowed);
+                case Edn.Text(String text, int _)
+                when text.matches("[0-9]+") -> value.refuseFor("write the number without quotes; " + allowed);
+                case Edn.Fraction _ -> value.refuseFor("write a whole number; " + allowed);
+                default -> value.refuseFor(allowed);
+            };
+        };
+        return of(reader, writer, () -> JsonSchema.type("integer", "minimum", min, "maximum", max));
+    }
+
+    static Kind<Boolean> flag() {
+        return flag("write true or false");
+    }
+
+    static Kind<Boolean> flag(String allowed) {
+        return of(
+                value -> value.edn() instanceof Edn.Flag flag ? Optional.of(flag.value()) : value.refuseFor(allowed),
+                flag -> flag,
+                () -> JsonSchema.type("boolean"));
+    }
+
+    /** A string that is not blank. */
+    static Kind<String> text(String allowed) {
+        return of(
+                value -> value.edn() instanceof Edn.Text text && !text.value().isBlank()
+                        ? Optional.of(text.value())
+                        : value.refuseFor(allowed),
+                text -> text,
+                () -> JsonSchema.type("string"));
+    }
+
+    /**
+     * A string of printable characters without blanks, which errors do not quote.
+     *
+     * @param what the value, for errors, for example "an api-key"
+     * @param shortest length
+     */
+    static Kind<String> secret(String what, int shortest) {
+        String allowed = what + " is a string of at least " + shortest + " characters without blanks";
+        String pattern = "[\\x21-\\x7e]{" + shortest + ",4096}";
+        Reader<String> reader = value -> {
+            if (!(value.edn() instanceof Edn.Text text)) {
+                return value.refuse("found no string; " + allowed);
+            }
+            return text.value().matches(pattern)
+                    ? Optional.of(text.value())
+                    : value.refuse(
+                            "found a string of " + Plural.of(text.value().length(), "character") + "; " + allowed);
+        };
+        return of(
+                reader, key -> key, () -> JsonSchema.type("string", "pattern", "^" + pattern + "$", "writeOnly", true));
+    }
+
+    /** A string that matches a regular expression. */
+    static Kind<String> text(String expression, String allowed) {
+        Pattern pattern = Pattern.compile(expression);
+        return of(
+                value -> value.edn() instanceof Edn.Text text
+                                && pattern.matcher(text.value()).matches()
+                        ? Optional.of(text.value())
+                        : value.refuseFor(allowed),
+                text -> text,
+                () -> JsonSchema.type("string", "pattern", "^" + expression + "$"));
+    }
+
+    /** A keyword for one of the constants of an enum. */
+    static <E extends Enum<E>> Kind<E> oneOf(Class<E> type) {
+        Map<String, E> words = Words.of(type);
+        String allowed = "write :" + String.join(" or :", words.keySet());
+        return of(
+                value -> value.word().filter(words::containsKey).map(words::get).or(() -> value.refuseFor(allowed)),
+                Keyword::of,
+                () -> JsonSchema.type("string", "enum", List.copyOf(words.keySet())));
+    }
+
+    /** {@code :auto} or a value. {@code :auto} is read as empty. */
+    static <T> Kind<Optional<T>> orAuto(Kind<T> kind) {
+        Keyword auto = new Keyword("auto");
+        return of(
+                value -> value.word().filter(auto.name()::equals).isPresent()
+                        ? Optional.of(Optional.empty())
+                        : kind.read(value).map(Optional::of),
+                found -> found.map(kind::write).orElse(auto),
+                () -> Map.of("oneOf", List.of(JsonSchema.type("string", "enum", List.of(auto.name())), kind.schema())));
+    }
+
+    /** nil or a value. nil is read as empty. */
+    static <T> Kind<Optional<T>> orNil(Kind<T> kind) {
+        return of(
+                value -> value.edn() instanceof Edn.Nil
+                        ? Optional.of(Optional.empty())
+                        : kind.read(value).map(Optional::of),
+                found -> found.map(kind::write),
+                () -> Map.of("anyOf", List.of(kind.schema(), JsonSchema.type("null"))));
+    }
+
+    /**
+     * A string for a parser. The parser's message is the error. The allowed format is added unless the message already has it.
+     */
+    static <T> Kind<T> parsed(Function<String, T> parser, Function<T, Object> writer, String allowed) {
+        Reader<T> reader = value -> {
+            if (!(value.edn() instanceof Edn.Text text)) {
+                return value.refuseFor(allowed);
+            }
+            try {
+                return Optional.of(parser.apply(text.value()));
+            } catch (IllegalArgumentException refused) {
+                String message = Excerpt.of(refused);
+                return value.refuse(message.contains("write ") ? message : message + "; " + allowed);
+            }
+        };
+        return of(reader, writer, () -> JsonSchema.type("string"));
+    }
+
+    /** The same for values whose {@code toString} is the written text. */
+    static <T> Kind<T> parsed(Function<String, T> parser, String allowed) {
+        return parsed(parser, Object::toString, allowed);
+    }
+
+    static Kind<IpAddress> address() {
+        return parsed(
+                text -> AddressText.parse(text, IpAddress::parse, "write its address"),
+                "write an IPv4 or IPv6 address as a string");
+    }
+
+    /** The address of one host, which packets can be sent to. */
+    static Kind<IpAddress> hostAddress(String what) {
+        return address()
+                .checked((value, address) -> isOfOneHost(address)
+                        ? Optional.of(address)
+                        : value.refuse(address + " is the address of no host; " + what));
+    }
+
+    static boolean isOfOneHost(IpAddress address) {
+        return !address.isUnspecified()
+                && !address.isMulticast()
+                && !address.toString().equals("255.255.255.255");
+    }
+
+    static Kind<Path> path() {
+        String allowed = "write the path of a file as a string";
+        Kind<String> text = text(allowed);
+        Reader<Path> reader = value -> {
+            try {
+                return text.read(value).map(Path::of);
+            } catch (InvalidPathException unnamable) {
+                return value.refuse("this locale has no name for the file: start weir with LC_ALL=C.UTF-8");
+            }
+        };
+        return of(reader, Path::toString, text::schema);
+    }
+
+    /** An absolute path. */
+    static Kind<Path> wholePath(String allowed) {
+        return path().checked(
+                        (value, path) -> path.isAbsolute() && path.normalize().getNameCount() > 0
+                                ? Optional.of(path.normalize())
+                                : value.refuseFor(allowed));
+    }
+
+    /** A vector with items of one type. */
+    static <T> Kind<List<T>> vectorOf(Kind<T> kind, String allowed) {
+        return of(
+                items(kind, allowed),
+                items -> MappedList.of(items, kind::write),
+                () -> JsonSchema.type("array", "items", kind.schema()));
+    }
+
+    /** A vector of items that are only read, not written. */
+    static <T> Reader<List<T>> items(Reader<T> reader, String allowed) {
+        return value -> value.items(allowed).flatMap(items -> {
+            List<T> good = new ArrayList<>();
+            items.forEach(item -> reader.read(item).ifPresent(good::add));
+            return good.size() == items.size() ? Optional.of(good) : Optional.empty();
+        });
+    }
+
+    /** A vector with items of one type and without duplicates. */
+    static <T> Kind<List<T>> distinct(Kind<T> kind, String allowed) {
+        Reader<List<T>> reader = value -> {
+            Set<T> seen = new HashSet<>();
+            Kind<T> once = kind.checked((item, found) ->
+                    seen.add(found) ? Optional.of(found) : item.refuse("is there twice; once is enough"));
+            return vectorOf(once, allowed).read(value);
+        };
+        Kind<List<T>> any = vectorOf(kind, allowed);
+        return of(reader, any::write, any::schema);
+    }
+
+    /** A vector that is not empty. */
+    static <T> Kind<List<T>> atLeastOne(Kind<List<T>> kind, String allowed) {
+        Kind<List<T>> some = kind.checked((value, found) ->
+                found.isEmpty() ? value.refuse("found an empty vector; " + allowed) : Optional.of(found));
+        return of(some, some::write, () -> {
+            Map<String, Object> schema = kind.schema();
+            schema.put("minItems", 1);
+            return schema;
+        });
+    }
+}

@@ -1,0 +1,19 @@
+package io.weir.config.schema;
+
+import org.jspecify.annotations.Nullable;
+
+/** Whether a change of a key's value needs a restart. */
+public enum Restart {
+    NO,
+    YES,
+    /** Only if there was no value before, or there is none afterwards. */
+    OF_FIRST_AND_LAST;
+
+    public boolean isNeeded(@Nullable Object before, @Nullable Object after) {
+        return switch (this) {
+            case NO -> false;
+            case YES -> true;
+            case OF_FIRST_AND_LAST -> before == null || after == null;
+        };
+    }
+}

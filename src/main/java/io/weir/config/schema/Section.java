@@ -1,0 +1,123 @@
+package io.weir.config.schema;
+
+import io.weir.config.edn.Edn;
+import io.weir.config.edn.Excerpt;
+import io.weir.config.edn.Findings;
+import io.weir.model.Problems;
+import io.weir.model.Spelling;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** A map in the file, whose keys are read one by one. {@link #close} reports the keys that were not read as unknown. */
+public final class Section {
+
+    private final Value whole;
+    private final Map<String, Value> entries = new LinkedHashMap<>();
+    private final Set<String> known = new LinkedHashSet<>();
+    private boolean closed;
+
+    private Section(Value whole) {
+        this.whole = whole;
+    }
+
+    /** Opens a map. For any other value, adds an error and returns nothing. */
+    public static Optional<Section> open(Value value, String allowed) {
+        if (!(value.edn() instanceof Edn.Table table)) {
+            return value.refuseFor(allowed);
+        }
+        Section section = new Section(value);
+        table.entries().forEach(section::add);
+        return Optional.of(section);
+    }
+
+    /** An empty map, whose errors are ignored. */
+    static Section empty() {
+        return new Section(new Value(new Edn.Table(List.of(), Edn.NO_LINE), "", new Findings()));
+    }
+
+    private void add(Edn.Entry entry) {
+        if (!(entry.key() instanceof Edn.Word key)) {
+            whole.findings()
+                    .add(
+                            whole.path(),
+                            entry.key().line(),
+                            "found " + whole.description(entry.key()) + " as a key; keys are keywords such as :port");
+            return;
+        }
+        Value value = whole.at(key.name(), entry.value());
+        Value earlier = entries.putIfAbsent(key.name(), value);
+        if (earlier != null) {
+            value.findings()
+                    .add(
+                            value.path(),
+                            key.line(),
+                            "the key :" + Excerpt.of(key.name()) + " is there twice, first " + earlier.place());
+        }
+    }
+
+    String place() {
+        return whole.place();
+    }
+
+    /** The value of a key; empty if it is missing or nil. */
+    private Optional<Value> written(String key) {
+        return Optional.ofNullable(entries.get(key)).filter(value -> !(value.edn() instanceof Edn.Nil));
+    }
+
+    boolean has(String key) {
+        return written(key).isPresent();
+    }
+
+    /** An optional key. Nil has the same meaning as a missing key. */
+    <T> Optional<T> maybe(String key, Reader<T> reader) {
+        known.add(key);
+        return written(key).flatMap(reader::read);
+    }
+
+    /** A key with a default. The default is also used after an error, so that the rest can be checked. */
+    public <T> T optional(String key, Reader<T> reader, T fallback) {
+        return maybe(key, reader).orElse(fallback);
+    }
+
+    /** A key whose default comes from another section. Nil means that there is no value, also no default. */
+    <T> Optional<T> inherited(String key, Reader<T> reader, Optional<T> fallback) {
+        Optional<T> own = maybe(key, reader);
+        return entries.containsKey(key) ? own : fallback;
+    }
+
+    /** A required key. */
+    public <T> Optional<T> required(String key, Reader<T> reader, String allowed) {
+        if (!has(key)) {
+            known.add(key);
+            return whole.at(key, whole.edn()).refuse("is missing; " + allowed);
+        }
+        return maybe(key, reader);
+    }
+
+    <T> Optional<T> refuse(String message) {
+        return whole.refuse(message);
+    }
+
+    /** Reports an error at a key, or at the map if the key is missing. */
+    public <T> Optional<T> refuse(String key, String message) {
+        return written(key).orElseGet(() -> whole.at(key, whole.edn())).refuse(message);
+    }
+
+    /** Reports the unknown keys, at the first call only. */
+    public void close() {
+        if (closed) {
+            return;
+        }
+        closed = true;
+        entries.forEach((key, value) -> {
+            if (!known.contains(key)) {
+                String nearest = value.findings().isFull() ? "" : Spelling.nearest(key, known);
+                value.refuse(Problems.UNKNOWN_KEY + Excerpt.of(key) + "; the nearest known key is :" + nearest);
+            }
+        });
+    }
+}

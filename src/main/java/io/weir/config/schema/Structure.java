@@ -1,0 +1,97 @@
+package io.weir.config.schema;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * A map in the configuration that is read to a record.
+ *
+ * @param allowed the allowed format, for the error if the value is not a map
+ * @param record reads the keys and makes the record; empty if a value without a default has an error
+ * @param defaults the values of missing keys; empty if there are required keys
+ * @param keys in the order in which they are written
+ * @param name of its JSON schema; empty if the schema is written in place
+ * @param rules further keywords of its JSON schema
+ */
+public record Structure<R>(
+        String allowed,
+        Function<Keys<R>, Optional<R>> record,
+        Optional<R> defaults,
+        List<Key<R, ?>> keys,
+        String name,
+        Map<String, Object> rules)
+        implements Kind<R> {
+
+    /** A map whose keys all have defaults. */
+    public static <R> Structure<R> of(String allowed, R defaults, Function<Keys<R>, Optional<R>> record) {
+        return of(allowed, Optional.of(defaults), record);
+    }
+
+    /** A map with required keys. */
+    public static <R> Structure<R> of(String allowed, Function<Keys<R>, Optional<R>> record) {
+        return of(allowed, Optional.empty(), record);
+    }
+
+    private static <R> Structure<R> of(String allowed, Optional<R> defaults, Function<Keys<R>, Optional<R>> record) {
+        return new Structure<>(allowed, record, defaults, Keys.declaredBy(record, defaults), "", Map.of());
+    }
+
+    /** The same map with other defaults. */
+    public Structure<R> over(R base) {
+        return new Structure<>(allowed, record, Optional.of(base), keys, name, rules);
+    }
+
+    /** The same map, but these keys are written first. */
+    public Structure<R> first(String... names) {
+        List<Key<R, ?>> sorted = new ArrayList<>(keys);
+        sorted.sort(Comparator.comparing(key -> !List.of(names).contains(key.name())));
+        return new Structure<>(allowed, record, defaults, List.copyOf(sorted), name, rules);
+    }
+
+    /** The same map with a named JSON schema, to which others can refer. */
+    public Structure<R> named(String called, Map<String, Object> more) {
+        return new Structure<>(allowed, record, defaults, keys, called, more);
+    }
+
+    public Structure<R> named(String called) {
+        return named(called, Map.of());
+    }
+
+    @Override
+    public Optional<R> read(Value value) {
+        return Section.open(value, allowed).flatMap(section -> {
+            Optional<R> read = record.apply(Keys.of(section, defaults));
+            section.close();
+            return read;
+        });
+    }
+
+    @Override
+    public Map<String, Object> write(R value) {
+        Map<String, Object> tree = new LinkedHashMap<>();
+        keys.forEach(key -> key.write(value, tree));
+        return tree;
+    }
+
+    @Override
+    public Map<String, Object> schema() {
+        return name.isEmpty() ? definition() : JsonSchema.reference(name);
+    }
+
+    /** Its JSON schema itself, not a reference to it. */
+    public Map<String, Object> definition() {
+        Map<String, Object> properties = new LinkedHashMap<>();
+        keys.forEach(key -> properties.put(key.name(), key.kind().schema()));
+        List<String> required =
+                keys.stream().filter(Key::isRequired).map(Key::name).toList();
+        Map<String, Object> schema = JsonSchema.type(
+                "object", "properties", properties, "required", required, "additionalProperties", false);
+        schema.putAll(rules);
+        return schema;
+    }
+}

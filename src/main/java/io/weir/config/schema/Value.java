@@ -1,0 +1,70 @@
+package io.weir.config.schema;
+
+import io.weir.config.edn.Edn;
+import io.weir.config.edn.Findings;
+import io.weir.config.edn.Paths;
+import java.util.AbstractList;
+import java.util.List;
+import java.util.Optional;
+
+/** A value of the document with its path. Readers report their errors to it. */
+public record Value(Edn edn, String path, Findings findings) {
+
+    /** Reports an error at this value. Returns nothing, so that a reader can return the call's result. */
+    public <T> Optional<T> refuse(String message) {
+        findings.add(path, edn.line(), message);
+        return Optional.empty();
+    }
+
+    /** Reports that the value is not of an allowed type. */
+    public <T> Optional<T> refuseFor(String allowed) {
+        return refuse("found " + description(edn) + "; " + allowed);
+    }
+
+    /** Describes this value, or a part of it. A string in the section of the API key can be the key, and is not quoted. */
+    String description(Edn part) {
+        return path.equals("settings.admin-api") && part instanceof Edn.Text ? "a string" : part.description();
+    }
+
+    /** The name of a keyword. JSON has no keywords, so there it is a string. */
+    public Optional<String> word() {
+        return switch (edn) {
+            case Edn.Word word -> Optional.of(word.name());
+            case Edn.Text text when text.line() == Edn.NO_LINE -> Optional.of(text.value());
+            default -> Optional.empty();
+        };
+    }
+
+    /** The place of the value, for error messages. */
+    String place() {
+        return edn.line() == Edn.NO_LINE ? "as " + path : "on line " + edn.line();
+    }
+
+    /** The items of a vector, each with its path. For any other value, reports an error and returns nothing. */
+    public Optional<List<Value>> items(String allowed) {
+        return edn instanceof Edn.Vector vector ? Optional.of(new Items(vector.items())) : refuseFor(allowed);
+    }
+
+    /** Makes the paths only on request, because a large file has many values and few errors. */
+    private final class Items extends AbstractList<Value> {
+        private final List<Edn> values;
+
+        Items(List<Edn> values) {
+            this.values = values;
+        }
+
+        @Override
+        public Value get(int index) {
+            return new Value(values.get(index), Paths.item(path, index), findings);
+        }
+
+        @Override
+        public int size() {
+            return values.size();
+        }
+    }
+
+    Value at(String key, Edn below) {
+        return new Value(below, Paths.key(path, key), findings);
+    }
+}

@@ -1,6 +1,0 @@
-package io.weir.dataplane;
-
-import io.weir.model.IpAddress;
-
-/** A host on a link that packets are sent to: a target, or a gateway. */
-public record NextHop(int interfaceIndex, IpAddress address) {}

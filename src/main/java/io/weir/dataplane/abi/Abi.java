@@ -1,0 +1,19 @@
+package io.weir.dataplane.abi;
+
+import io.weir.libbpf.Btf;
+
+/**
+ * The Java side of {@code bpf/abi.h}. Each struct that Java reads or writes has a class with the fields that it uses, grouped by
+ * subject. Offsets and sizes come from {@link #TYPES}; {@code abi.h} explains the fields.
+ */
+public final class Abi {
+
+    public static final int FAMILY_ANY = 0;
+    public static final int FAMILY_V4 = 4;
+    public static final int FAMILY_V6 = 6;
+
+    /** All structs, enums and maps, as they were compiled with the programs. */
+    static final Btf TYPES = Btf.ofObject(ObjectFiles.read(ObjectFiles.SHIPPED, "weir_abi"));
+
+    private Abi() {}
+}

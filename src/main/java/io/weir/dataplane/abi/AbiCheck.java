@@ -1,0 +1,97 @@
+package io.weir.dataplane.abi;
+
+import io.weir.engine.DataplaneException;
+import io.weir.libbpf.Btf;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/**
+ * Describes each struct, enum and map that the data path and this process share, to compare objects and to compute the ABI's
+ * hash.
+ */
+public final class AbiCheck {
+
+    /** Every struct and enum of {@code abi.h}, in the order of {@code weir_abi.bpf.c}. */
+    static final List<String> NAMES =
+            Layout.of("abi").fields().stream().map(Field::name).toList();
+
+    private static final Map<String, String> DESCRIPTIONS = describe(Abi.TYPES);
+
+    private static final String HASH = hash(String.join("\n", DESCRIPTIONS.values()));
+
+    private AbiCheck() {}
+
+    /**
+     * Compares an object with the layouts of this process. An object has only the structs and enums that it uses, but all of its
+     * maps.
+     *
+     * @return the structs, enums and maps that differ or are unknown here
+     */
+    static List<String> differences(Btf types) {
+        return describe(types).entrySet().stream()
+                .filter(there -> !there.getValue().equals(DESCRIPTIONS.get(there.getKey())))
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    /** @throws DataplaneException if the object is of another ABI */
+    public static void require(String object, Btf types) {
+        List<String> differences = differences(types);
+        if (!differences.isEmpty()) {
+            throw new DataplaneException(
+                    "the object " + object + " is of another ABI: build again (it has another "
+                            + String.join(", ", differences) + ")",
+                    0);
+        }
+    }
+
+    /** Twelve hexadecimal digits that change with any layout, enum or map. They name the directory of pins. */
+    public static String hash() {
+        return HASH;
+    }
+
+    /** The hash depends on this text. If the text changes, a new version does not find the maps of the previous one. */
+    private static Map<String, String> describe(Btf types) {
+        Map<String, String> descriptions = new LinkedHashMap<>();
+        for (String name : NAMES) {
+            types.struct(name)
+                    .map(Layout::of)
+                    .ifPresent(layout -> descriptions.put("struct " + name, describe(layout)));
+            types.enumeration(name).ifPresent(values -> descriptions.put("enum " + name, name + values));
+        }
+        types.maps().forEach(map -> descriptions.put("map " + map.name(), describe(map)));
+        return descriptions;
+    }
+
+    private static String describe(Layout layout) {
+        return layout.name()
+                + layout.size()
+                + layout.fields().stream().map(AbiCheck::describe).collect(Collectors.joining());
+    }
+
+    private static String describe(Field field) {
+        return "Field[name=" + field.name() + ", offset=" + field.offset() + ", width=" + field.width() + ", count="
+                + field.count() + ", bigEndian=" + field.bigEndian() + "]";
+    }
+
+    private static String describe(Btf.MapDeclaration map) {
+        return map.name() + " " + map.type() + " " + map.keySize() + " "
+                + map.key().orElse("") + " " + map.valueSize() + " "
+                + map.value().orElse("");
+    }
+
+    private static String hash(String text) {
+        try {
+            byte[] digest = MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
+            return HexFormat.of().formatHex(digest, 0, 6);
+        } catch (NoSuchAlgorithmException impossible) {
+            throw new AssertionError(impossible);
+        }
+    }
+}

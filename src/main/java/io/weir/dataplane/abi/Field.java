@@ -1,0 +1,113 @@
+package io.weir.dataplane.abi;
+
+import io.weir.libbpf.Btf;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteOrder;
+
+/**
+ * A member of a C struct. Values up to 4 bytes read as unsigned.
+ *
+ * @param name as in C
+ * @param offset bytes from the struct's start
+ * @param width bytes of one element
+ * @param count elements of an array, 1 otherwise
+ * @param bigEndian whether it is in network order
+ */
+public record Field(String name, int offset, int width, int count, boolean bigEndian) {
+
+    private static final ValueLayout.OfShort SHORT = ValueLayout.JAVA_SHORT_UNALIGNED;
+    private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED;
+    private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED;
+    private static final boolean LITTLE_ENDIAN = ByteOrder.nativeOrder() == ByteOrder.LITTLE_ENDIAN;
+
+    static Field of(Btf.Field compiled) {
+        return new Field(compiled.name(), compiled.offset(), compiled.size(), compiled.count(), compiled.bigEndian());
+    }
+
+    public int size() {
+        return width * count;
+    }
+
+    public long get(MemorySegment struct) {
+        return get(struct, 0);
+    }
+
+    public int getInt(MemorySegment struct) {
+        return (int) get(struct, 0);
+    }
+
+    public long get(MemorySegment struct, int index) {
+        long at = place(index);
+        return switch (width) {
+            case 1 -> struct.get(ValueLayout.JAVA_BYTE, at) & 0xffL;
+            case 2 -> ordered(struct.get(SHORT, at) & 0xffffL);
+            case 4 -> ordered(struct.get(INT, at) & 0xffffffffL);
+            case 8 -> ordered(struct.get(LONG, at));
+            default -> throw new IllegalStateException(name + " is no number");
+        };
+    }
+
+    /**
+     * Reads from a copy, which is several times as fast without the second compiler.
+     *
+     * @param struct where the struct starts in the bytes
+     */
+    long get(byte[] bytes, int struct, int index) {
+        int first = struct + (int) place(index);
+        long value = 0;
+        for (int i = 0; i < width; i++) {
+            value = value << Byte.SIZE | (bytes[first + position(i)] & 0xff);
+        }
+        return value;
+    }
+
+    /** Writes to a struct that will be copied, for the same reason. */
+    public void set(byte[] struct, long value) {
+        set(struct, 0, value);
+    }
+
+    public void set(byte[] struct, int index, long value) {
+        int first = (int) place(index);
+        for (int i = 0; i < width; i++) {
+            struct[first + position(i)] = (byte) (value >>> Byte.SIZE * (width - 1 - i));
+        }
+    }
+
+    /** Where a byte of a number stands; byte 0 is the most significant. */
+    private int position(int significance) {
+        return bigEndian || !LITTLE_ENDIAN ? significance : width - 1 - significance;
+    }
+
+    public void set(MemorySegment struct, long value) {
+        set(struct, 0, value);
+    }
+
+    public void set(MemorySegment struct, int index, long value) {
+        long at = place(index);
+        switch (width) {
+            case 1 -> struct.set(ValueLayout.JAVA_BYTE, at, (byte) value);
+            case 2 -> struct.set(SHORT, at, (short) ordered(value));
+            case 4 -> struct.set(INT, at, (int) ordered(value));
+            case 8 -> struct.set(LONG, at, ordered(value));
+            default -> throw new IllegalStateException(name + " is no number");
+        }
+    }
+
+    /** Swaps the bytes here and not by a second layout, because an access is compiled inline only if its layout is a constant. */
+    private long ordered(long value) {
+        return bigEndian && LITTLE_ENDIAN ? Long.reverseBytes(value) >>> (Long.SIZE - Byte.SIZE * width) : value;
+    }
+
+    /** The memory of one element. */
+    public MemorySegment slice(MemorySegment struct, int index) {
+        return struct.asSlice(place(index), width);
+    }
+
+    private long place(int index) {
+        if (index < 0 || index >= count) {
+            throw new IndexOutOfBoundsException(name + "[" + index + "] of " + count);
+        }
+        return offset + (long) index * width;
+    }
+}

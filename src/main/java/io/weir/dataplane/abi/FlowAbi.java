@@ -1,0 +1,113 @@
+package io.weir.dataplane.abi;
+
+import java.lang.foreign.MemorySegment;
+
+/** The structs of {@code bpf/abi.h} for flows and their keys. */
+public final class FlowAbi {
+
+    public static final int DIRECTION_FORWARD = 0;
+    public static final int DIRECTION_REPLY = 1;
+
+    public static final int FLOW_FIN_CLIENT = 1;
+    public static final int FLOW_FIN_TARGET = 2;
+    public static final int FLOW_RESET = 4;
+    public static final int FLOW_DELETED = 8;
+    public static final int FLOW_OVER = 16;
+    public static final int FLOW_PROMOTED = 32;
+    public static final int FLOW_CONTESTED = 64;
+
+    private FlowAbi() {}
+
+    /** The next hop of a flow's packets. */
+    public static final class Hop {
+        public static final Layout LAYOUT = Layout.of("hop");
+        public static final Field INTERFACE = LAYOUT.field("interface");
+        public static final Field DESTINATION_MAC = LAYOUT.field("destination_mac");
+        public static final Field SOURCE_MAC = LAYOUT.field("source_mac");
+        public static final Field MTU = LAYOUT.field("mtu");
+
+        private Hop() {}
+    }
+
+    /** The record of a flow. Of IPv6, its addresses stand in the next one. */
+    public static final class Flow {
+        public static final Layout LAYOUT = Layout.of("flow");
+        public static final Field CLIENT = LAYOUT.field("client");
+        public static final Field CLIENT_PORT = LAYOUT.field("client_port");
+        public static final Field STATE = LAYOUT.field("state");
+        public static final Field FLAGS = LAYOUT.field("flags");
+        public static final Field VIP = LAYOUT.field("vip");
+        public static final Field VIP_PORT = LAYOUT.field("vip_port");
+        public static final Field PROTOCOL = LAYOUT.field("protocol");
+        public static final Field FAMILY = LAYOUT.field("family");
+        public static final Field ADDRESS = LAYOUT.field("address");
+        public static final Field PORT = LAYOUT.field("port");
+        public static final Field TARGET = LAYOUT.field("target");
+        public static final Field SEEN = LAYOUT.field("seen");
+        public static final Field CREATED = LAYOUT.field("created");
+        public static final Field ACKNOWLEDGMENT = LAYOUT.field("acknowledgment");
+        public static final Field OWNER = LAYOUT.field("owner");
+        public static final Field HOP = LAYOUT.field("hop");
+        public static final Field ASKED = LAYOUT.field("asked");
+        public static final Field ANSWERED = LAYOUT.field("answered");
+        public static final Field SCALES = LAYOUT.field("scales");
+        static final Field PROXY = LAYOUT.field("proxy");
+
+        private Flow() {}
+
+        /** The number of the proxy. */
+        public static int proxy(MemorySegment flow) {
+            return (int) (PROXY.get(flow, 0) | PROXY.get(flow, 1) << 8 | PROXY.get(flow, 2) << 16);
+        }
+    }
+
+    /** The addresses of an IPv6 flow. */
+    public static final class FlowAddresses {
+        public static final Layout LAYOUT = Layout.of("flow_addresses");
+        public static final Field CLIENT = LAYOUT.field("client");
+        public static final Field VIP = LAYOUT.field("vip");
+        public static final Field TARGET = LAYOUT.field("target");
+
+        private FlowAddresses() {}
+    }
+
+    /** A bucket of the flow table. */
+    public static final class FlowBucket {
+        public static final Layout LAYOUT = Layout.of("flow_bucket");
+        public static final Field SPILLED = LAYOUT.field("spilled");
+        public static final Field FLOWS = LAYOUT.field("flows");
+
+        private FlowBucket() {}
+    }
+
+    /** Packets and bytes of a flow, by direction. */
+    public static final class FlowTotals {
+        public static final Layout LAYOUT = Layout.of("flow_totals");
+        public static final Field PACKETS = LAYOUT.field("packets");
+        public static final Field BYTES = LAYOUT.field("bytes");
+
+        private FlowTotals() {}
+    }
+
+    /** The fragments of one datagram. */
+    public static final class FragmentKey {
+        public static final Layout LAYOUT = Layout.of("fragment_key");
+        public static final Field SOURCE = LAYOUT.field("source");
+        public static final Field DESTINATION = LAYOUT.field("destination");
+        public static final Field IDENTIFICATION = LAYOUT.field("identification");
+        public static final Field PROTOCOL = LAYOUT.field("protocol");
+        public static final Field FAMILY = LAYOUT.field("family");
+
+        private FragmentKey() {}
+    }
+
+    /** The ports of a fragmented datagram. */
+    public static final class Fragment {
+        public static final Layout LAYOUT = Layout.of("fragment");
+        public static final Field SOURCE_PORT = LAYOUT.field("source_port");
+        public static final Field DESTINATION_PORT = LAYOUT.field("destination_port");
+        public static final Field SEEN = LAYOUT.field("seen");
+
+        private Fragment() {}
+    }
+}

@@ -1,0 +1,38 @@
+package io.weir.dataplane.abi;
+
+/** {@code enum flow_state}; the order is that of {@code abi.h}. */
+public enum FlowState {
+    NONE,
+    SYN_SENT,
+    SYN_RECEIVED,
+    PICKED_UP,
+    UDP_NEW,
+    ESTABLISHED,
+    CLOSING,
+    REPLACED,
+    UDP_ANSWERED,
+    PICKED_UP_FIN,
+    SHADOWED,
+    SILENT,
+    GUEST,
+    GUEST_CLOSING;
+
+    private static final FlowState[] ALL = values();
+
+    public static FlowState of(int number) {
+        return number < ALL.length ? ALL[number] : NONE;
+    }
+
+    /** Whether a flow in this state is this node's own, and has not ended. */
+    public boolean isConfirmed() {
+        return this == ESTABLISHED || this == CLOSING || this == SILENT;
+    }
+
+    /** Whether a flow in this state gives way to others. */
+    public boolean isHalfOpen() {
+        return switch (this) {
+            case SYN_SENT, SYN_RECEIVED, PICKED_UP, UDP_NEW, UDP_ANSWERED, PICKED_UP_FIN, GUEST, GUEST_CLOSING -> true;
+            case NONE, ESTABLISHED, CLOSING, REPLACED, SHADOWED, SILENT -> false;
+        };
+    }
+}

@@ -1,0 +1,52 @@
+package io.weir.dataplane.abi;
+
+import io.weir.engine.DataplaneException;
+import io.weir.libbpf.Btf;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A C struct of {@code abi.h} as the compiler made it.
+ *
+ * @param name of the struct in C
+ * @param size bytes
+ */
+public record Layout(String name, int size, List<Field> fields) {
+
+    public Layout {
+        fields = List.copyOf(fields);
+    }
+
+    /** @throws DataplaneException if the compiled data path has no such struct */
+    public static Layout of(String name) {
+        return Abi.TYPES.struct(name).map(Layout::of).orElseThrow(() -> missing("struct " + name));
+    }
+
+    public static Layout of(Btf.Struct compiled) {
+        return new Layout(
+                compiled.name(),
+                compiled.size(),
+                compiled.fields().stream().map(Field::of).toList());
+    }
+
+    /** @throws DataplaneException if the compiled struct has no such field */
+    public Field field(String fieldName) {
+        return find(fieldName).orElseThrow(() -> missing("struct " + name + " with a field " + fieldName));
+    }
+
+    public Optional<Field> find(String fieldName) {
+        return fields.stream().filter(field -> field.name().equals(fieldName)).findFirst();
+    }
+
+    private static DataplaneException missing(String what) {
+        return new DataplaneException(
+                "the objects of the data path are of another build: they have no " + what + "; build again", 0);
+    }
+
+    /** Zeroed memory for one struct. */
+    public MemorySegment allocate(Arena arena) {
+        return arena.allocate(size, 8);
+    }
+}

@@ -1,0 +1,62 @@
+package io.weir.dataplane.abi;
+
+import io.weir.libbpf.Btf;
+import java.util.List;
+
+/** The maps of {@code bpf/maps.h}: their names, which their pins have too, and their shapes as they were compiled. */
+public final class MapShape {
+
+    public static final String FLOWS = "flows";
+    public static final String TOTALS = "totals";
+    public static final String EXPIRY = "expiry_state";
+    public static final String FRAGMENTS = "fragments";
+    public static final String SERVICES = "services";
+    public static final String RANGES = "ranges";
+    public static final String ROUTES = "routes";
+    public static final String SNI_ROUTES = "sni_routes";
+    public static final String HELLO_COUNTS = "hello_counts";
+    public static final String GROUPS = "groups";
+    public static final String SLOTS = "slots";
+    public static final String MEMBERS = "members";
+    public static final String TARGETS = "targets";
+    public static final String TARGET_INDICES = "target_indices";
+    public static final String PORTS = "ports";
+    public static final String LINKS = "links";
+    public static final String STATIONS = "stations";
+    public static final String OWN_ADDRESSES = "own_addresses";
+    public static final String TARGET_HOSTS = "target_hosts";
+    public static final String CLIENT_LINKS = "client_links";
+    public static final String INVITATIONS = "invitations";
+    public static final String SETTINGS = "settings";
+    public static final String VERDICTS = "verdicts";
+    public static final String TARGET_COUNTERS = "target_counters";
+    public static final String SCRATCH = "scratch";
+    public static final String WAITING_LINES = "waiting_lines";
+    public static final String ANSWERS = "answers";
+    public static final String CONNECTIONS = "connections";
+    public static final String SOURCE_LIMITS = "source_limits";
+    public static final String TARGET_LIMITS = "target_limits";
+    public static final String SHADOW_STATE = "shadow_state";
+    public static final String SHADOW_OWNERS = "shadow_owners";
+    public static final String FLOW_ORDERS = "flow_orders";
+    public static final String ORDER_SCRATCH = "order_scratch";
+    public static final String EVENTS = "events";
+    public static final String EVENTS_LOST = "events_lost";
+    public static final String HELLO_PROGRAM = "hello_program";
+    public static final String HELLO_STATE = "hello_state";
+    public static final String HELLO_SETS = "hello_sets";
+    public static final String HELLOS = "hellos";
+    public static final String ROUTE_MARKS = "route_marks";
+    public static final String LEAST_MSS = "least_mss";
+    public static final String HELLO_SCRATCH = "hello_scratch";
+
+    /** The maps of hello_maps.h, which only a data path with SNI routes has. */
+    static final List<String> OF_HELLOS = List.of(HELLO_SETS, HELLOS, ROUTE_MARKS, LEAST_MSS, HELLO_SCRATCH);
+
+    /** Every map of maps.h, in its order. */
+    public static final List<Btf.MapDeclaration> ALL = Abi.TYPES.maps().stream()
+            .filter(map -> !OF_HELLOS.contains(map.name()))
+            .toList();
+
+    private MapShape() {}
+}

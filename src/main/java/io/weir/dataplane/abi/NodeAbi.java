@@ -1,0 +1,142 @@
+package io.weir.dataplane.abi;
+
+/** The structs of {@code bpf/abi.h} for settings, events and the state of the host. */
+public final class NodeAbi {
+
+    public static final int SETTINGS_EVENTS = 1;
+    public static final int SETTINGS_TOTALS = 2;
+    public static final int SETTINGS_LIMIT_SOURCES = 4;
+    public static final int SETTINGS_LIMIT_TARGETS = 8;
+    public static final int SETTINGS_PROVEN_SOURCES = 16;
+    public static final int SETTINGS_PROVEN_TARGETS = 32;
+    public static final int SETTINGS_KEYED = 64;
+    public static final int SETTINGS_PROTECT = 128;
+
+    public static final int LINK_REDIRECT = 1;
+    public static final int LINK_SCATTERED = 2;
+    public static final int LINK_STACKED = 4;
+    public static final int LINK_UNTAGS = 8;
+    public static final int LINK_OURS = 16;
+    public static final int LINK_TRANSLATES = 32;
+    public static final int LINK_STANDBY = 64;
+
+    public static final int REST_SECONDS = 60;
+
+    public static final int EVENT_OPENED = 1;
+    public static final int EVENT_CLOSED = 2;
+
+    private NodeAbi() {}
+
+    /**
+     * A destination MAC of frames at an interface.
+     *
+     * @param mac its six bytes, the first one in the lowest byte
+     */
+    public static long station(int interfaceIndex, long mac) {
+        return mac | (long) interfaceIndex << 48;
+    }
+
+    /** The slot of an interface in {@code settings.stations}. */
+    public static int stationSlot(int interfaceIndex) {
+        return interfaceIndex % Settings.STATIONS.count();
+    }
+
+    /** What an interface can do. */
+    public static final class Link {
+        public static final Layout LAYOUT = Layout.of("link");
+        public static final Field FLAGS = LAYOUT.field("flags");
+        public static final Field MASTER = LAYOUT.field("master");
+
+        private Link() {}
+    }
+
+    /** An address of this host. */
+    public static final class OwnAddress {
+        public static final Layout LAYOUT = Layout.of("own_address");
+        public static final Field ADDRESS = LAYOUT.field("address");
+        public static final Field FAMILY = LAYOUT.field("family");
+
+        private OwnAddress() {}
+    }
+
+    /** The interface by which fragments wait for the first one of their datagram. */
+    public static final class WaitingLine {
+        public static final Layout LAYOUT = Layout.of("waiting_line");
+        public static final Field INTERFACE = LAYOUT.field("interface");
+        public static final Field FRAGMENTS = LAYOUT.field("fragments");
+        public static final Field SEEN = LAYOUT.field("seen");
+
+        private WaitingLine() {}
+    }
+
+    /** The settings of the data path. */
+    public static final class Settings {
+        public static final Layout LAYOUT = Layout.of("settings");
+        public static final Field GENERATION = LAYOUT.field("generation");
+        public static final Field FLAGS = LAYOUT.field("flags");
+        public static final Field HZ = LAYOUT.field("hz");
+        public static final Field ESTABLISHED_TIMEOUT = LAYOUT.field("established_timeout");
+        public static final Field UDP_TIMEOUT = LAYOUT.field("udp_timeout");
+        public static final Field SYN_TIMEOUT = LAYOUT.field("syn_timeout");
+        public static final Field CLOSING_TIMEOUT = LAYOUT.field("closing_timeout");
+        public static final Field BUCKETS = LAYOUT.field("buckets");
+        public static final Field TABLE_KEY = LAYOUT.field("table_key");
+        public static final Field SEED = LAYOUT.field("seed");
+        public static final Field CROWDED = LAYOUT.field("crowded");
+        public static final Field TCP_MEMORY = LAYOUT.field("tcp_memory");
+        public static final Field UDP_MEMORY = LAYOUT.field("udp_memory");
+        public static final Field FULL = LAYOUT.field("full");
+        public static final Field NO_VIPS = LAYOUT.field("no_vips");
+        public static final Field SOURCE_RATE = LAYOUT.field("source_rate");
+        public static final Field SOURCE_BURST = LAYOUT.field("source_burst");
+        public static final Field TARGET_RATE = LAYOUT.field("target_rate");
+        public static final Field TARGET_BURST = LAYOUT.field("target_burst");
+        public static final Field RESTING = LAYOUT.field("resting");
+        public static final Field ODD_LINKS = LAYOUT.field("odd_links");
+        public static final Field RANGES = LAYOUT.field("ranges");
+        public static final Field HASH_KEY = LAYOUT.field("hash_key");
+        public static final Field NAMESPACE = LAYOUT.field("namespace");
+        public static final Field STATIONS = LAYOUT.field("stations");
+
+        private Settings() {}
+    }
+
+    /** A flow that began or ended. */
+    public static final class Event {
+        public static final Layout LAYOUT = Layout.of("event");
+        public static final Field TIME = LAYOUT.field("time");
+        public static final Field PACKETS = LAYOUT.field("packets");
+        public static final Field BYTES = LAYOUT.field("bytes");
+        public static final Field CLIENT = LAYOUT.field("client");
+        public static final Field VIP = LAYOUT.field("vip");
+        public static final Field CLIENT_PORT = LAYOUT.field("client_port");
+        public static final Field VIP_PORT = LAYOUT.field("vip_port");
+        public static final Field TARGET = LAYOUT.field("target");
+        public static final Field PROXY = LAYOUT.field("proxy");
+        public static final Field DURATION = LAYOUT.field("duration");
+        public static final Field IDLE = LAYOUT.field("idle");
+        public static final Field HANDSHAKE = LAYOUT.field("handshake");
+        public static final Field TYPE = LAYOUT.field("type");
+        public static final Field PROTOCOL = LAYOUT.field("protocol");
+        public static final Field FAMILY = LAYOUT.field("family");
+        public static final Field FLAGS = LAYOUT.field("flags");
+        public static final Field OFFSET = LAYOUT.field("offset");
+        public static final Field SCALES = LAYOUT.field("scales");
+
+        private Event() {}
+    }
+
+    /** The state of expiry. */
+    public static final class Expiry {
+        public static final Layout LAYOUT = Layout.of("expiry");
+        public static final Field FLOWS = LAYOUT.field("flows");
+        public static final Field DATAGRAMS = LAYOUT.field("datagrams");
+        public static final Field EXPIRED = LAYOUT.field("expired");
+        public static final Field SLICES = LAYOUT.field("slices");
+        public static final Field ROUNDS = LAYOUT.field("rounds");
+        public static final Field HALF_OPEN = LAYOUT.field("half_open");
+        public static final Field JIFFIES = LAYOUT.field("jiffies");
+
+        private Expiry() {}
+    }
+}

@@ -1,0 +1,48 @@
+package io.weir.dataplane.abi;
+
+import io.weir.engine.DataplaneException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The compiled data path.
+ *
+ * @param elf the objects' bytes by name, in the order they are loaded
+ */
+public record ObjectFiles(Map<String, byte[]> elf) {
+
+    public static final List<String> NAMES = List.of("weir_xdp", "weir_tc", "weir_expire", "weir_order", "weir_hello");
+
+    /** The folder of the class path that has the program's own objects. */
+    public static final String SHIPPED = "/bpf";
+
+    /** The objects on the class path. */
+    public static ObjectFiles shipped() {
+        return onClassPath(SHIPPED);
+    }
+
+    /** The objects of a folder of the class path, as in {@code /bpf-poison}. */
+    public static ObjectFiles onClassPath(String folder) {
+        Map<String, byte[]> elf = new LinkedHashMap<>();
+        NAMES.forEach(name -> elf.put(name, read(folder, name)));
+        return new ObjectFiles(elf);
+    }
+
+    /** One object of a folder of the class path. */
+    public static byte[] read(String folder, String name) {
+        String resource = folder + "/" + name + ".bpf.o";
+        try (InputStream stream = ObjectFiles.class.getResourceAsStream(resource)) {
+            if (stream == null) {
+                throw new DataplaneException(
+                        "the data path is not built in: no " + resource + " on the class path; build again", 0);
+            }
+            return stream.readAllBytes();
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+}

@@ -1,0 +1,94 @@
+package io.weir.dataplane.abi;
+
+/** The structs of {@code bpf/abi.h} that select the group for a new connection. */
+public final class ServiceAbi {
+
+    public static final int SERVICE_ROUTES = 1;
+    public static final int SERVICE_PERSISTENT = 2;
+    public static final int SERVICE_PICK_UP = 4;
+    public static final int SERVICE_SAME_PORT = 8;
+    public static final int SERVICE_REJECT = 16;
+    public static final int SERVICE_SNI = 32;
+
+    public static final int PORTS_IN_WORD = 16;
+
+    public static final int PORT_BITS = 4;
+
+    private ServiceAbi() {}
+
+    /** The key of a listener. */
+    public static final class ServiceKey {
+        public static final Layout LAYOUT = Layout.of("service_key");
+        public static final Field ADDRESS = LAYOUT.field("address");
+        public static final Field INTERFACE = LAYOUT.field("interface");
+        public static final Field PORT = LAYOUT.field("port");
+        public static final Field PROTOCOL = LAYOUT.field("protocol");
+        public static final Field FAMILY = LAYOUT.field("family");
+
+        private ServiceKey() {}
+    }
+
+    /** The key of a block of ports, of a listener for a range. */
+    public static final class RangeKey {
+        public static final Layout LAYOUT = Layout.of("range_key");
+        public static final Field PREFIX_LENGTH = LAYOUT.field("prefix_length");
+        public static final Field LISTENER = LAYOUT.field("listener");
+
+        private RangeKey() {}
+    }
+
+    /** A listener. */
+    public static final class Service {
+        public static final Layout LAYOUT = Layout.of("service");
+        public static final Field PROXY = LAYOUT.field("proxy");
+        public static final Field GROUP = LAYOUT.field("group");
+        public static final Field FLAGS = LAYOUT.field("flags");
+
+        private Service() {}
+    }
+
+    /** A source prefix of a proxy. */
+    public static final class RouteKey {
+        public static final Layout LAYOUT = Layout.of("route_key");
+        public static final Field PREFIX_LENGTH = LAYOUT.field("prefix_length");
+        public static final Field SCOPE = LAYOUT.field("scope");
+        public static final Field SOURCE = LAYOUT.field("source");
+
+        private RouteKey() {}
+    }
+
+    /** The group for a source prefix. */
+    public static final class Route {
+        public static final Layout LAYOUT = Layout.of("route");
+        public static final Field GROUP = LAYOUT.field("group");
+        public static final Field FLAGS = LAYOUT.field("flags");
+
+        private Route() {}
+    }
+
+    /** A slice of the slots. */
+    public static final class Group {
+        public static final Layout LAYOUT = Layout.of("group");
+        public static final Field OFFSET = LAYOUT.field("offset");
+        public static final Field SIZE = LAYOUT.field("size");
+
+        private Group() {}
+    }
+
+    /** A server name of a proxy. Its value is a {@link Route}. */
+    public static final class SniKey {
+        public static final Layout LAYOUT = Layout.of("sni_key");
+        public static final Field PROXY = LAYOUT.field("proxy");
+        public static final Field NAME = LAYOUT.field("name");
+
+        private SniKey() {}
+    }
+
+    /** What the hellos of a proxy led to. */
+    public static final class HelloCounts {
+        public static final Layout LAYOUT = Layout.of("hello_counts");
+        public static final Field OUTCOMES = LAYOUT.field("outcomes");
+
+        private HelloCounts() {}
+    }
+}

@@ -1,0 +1,119 @@
+package io.weir.dataplane.abi;
+
+import io.weir.model.Flow;
+import io.weir.model.IpAddress;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/** A record of the flow table, read from a copy of its bucket. One object serves all records of a walk, and each only during the call. */
+public final class StoredFlow {
+
+    /** The way's bits in the number of a place, see {@code table.h}. */
+    static final int WAY_BITS = 5;
+
+    private static final Field WAYS = FlowAbi.FlowBucket.FLOWS;
+
+    private final byte[] bucket = new byte[WAYS.size()];
+
+    /** Where the record starts in the bucket. */
+    private int start;
+
+    private int place;
+
+    /**
+     * Visits the records of a bucket.
+     *
+     * @param visitor returns whether to go on; if not, this object stays at that record
+     * @return whether to go on
+     */
+    public boolean each(int bucketIndex, MemorySegment bucket, Predicate<StoredFlow> visitor) {
+        MemorySegment.copy(bucket, ValueLayout.JAVA_BYTE, WAYS.offset(), this.bucket, 0, this.bucket.length);
+        int state = FlowAbi.Flow.STATE.offset();
+        for (int way = 0; way < WAYS.count(); way++) {
+            start = way * WAYS.width();
+            if (this.bucket[start + state] != 0) { // nobody's, or the second line of an IPv6 flow
+                place = bucketIndex << WAY_BITS | way;
+                if (!visitor.test(this)) {
+                    return false;
+                }
+            }
+        }
+        return true;
+    }
+
+    IpAddress.Family family() {
+        return Addresses.family(getInt(FlowAbi.Flow.FAMILY));
+    }
+
+    public Flow.Peer client() {
+        return new Flow.Peer(address(FlowAbi.Flow.CLIENT, FlowAbi.FlowAddresses.CLIENT), clientPort());
+    }
+
+    public int clientPort() {
+        return getInt(FlowAbi.Flow.CLIENT_PORT);
+    }
+
+    public Flow.Peer vip() {
+        return new Flow.Peer(address(FlowAbi.Flow.VIP, FlowAbi.FlowAddresses.VIP), getInt(FlowAbi.Flow.VIP_PORT));
+    }
+
+    public Flow.Peer target() {
+        return new Flow.Peer(address(FlowAbi.Flow.ADDRESS, FlowAbi.FlowAddresses.TARGET), getInt(FlowAbi.Flow.PORT));
+    }
+
+    private IpAddress address(Field word, Field whole) {
+        if (family() == IpAddress.Family.V4) {
+            return new IpAddress(IpAddress.Family.V4, 0, get(word));
+        }
+        int line = start | WAYS.width(); // the second of a pair
+        return new IpAddress(
+                IpAddress.Family.V6,
+                whole.get(bucket, line, 0) << 32 | whole.get(bucket, line, 1),
+                whole.get(bucket, line, 2) << 32 | whole.get(bucket, line, 3));
+    }
+
+    /** The number of its protocol. */
+    public int protocol() {
+        return getInt(FlowAbi.Flow.PROTOCOL);
+    }
+
+    public FlowState state() {
+        return FlowState.of(getInt(FlowAbi.Flow.STATE));
+    }
+
+    /** The number of the peer that carries it; 0 for this node. */
+    public int owner() {
+        return getInt(FlowAbi.Flow.OWNER);
+    }
+
+    public int proxy() {
+        Field bytes = FlowAbi.Flow.PROXY;
+        return (int)
+                (bytes.get(bucket, start, 0) | bytes.get(bucket, start, 1) << 8 | bytes.get(bucket, start, 2) << 16);
+    }
+
+    public Optional<Flow.Splice> splice() {
+        return splice(getInt(FlowAbi.Flow.ACKNOWLEDGMENT), getInt(FlowAbi.Flow.SCALES));
+    }
+
+    /** Without scales there is no splice, whatever the offset is. */
+    public static Optional<Flow.Splice> splice(int offset, int scales) {
+        return scales == 0 ? Optional.empty() : Optional.of(new Flow.Splice(offset, scales));
+    }
+
+    /** A field of the record. */
+    public long get(Field field) {
+        return field.get(bucket, start, 0);
+    }
+
+    public int getInt(Field field) {
+        return (int) get(field);
+    }
+
+    /** The number of its place, by which its totals and its mark are found. */
+    public int place() {
+        return place;
+    }
+}

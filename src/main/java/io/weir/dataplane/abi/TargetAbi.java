@@ -1,0 +1,64 @@
+package io.weir.dataplane.abi;
+
+/** The structs of {@code bpf/abi.h} about targets: endpoints, next hops and counters. */
+public final class TargetAbi {
+
+    private TargetAbi() {}
+
+    /** Where a target is. */
+    public static final class Target {
+        public static final Layout LAYOUT = Layout.of("target");
+        public static final Field ADDRESS = LAYOUT.field("address");
+        public static final Field PORT = LAYOUT.field("port");
+        public static final Field FAMILY = LAYOUT.field("family");
+        public static final Field INTERFACE = LAYOUT.field("interface");
+
+        private Target() {}
+    }
+
+    /** A target by its endpoint. */
+    public static final class TargetKey {
+        public static final Layout LAYOUT = Layout.of("target_key");
+        public static final Field ADDRESS = LAYOUT.field("address");
+        public static final Field PORT = LAYOUT.field("port");
+        public static final Field FAMILY = LAYOUT.field("family");
+
+        private TargetKey() {}
+    }
+
+    /** Counters of a target on one CPU. */
+    public static final class TargetCounters {
+        public static final Layout LAYOUT = Layout.of("target_counters");
+        public static final Field PACKETS = LAYOUT.field("packets");
+        public static final Field BYTES = LAYOUT.field("bytes");
+        public static final Field CONNECTIONS = LAYOUT.field("connections");
+        public static final Field ACTIVE = LAYOUT.field("active");
+        public static final Field HALF_OPEN = LAYOUT.field("half_open");
+        public static final Field ASKED = LAYOUT.field("asked");
+        public static final Field SYNS = LAYOUT.field("syns");
+        public static final Field HANDSHAKES = LAYOUT.field("handshakes");
+        public static final Field HANDSHAKE_RESETS = LAYOUT.field("handshake_resets");
+        public static final Field HANDSHAKE_TIMEOUTS = LAYOUT.field("handshake_timeouts");
+        public static final Field EARLY_RESETS = LAYOUT.field("early_resets");
+
+        private TargetCounters() {}
+    }
+
+    /** A proxy and a target. */
+    public static final class ConnectionKey {
+        public static final Layout LAYOUT = Layout.of("connection_key");
+        public static final Field PROXY = LAYOUT.field("proxy");
+        public static final Field TARGET = LAYOUT.field("target");
+
+        private ConnectionKey() {}
+    }
+
+    /** Flows of a proxy at a target, on one CPU. */
+    public static final class ConnectionCounts {
+        public static final Layout LAYOUT = Layout.of("connection_counts");
+        public static final Field OPENED = LAYOUT.field("opened");
+        public static final Field ACTIVE = LAYOUT.field("active");
+
+        private ConnectionCounts() {}
+    }
+}

@@ -1,0 +1,70 @@
+package io.weir.dataplane.abi;
+
+import io.weir.model.IpAddress;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Optional;
+
+/**
+ * A filter for destination addresses that are certainly no VIP, past or present: a bit for each checksum of an address. If the
+ * bit is clear, the address may be a VIP. A listener without an address clears all bits.
+ */
+public final class VipFilter {
+
+    private static final int BITS = 128;
+
+    private final int[] words = new int[BITS / Integer.SIZE];
+
+    private VipFilter() {}
+
+    /** A filter for listeners with these addresses. Empty means any address. */
+    public static VipFilter of(Collection<Optional<IpAddress>> listeners) {
+        VipFilter filter = new VipFilter();
+        Arrays.fill(filter.words, -1);
+        listeners.forEach(filter::add);
+        return filter;
+    }
+
+    /** A filter from the words in the settings. */
+    public static VipFilter ofWords(int... words) {
+        VipFilter filter = new VipFilter();
+        System.arraycopy(words, 0, filter.words, 0, words.length);
+        return filter;
+    }
+
+    /** Adds the address of a listener. Empty means any address. */
+    public void add(Optional<IpAddress> listener) {
+        listener.ifPresentOrElse(
+                address -> {
+                    int bit = sum(address);
+                    words[bit / Integer.SIZE] &= ~(1 << bit % Integer.SIZE);
+                },
+                () -> Arrays.fill(words, 0));
+    }
+
+    /** A word of {@code settings.no_vips}. */
+    public int word(int index) {
+        return words[index];
+    }
+
+    public int words() {
+        return words.length;
+    }
+
+    public boolean isEmpty() {
+        return Arrays.stream(words).allMatch(word -> word == 0);
+    }
+
+    boolean excludes(IpAddress address) {
+        int bit = sum(address);
+        return (words[bit / Integer.SIZE] >>> bit % Integer.SIZE & 1) != 0;
+    }
+
+    private static int sum(IpAddress address) {
+        int sum = 0;
+        for (byte part : address.bytes()) {
+            sum ^= part;
+        }
+        return sum & (BITS - 1);
+    }
+}

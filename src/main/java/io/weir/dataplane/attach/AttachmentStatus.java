@@ -1,0 +1,119 @@
+package io.weir.dataplane.attach;
+
+import io.weir.dataplane.host.HostLinks;
+import io.weir.engine.DataplaneException;
+import io.weir.engine.image.Dataplane.Attachment;
+import io.weir.engine.image.Image;
+import io.weir.libbpf.BpfException;
+import io.weir.libbpf.NetworkLink;
+import io.weir.libbpf.TcDirection;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The mode and the reason of each attachment, for status and log: also whether the interface is down, and which other programs see
+ * packets before Weir does.
+ */
+final class AttachmentStatus {
+
+    private static final Logger LOG = LoggerFactory.getLogger(AttachmentStatus.class);
+
+    /** The kernel takes a lock to list the programs at TC, so it is asked only this often. */
+    private static final Duration REFRESH = Duration.ofSeconds(10);
+
+    private static final String SEES_FIRST =
+            " sees packets first at TC, and may take them away: take it off, or attach it after weir";
+
+    private final TcHook tc;
+    private final Map<String, Attachment> reasons = new HashMap<>();
+    private final Map<String, List<String>> programsBefore = new HashMap<>();
+    private Set<String> down = Set.of();
+    private long refreshedAt;
+
+    AttachmentStatus(TcHook tc) {
+        this.tc = tc;
+        refresh();
+    }
+
+    /** Makes the next call of {@link #all} ask the kernel again. */
+    void refresh() {
+        refreshedAt = System.nanoTime() - REFRESH.toNanos();
+    }
+
+    void put(String name, Attachment attachment) {
+        reasons.put(name, attachment);
+        refresh();
+    }
+
+    /** Exactly these hooks are attached; those that were unknown are ones of an earlier process. */
+    void found(Map<String, Image.Hook> hooks) {
+        hooks.forEach(
+                (name, hook) -> reasons.computeIfAbsent(name, _ -> new Attachment(hook.mode(), "found attached")));
+        reasons.keySet().retainAll(hooks.keySet());
+    }
+
+    void rename(String before, String now) {
+        Attachment attachment = reasons.remove(before);
+        if (attachment != null) {
+            reasons.put(now, attachment);
+        }
+        List<String> programs = programsBefore.remove(before);
+        if (programs != null) {
+            programsBefore.put(now, programs);
+        }
+    }
+
+    void remove(String name) {
+        reasons.remove(name);
+        programsBefore.remove(name);
+    }
+
+    Set<String> names() {
+        return Set.copyOf(reasons.keySet());
+    }
+
+    /** @param indices of the attached interfaces by name */
+    Map<String, Attachment> all(Map<String, Integer> indices) {
+        if (System.nanoTime() - refreshedAt >= REFRESH.toNanos()) {
+            readKernel(indices);
+        }
+        Map<String, Attachment> all = new HashMap<>(reasons);
+        down.forEach(name -> all.computeIfPresent(
+                name, (_, known) -> new Attachment(known.mode(), known.why() + "; but the interface is down")));
+        programsBefore.forEach((name, programs) -> all.computeIfPresent(
+                name,
+                (_, known) -> new Attachment(
+                        known.mode(), known.why() + "; but program " + String.join(", ", programs) + SEES_FIRST)));
+        return all;
+    }
+
+    /** Keeps the previous results if the kernel does not answer, because this is only for information. */
+    private void readKernel(Map<String, Integer> indices) {
+        refreshedAt = System.nanoTime();
+        try {
+            Map<String, List<String>> found = new HashMap<>();
+            indices.forEach((name, index) -> found.put(name, tc.ahead(name, index, TcDirection.INGRESS)));
+            found.values().removeIf(List::isEmpty);
+            found.forEach((name, programs) -> {
+                if (!programs.equals(programsBefore.get(name))) {
+                    LOG.warn("{}: program {}{}", name, String.join(", ", programs), SEES_FIRST);
+                }
+            });
+            programsBefore.clear();
+            programsBefore.putAll(found);
+            down = HostLinks.read().links().values().stream()
+                    .filter(link -> !link.isUp())
+                    .map(NetworkLink::name)
+                    .collect(Collectors.toSet());
+        } catch (BpfException | DataplaneException failed) {
+            LOG.warn(
+                    "the state of interfaces, and who sees packets before weir, is not known: {}", failed.getMessage());
+        }
+    }
+}

@@ -1,0 +1,105 @@
+package io.weir.dataplane.attach;
+
+import io.weir.dataplane.host.HostRecord;
+import io.weir.dataplane.host.KernelErrors;
+import io.weir.dataplane.host.LinkName;
+import io.weir.dataplane.host.NextHopNeighbours;
+import io.weir.dataplane.host.OwnedInterfaces;
+import io.weir.dataplane.host.PinDirectory;
+import io.weir.dataplane.host.Sysctls;
+import io.weir.dataplane.host.WaitingInterfaces;
+import io.weir.engine.DataplaneException;
+import io.weir.libbpf.Interfaces;
+import io.weir.libbpf.TcDirection;
+import io.weir.libbpf.TcFilter;
+import io.weir.model.Plural;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Removes a data path: hooks first, then maps, then changes of kernel settings. Works without the process that installed it, does
+ * nothing if called twice, and removes only what Weir made.
+ */
+public final class Detach {
+
+    private Detach() {}
+
+    /**
+     * @return what was removed or restored, one line each
+     * @throws DataplaneException if something could not be removed
+     */
+    public static List<String> everythingUnder(Path pinPath) {
+        return everythingUnder(pinPath, TcHook.Kind.ofKernel());
+    }
+
+    public static List<String> everythingUnder(Path pinPath, TcHook.Kind kind) {
+        PinDirectory pins = new PinDirectory(pinPath);
+        HostRecord record = new HostRecord(pinPath);
+        OwnedInterfaces held = new OwnedInterfaces(record);
+        List<String> done = new ArrayList<>();
+        return KernelErrors.translate(() -> {
+            if (pins.exists()) {
+                pins.requireUsable();
+            }
+            record.requireHere(pins);
+            done.addAll(new Sysctls(record).closeLocalnet(Optional.empty()));
+            if (pins.exists()) {
+                pins.links().forEach((name, pin) -> done.add(take(name, pin)));
+            }
+            if (kind == TcHook.Kind.FILTER) {
+                held.present().forEach((name, index) -> takeFilters(name, index, done));
+            }
+            takeClsact(record, done);
+            done.addAll(WaitingInterfaces.remove(record));
+            pins.removeAll().forEach(directory -> done.add("removed " + directory));
+            done.addAll(new Sysctls(record).restore());
+            releaseNextHops(record, done);
+            held.releaseAll();
+            record.close();
+            return done;
+        });
+    }
+
+    /** Another data path may need the same next hops, and have no node that would keep them known again. */
+    private static void releaseNextHops(HostRecord record, List<String> done) {
+        int released = record.others().isEmpty() ? NextHopNeighbours.releaseAll() : 0;
+        if (released > 0) {
+            done.add("released " + Plural.of(released, "neighbour whose MAC address", "neighbours whose MAC addresses")
+                    + " the kernel kept known");
+        }
+    }
+
+    private static String take(LinkName name, Path pin) {
+        PinDirectory.takeOff(pin);
+        return "detached " + name.fileName();
+    }
+
+    private static void takeFilters(String name, int index, List<String> done) {
+        for (TcDirection direction : TcDirection.values()) {
+            TcFilter filter = TcHook.filter(index, direction);
+            if (filter.query().isPresent()) {
+                filter.detach();
+                done.add("detached TC " + direction.text() + " from " + name);
+            }
+        }
+    }
+
+    private static void takeClsact(HostRecord record, List<String> done) {
+        for (HostRecord.Entry note : record.entries(HostRecord.CLSACT)) {
+            Interfaces.index(note.subject()).ifPresent(index -> {
+                boolean bare = Stream.of(TcDirection.values()).allMatch(side -> TcFilter.hasNone(index, side));
+                if (bare) {
+                    TcFilter.destroyClsact(index);
+                }
+                done.add(
+                        bare
+                                ? "removed clsact from " + note.subject()
+                                : "left clsact on " + note.subject() + ": it has filters of others");
+            });
+            record.remove(note);
+        }
+    }
+}

@@ -1,0 +1,62 @@
+package io.weir.dataplane.attach;
+
+import io.weir.dataplane.abi.AbiCheck;
+import io.weir.dataplane.abi.ObjectFiles;
+import io.weir.libbpf.BpfException;
+import io.weir.libbpf.BpfLink;
+import io.weir.libbpf.BpfMap;
+import io.weir.libbpf.BpfObject;
+import io.weir.libbpf.BpfProgram;
+import io.weir.libbpf.Btf;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Counts frames that XDP redirected and a card refused, and stops redirecting to that card. Runs only with the node; without it,
+ * redirects depend on what the cards' drivers reported before.
+ */
+public final class LostFrames implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(LostFrames.class);
+
+    private static final String OBJECT = "weir_lost";
+
+    private final List<BpfLink> links = new ArrayList<>();
+
+    private LostFrames() {}
+
+    /** @param maps of the data path, by name */
+    public static LostFrames watch(Function<String, BpfMap> maps) {
+        LostFrames lost = new LostFrames();
+        byte[] elf = ObjectFiles.read(ObjectFiles.SHIPPED, OBJECT);
+        Btf types = Btf.ofObject(elf);
+        AbiCheck.require(OBJECT, types);
+        try (BpfObject object = BpfObject.open(OBJECT, elf)) {
+            for (Btf.MapDeclaration declared : types.maps()) {
+                object.map(declared.name()).reuse(maps.apply(declared.name()));
+            }
+            object.load();
+            lost.attach(object, "weir_lost", "xdp_devmap_xmit");
+            lost.attach(object, "weir_refused", "xdp_redirect_err");
+        } catch (BpfException refused) {
+            lost.close();
+            LOG.warn("frames that a card does not take from XDP are not counted: {}", refused.getMessage());
+        }
+        return lost;
+    }
+
+    private void attach(BpfObject object, String name, String tracepoint) {
+        try (BpfProgram program = object.program(name).loaded()) {
+            links.add(BpfLink.rawTracepoint(program, tracepoint));
+        }
+    }
+
+    @Override
+    public void close() {
+        links.forEach(BpfLink::close);
+        links.clear();
+    }
+}

@@ -1,0 +1,144 @@
+package io.weir.dataplane.attach;
+
+import io.weir.dataplane.host.HostRecord;
+import io.weir.dataplane.host.KernelVersion;
+import io.weir.dataplane.host.LinkName;
+import io.weir.dataplane.host.OwnedInterfaces;
+import io.weir.dataplane.host.PinDirectory;
+import io.weir.libbpf.BpfLink;
+import io.weir.libbpf.BpfProgram;
+import io.weir.libbpf.TcChain;
+import io.weir.libbpf.TcDirection;
+import io.weir.libbpf.TcFilter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Attaches programs to TC: with pinned TCX links from kernel 6.6 on, before that with filters on clsact. A missing clsact is
+ * created and recorded.
+ */
+public final class TcHook {
+
+    /**
+     * The priority of Weir's filters. Other programs are unlikely to use this number, and an interface has only one data path.
+     */
+    private static final int PRIORITY = 0x5765;
+
+    private static final int HANDLE = 1;
+
+    private final PinDirectory pins;
+    private final HostRecord record;
+    private final OwnedInterfaces held;
+    private final Kind kind;
+
+    /** How programs are attached. */
+    public enum Kind {
+        /** TCX links, pinned. */
+        LINK,
+        /** Filters on clsact, held by the interface itself. */
+        FILTER;
+
+        /** The kind that the running kernel supports. TCX exists since 6.6. */
+        public static Kind ofKernel() {
+            return KernelVersion.running().atLeast(6, 6) ? LINK : FILTER;
+        }
+    }
+
+    public TcHook(PinDirectory pins, HostRecord record, Kind kind) {
+        this.pins = pins;
+        this.record = record;
+        this.held = new OwnedInterfaces(record);
+        this.kind = kind;
+    }
+
+    /** Interfaces that may have Weir's program without a pin. */
+    Set<String> unpinned() {
+        return kind == Kind.FILTER ? held.present().keySet() : Set.of();
+    }
+
+    static TcFilter filter(int interfaceIndex, TcDirection direction) {
+        return new TcFilter(interfaceIndex, direction, PRIORITY, HANDLE);
+    }
+
+    public boolean isAttached(String name, int index, TcDirection direction) {
+        Path pin = pin(name, direction);
+        if (Files.exists(pin)) {
+            try (BpfLink link = BpfLink.open(pin)) {
+                return link.info().interfaceIndex() == index;
+            }
+        }
+        return kind == Kind.FILTER && filter(index, direction).query().isPresent();
+    }
+
+    /** Programs that run before Weir's and may take packets. */
+    List<String> ahead(String name, int index, TcDirection direction) {
+        if (kind == Kind.FILTER) {
+            return filter(index, direction).ahead();
+        }
+        Path pin = pin(name, direction);
+        if (!Files.exists(pin)) {
+            return List.of();
+        }
+        try (BpfLink link = BpfLink.open(pin)) {
+            return TcChain.ahead(index, direction, link.info().programId());
+        }
+    }
+
+    /** Attaches, or replaces the program that is attached. */
+    void attach(String name, int index, TcDirection direction, BpfProgram program) {
+        Path pin = pin(name, direction);
+        if (isAttached(name, index, direction)) {
+            replace(pin, index, direction, program);
+        } else if (kind == Kind.FILTER) {
+            PinDirectory.takeOff(pin);
+            attachFilter(name, index, direction, program);
+        } else {
+            PinDirectory.takeOff(pin);
+            try (BpfLink link = BpfLink.tcx(program, index, direction)) {
+                link.pin(pin);
+            }
+        }
+        if (kind == Kind.FILTER) {
+            pins.markFilters(true); // also after a replacement: earlier versions made no mark
+        }
+    }
+
+    void detach(String name, int index, TcDirection direction) {
+        PinDirectory.takeOff(pin(name, direction));
+        if (kind == Kind.FILTER) {
+            if (index > 0) {
+                filter(index, direction).detach();
+            }
+            pins.markFilters(held.present().values().stream()
+                    .anyMatch(
+                            other -> filter(other, TcDirection.INGRESS).query().isPresent()));
+        }
+    }
+
+    private static void replace(Path pin, int index, TcDirection direction, BpfProgram program) {
+        if (!Files.exists(pin)) {
+            filter(index, direction).attach(program);
+            return;
+        }
+        try (BpfLink link = BpfLink.open(pin)) {
+            link.update(program);
+        }
+    }
+
+    private void attachFilter(String name, int index, TcDirection direction, BpfProgram program) {
+        HostRecord.Entry note = new HostRecord.Entry(HostRecord.CLSACT, name, "");
+        boolean noted = record.has(HostRecord.CLSACT, name);
+        record.add(List.of(note));
+        if (!TcFilter.createClsact(index) && !noted) {
+            record.remove(note);
+        }
+        filter(index, direction).attach(program);
+    }
+
+    private Path pin(String name, TcDirection direction) {
+        return pins.link(
+                new LinkName(direction == TcDirection.INGRESS ? LinkName.Hook.INGRESS : LinkName.Hook.EGRESS, name));
+    }
+}

@@ -1,0 +1,106 @@
+package io.weir.dataplane.attach;
+
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.NodeAbi;
+import io.weir.dataplane.host.HostRecord;
+import io.weir.dataplane.host.KernelErrors;
+import io.weir.dataplane.host.WaitingInterfaces;
+import io.weir.dataplane.maps.BpfObjects;
+import io.weir.dataplane.maps.DelayedBinding;
+import io.weir.libbpf.BpfException;
+import io.weir.libbpf.Interfaces;
+import io.weir.libbpf.SlowPair;
+import io.weir.libbpf.TcDirection;
+import io.weir.libbpf.TcFilter;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A slow pair of interfaces through which packets go round, because a program can keep none. It belongs to the data path: it stays
+ * when the process ends, and {@code weir detach} removes it.
+ */
+public final class WaitingLine {
+
+    private static final Logger LOG = LoggerFactory.getLogger(WaitingLine.class);
+
+    /** What goes round. */
+    public enum Use {
+        /**
+         * Later fragments, until the first one of their datagram has come: {@code bpf/wait.h}. More rounds would find that sooner,
+         * and cost more of a processor while none comes: one takes about 2 µs.
+         */
+        FRAGMENTS(
+                WaitingInterfaces.FRAGMENTS,
+                20_000,
+                BpfObjects.WAIT,
+                "datagrams whose fragments arrive in another order than they were sent are lost"),
+        /** The tick of {@code bpf/tick.h}. */
+        TICK(
+                WaitingInterfaces.TICK,
+                20,
+                BpfObjects.TICK,
+                "clients that say nothing get no target from a proxy with SNI routes");
+
+        private final WaitingInterfaces interfaces;
+        private final int roundsPerSecond;
+        private final String program;
+        private final String without;
+
+        Use(WaitingInterfaces interfaces, int roundsPerSecond, String program, String without) {
+            this.interfaces = interfaces;
+            this.roundsPerSecond = roundsPerSecond;
+            this.program = program;
+            this.without = without;
+        }
+    }
+
+    private final Use use;
+    private final HostRecord record;
+    private final BpfObjects objects;
+
+    /** The interface by which packets begin to wait; 0 if there is none. */
+    private int first;
+
+    /** @param objects the loaded data path */
+    public WaitingLine(Use use, HostRecord record, BpfObjects objects) {
+        this.use = use;
+        this.record = record;
+        this.objects = objects;
+    }
+
+    /** Makes the interfaces again if somebody has removed them. */
+    public void repair() {
+        if (first != 0 && Interfaces.name(first).isEmpty()) {
+            open();
+        }
+    }
+
+    /** Creates the interfaces, or takes over those of an earlier process. */
+    public void open() {
+        try {
+            SlowPair pair = use.interfaces.open(record, use.roundsPerSecond);
+            TcFilter.createClsact(pair.second());
+            TcHook.filter(pair.second(), TcDirection.INGRESS).attach(objects.program(use.program));
+            announce(pair.first());
+        } catch (BpfException refused) {
+            announce(0);
+            LOG.warn("{}: {}", use.without, KernelErrors.translate(refused).getMessage());
+        }
+    }
+
+    /** Tells the data path of the interface. For fragments, also sets the number of those that wait to 0. */
+    private void announce(int interfaceIndex) {
+        first = interfaceIndex;
+        if (use == Use.TICK) {
+            DelayedBinding.tickBy(objects, interfaceIndex);
+            return;
+        }
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment line = NodeAbi.WaitingLine.LAYOUT.allocate(arena);
+            NodeAbi.WaitingLine.INTERFACE.set(line, interfaceIndex);
+            objects.map(MapShape.WAITING_LINES).update(arena.allocate(4, 4), line);
+        }
+    }
+}

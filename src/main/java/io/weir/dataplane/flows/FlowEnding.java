@@ -1,0 +1,30 @@
+package io.weir.dataplane.flows;
+
+import io.weir.dataplane.abi.OrderAbi;
+import io.weir.model.Flow;
+import java.util.List;
+
+/** Ends flows by order, so that user space never writes to the flow table, and no end is counted twice. */
+public final class FlowEnding {
+
+    private final FlowOrders orders;
+
+    public FlowEnding(FlowOrders orders) {
+        this.orders = orders;
+    }
+
+    /** Returns when they have ended. */
+    public void end(List<Flow> flows) {
+        FlowOrders.Batch<Flow> batch = orders.batch((flow, result) -> {});
+        flows.forEach(flow -> batch.add(flow, order -> {
+            OrderCodec.writeEnds(
+                    order,
+                    flow.client(),
+                    flow.vip(),
+                    flow.target(),
+                    flow.protocol().number());
+            OrderAbi.FlowOrder.WORK.set(order, OrderAbi.ORDER_END);
+        }));
+        batch.run();
+    }
+}

@@ -1,0 +1,61 @@
+package io.weir.dataplane.flows;
+
+import io.weir.dataplane.abi.FlowAbi;
+import io.weir.dataplane.abi.FlowPlaces;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.NodeAbi;
+import io.weir.dataplane.abi.Sizes;
+import io.weir.dataplane.abi.StoredFlow;
+import io.weir.libbpf.BpfMap;
+import io.weir.model.Flow;
+import io.weir.model.Protocol;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/** Finds single records of the flow table by their ends. For one thread. */
+public final class FlowLookup {
+
+    private final BpfMap table;
+    private final FlowPlaces places;
+    private final MemorySegment key;
+    private final MemorySegment bucket;
+    private final StoredFlow record = new StoredFlow();
+
+    /** @param arena closed after this */
+    public FlowLookup(Function<String, BpfMap> maps, Arena arena) {
+        this.table = maps.apply(MapShape.FLOWS);
+        this.key = arena.allocate(ValueLayout.JAVA_INT);
+        this.bucket = FlowAbi.FlowBucket.LAYOUT.allocate(arena);
+        MemorySegment settings = maps.apply(MapShape.SETTINGS).element(arena);
+        this.places =
+                new FlowPlaces(NodeAbi.Settings.BUCKETS.getInt(settings), NodeAbi.Settings.TABLE_KEY.get(settings));
+    }
+
+    /** The first wanted record between a client and a VIP. It is valid until the next call. */
+    public Optional<StoredFlow> find(Flow.Peer client, Flow.Peer vip, Protocol protocol, Predicate<StoredFlow> wanted) {
+        // The port comes first, because it rules out the bucket's other records without making an object.
+        Predicate<StoredFlow> matches = stored -> stored.clientPort() == client.port()
+                && stored.protocol() == protocol.number()
+                && stored.client().address().equals(client.address())
+                && stored.vip().equals(vip)
+                && wanted.test(stored);
+        int first = places.bucket(client, protocol.number());
+        for (int next = 0; next < Sizes.NEIGHBOURS; next++) {
+            key.set(ValueLayout.JAVA_INT, 0, first ^ next);
+            if (!table.lookup(key, bucket)) {
+                break;
+            }
+            if (!record.each(first ^ next, bucket, matches.negate())) {
+                return Optional.of(record);
+            }
+            if (FlowAbi.FlowBucket.SPILLED.get(bucket) == 0) {
+                break;
+            }
+        }
+        return Optional.empty();
+    }
+}

@@ -1,0 +1,165 @@
+package io.weir.dataplane.flows;
+
+import io.weir.dataplane.abi.FlowAbi;
+import io.weir.dataplane.abi.FlowState;
+import io.weir.dataplane.abi.Jiffies;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.StoredFlow;
+import io.weir.dataplane.maps.Counters;
+import io.weir.dataplane.maps.SettingsTable;
+import io.weir.libbpf.BpfMap;
+import io.weir.libbpf.MapSlices;
+import io.weir.model.Flow;
+import io.weir.model.Protocol;
+import io.weir.stats.Cursor;
+import io.weir.stats.TrackedFlows.TrackedFlow;
+import java.lang.foreign.Arena;
+import java.lang.foreign.ValueLayout;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/** Reads the flow table. */
+public final class FlowTable {
+
+    /** Buckets that are read at once: a megabyte. */
+    private static final int SLICE = 512;
+
+    private final Function<String, BpfMap> maps;
+    private final Jiffies jiffies;
+    private final boolean counting;
+    private final Optional<BpfMap> marks;
+
+    /**
+     * @param maps the maps by name; the caller closes them
+     * @param settings tells whether totals are kept; reading them costs one more lookup for each flow
+     * @param marks of SNI routes; a data path that never had such a route has none
+     */
+    public FlowTable(Function<String, BpfMap> maps, SettingsTable settings, Optional<BpfMap> marks) {
+        this(maps, settings.jiffies(), settings.parameters(settings.jiffies()).totals(), marks);
+    }
+
+    private FlowTable(Function<String, BpfMap> maps, Jiffies jiffies, boolean counting, Optional<BpfMap> marks) {
+        this.maps = maps;
+        this.jiffies = jiffies;
+        this.counting = counting;
+        this.marks = marks;
+    }
+
+    /** A table that reads neither totals nor SNI routes. */
+    static FlowTable ofRecordsAlone(Function<String, BpfMap> maps, Jiffies jiffies) {
+        return new FlowTable(maps, jiffies, false, Optional.empty());
+    }
+
+    /** At most {@code limit} of the wanted flows, in no order. */
+    public List<Flow> read(Predicate<Flow> wanted, int limit) {
+        List<Flow> flows = new ArrayList<>();
+        walk(tracked -> {
+            if (wanted.test(tracked.flow())) {
+                flows.add(tracked.flow());
+            }
+            return flows.size() < limit;
+        });
+        return flows;
+    }
+
+    /** @param visitor returns whether to go on */
+    public void walk(Predicate<TrackedFlow> visitor) {
+        try (Reader reader = reader()) {
+            walkRecords(
+                    maps.apply(MapShape.FLOWS),
+                    stored -> reader.read(stored).map(visitor::test).orElse(true));
+        }
+    }
+
+    /**
+     * Visits all records of a table, also those that are not confirmed, and peers'.
+     *
+     * @param visitor returns whether to go on
+     */
+    public static void walkRecords(BpfMap table, Predicate<StoredFlow> visitor) {
+        StoredFlow record = new StoredFlow();
+        boolean[] more = {true};
+        try (MapSlices slices = slices(table)) {
+            while (more[0] && slices.hasNext()) {
+                slices.next((key, bucket) -> {
+                    more[0] = record.each(key.get(ValueLayout.JAVA_INT, 0), bucket, visitor);
+                    return more[0];
+                });
+            }
+        }
+    }
+
+    /** A walk over the buckets that can pause. */
+    static MapSlices slices(BpfMap table) {
+        return table.slices(SLICE);
+    }
+
+    /** A reader of records. Ages are relative to the time of this call. */
+    Reader reader() {
+        return new Reader();
+    }
+
+    /** This node's flow between a client and a VIP. */
+    Optional<TrackedFlow> find(Flow.Peer client, Flow.Peer vip, Protocol protocol) {
+        return find(List.of(new Cursor(client, vip, protocol))).stream().findFirst();
+    }
+
+    /** This node's flows at these positions, in their order. */
+    public List<TrackedFlow> find(List<Cursor> positions) {
+        List<TrackedFlow> found = new ArrayList<>();
+        try (Reader reader = reader()) {
+            FlowLookup lookup = new FlowLookup(maps, reader.arena);
+            for (Cursor at : positions) {
+                lookup.find(
+                                at.client(),
+                                at.vip(),
+                                at.protocol(),
+                                stored -> stored.state().isConfirmed())
+                        .flatMap(reader::read)
+                        .ifPresent(found::add);
+            }
+        }
+        return found;
+    }
+
+    /** Turns records into flows. */
+    final class Reader implements AutoCloseable {
+        private final Arena arena = Arena.ofConfined();
+        private final Optional<FlowTotals> totals =
+                counting ? Optional.of(new FlowTotals(maps.apply(MapShape.TOTALS), arena)) : Optional.empty();
+        private final Optional<RouteMarks> routes =
+                marks.map(map -> new RouteMarks(map, maps.apply(MapShape.SNI_ROUTES), arena));
+        private final long now = Counters.jiffies(maps.apply(MapShape.EXPIRY));
+
+        private Reader() {}
+
+        /** Empty unless the flow is this node's own, confirmed, and has not ended. */
+        Optional<TrackedFlow> read(StoredFlow stored) {
+            FlowState state = stored.state();
+            if (!state.isConfirmed()) {
+                return Optional.empty();
+            }
+            Flow flow = new Flow(
+                    stored.client(),
+                    stored.vip(),
+                    stored.target(),
+                    Protocol.ofNumber(stored.protocol()),
+                    state == FlowState.CLOSING ? Flow.State.CLOSING : Flow.State.ESTABLISHED,
+                    jiffies.since(stored.get(FlowAbi.Flow.SEEN), now),
+                    jiffies.since(stored.get(FlowAbi.Flow.CREATED), now),
+                    totals.flatMap(kept -> kept.of(stored)),
+                    stored.splice(),
+                    routes.flatMap(known -> known.of(stored)));
+            return Optional.of(new TrackedFlow(
+                    flow, stored.proxy(), stored.getInt(FlowAbi.Flow.TARGET), state == FlowState.SILENT));
+        }
+
+        @Override
+        public void close() {
+            arena.close();
+        }
+    }
+}

@@ -1,0 +1,78 @@
+package io.weir.dataplane.flows;
+
+import io.weir.dataplane.abi.FlowAbi;
+import io.weir.dataplane.maps.Counters;
+import io.weir.libbpf.BpfMap;
+import io.weir.stats.DataPathCounts.Place;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.LongSupplier;
+
+/**
+ * The number of half-open flows of each target. They do not count as active, but may last as long: an unanswered datagram
+ * waits for the UDP timeout, and a guest for that of established flows. The data path counts those of a target. Those of one
+ * proxy take a walk over the table, at most once a second. Walks over a large table are further apart, because the engine
+ * waits for them. For one thread.
+ */
+public final class HalfOpenTargets {
+
+    private static final long FRESH_NANOS = 1_000_000_000L;
+
+    /** The pause after a walk is at least so many times as long as the walk. */
+    private static final int PAUSE = 10;
+
+    private final BpfMap table;
+    private final Counters counters;
+    private final LongSupplier nanos;
+    private Map<Place, Long> flows = Map.of();
+    private long readAt;
+    private long took;
+
+    public HalfOpenTargets(BpfMap table, Counters counters) {
+        this(table, counters, System::nanoTime);
+    }
+
+    public HalfOpenTargets(BpfMap table, Counters counters, LongSupplier nanos) {
+        this.nanos = nanos;
+        this.readAt = nanos.getAsLong() - FRESH_NANOS;
+        this.table = table;
+        this.counters = counters;
+    }
+
+    /**
+     * The number for one target. Call this before reading the active flows: a flow changes from half-open to active and
+     * never back, so no flow is missed.
+     */
+    public long on(int target) {
+        return counters.halfOpen(target);
+    }
+
+    /** The same for one proxy, at most a second old. Between two walks that are further apart, those of all proxies count. */
+    public long on(int proxy, int target) {
+        if (on(target) == 0) {
+            return 0;
+        }
+        long now = nanos.getAsLong();
+        if (now - readAt >= FRESH_NANOS) {
+            if (now - readAt < PAUSE * took) {
+                return on(target);
+            }
+            flows = read();
+            readAt = nanos.getAsLong();
+            took = readAt - now;
+        }
+        return flows.getOrDefault(new Place(proxy, target), 0L);
+    }
+
+    private Map<Place, Long> read() {
+        Map<Place, Long> found = new HashMap<>();
+        FlowTable.walkRecords(table, stored -> {
+            if (stored.state().isHalfOpen()) {
+                int target = stored.getInt(FlowAbi.Flow.TARGET);
+                found.merge(new Place(stored.proxy(), target), 1L, Long::sum);
+            }
+            return true;
+        });
+        return found;
+    }
+}

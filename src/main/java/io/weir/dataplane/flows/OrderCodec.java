@@ -1,0 +1,92 @@
+package io.weir.dataplane.flows;
+
+import io.weir.dataplane.abi.Addresses;
+import io.weir.dataplane.abi.Field;
+import io.weir.dataplane.abi.FlowAbi;
+import io.weir.dataplane.abi.Jiffies;
+import io.weir.dataplane.abi.OrderAbi;
+import io.weir.dataplane.abi.StoredFlow;
+import io.weir.flow.FlowRecord;
+import io.weir.model.Endpoint;
+import io.weir.model.Flow;
+import io.weir.model.IpAddress;
+import io.weir.model.Protocol;
+import java.time.Duration;
+import java.util.Optional;
+
+/** Writes orders about flows of peers, and reads those flows from their records. */
+public final class OrderCodec {
+
+    /** Jiffies: the data path reckons with differences of 32-bit numbers, which are right only below 2^31. */
+    private static final long LONGEST = 1L << 30;
+
+    private final Jiffies jiffies;
+    private final ProxyNames proxies;
+
+    OrderCodec(Jiffies jiffies, ProxyNames proxies) {
+        this.jiffies = jiffies;
+        this.proxies = proxies;
+    }
+
+    /** The ends of a flow, by which the data path finds it. */
+    public static void writeEnds(byte[] order, Flow.Peer client, Flow.Peer vip, Flow.Peer target, int protocol) {
+        writeAddress(order, OrderAbi.FlowOrder.CLIENT, client.address());
+        writeAddress(order, OrderAbi.FlowOrder.VIP, vip.address());
+        writeAddress(order, OrderAbi.FlowOrder.TARGET, target.address());
+        OrderAbi.FlowOrder.CLIENT_PORT.set(order, client.port());
+        OrderAbi.FlowOrder.VIP_PORT.set(order, vip.port());
+        OrderAbi.FlowOrder.TARGET_PORT.set(order, target.port());
+        OrderAbi.FlowOrder.PROTOCOL.set(order, protocol);
+        OrderAbi.FlowOrder.FAMILY.set(order, Addresses.number(client.address().family()));
+    }
+
+    /** An order is zero at first, so an IPv4 address needs one word of the four. */
+    private static void writeAddress(byte[] order, Field field, IpAddress address) {
+        if (address.family() == IpAddress.Family.V4) {
+            field.set(order, address.low());
+        } else {
+            System.arraycopy(address.bytes(), 0, order, field.offset(), field.size());
+        }
+    }
+
+    void write(byte[] order, int work, int owner, FlowRecord flow) {
+        Flow.Peer target = new Flow.Peer(flow.target().address(), flow.target().port());
+        writeEnds(order, flow.client(), flow.vip(), target, flow.protocol().number());
+        OrderAbi.FlowOrder.AGE.set(order, ticks(flow.age()));
+        OrderAbi.FlowOrder.IDLE.set(order, ticks(flow.idle()));
+        OrderAbi.FlowOrder.OWNER.set(order, owner);
+        OrderAbi.FlowOrder.proxy(order, proxies.number(flow.proxy()));
+        OrderAbi.FlowOrder.WORK.set(order, work);
+        flow.splice().ifPresent(splice -> {
+            OrderAbi.FlowOrder.ACKNOWLEDGMENT.set(order, Integer.toUnsignedLong(splice.offset()));
+            OrderAbi.FlowOrder.SCALES.set(order, splice.scales());
+        });
+    }
+
+    /** Whether this node has no such proxy. */
+    boolean isStrange(FlowRecord flow) {
+        return proxies.number(flow.proxy()) == ProxyNames.UNKNOWN;
+    }
+
+    private long ticks(Duration duration) {
+        return duration.isZero() ? 0 : Math.min(jiffies.of(duration), LONGEST);
+    }
+
+    /**
+     * The flow of a peer.
+     *
+     * @param now jiffies
+     */
+    FlowRecord flow(StoredFlow stored, long now) {
+        Flow.Peer target = stored.target();
+        return new FlowRecord(
+                Protocol.ofNumber(stored.protocol()),
+                stored.client(),
+                stored.vip(),
+                new Endpoint(target.address(), Optional.empty(), target.port()),
+                proxies.name(stored.proxy()),
+                jiffies.since(stored.get(FlowAbi.Flow.CREATED), now),
+                jiffies.since(stored.get(FlowAbi.Flow.SEEN), now),
+                stored.splice());
+    }
+}

@@ -1,0 +1,43 @@
+package io.weir.dataplane.flows;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Supplier;
+
+/** Maps names of proxies to their numbers in the data path and back. For one thread. */
+public final class ProxyNames {
+
+    /** The largest number that fits into an entry. No proxy has it. */
+    static final int UNKNOWN = 0xffffff;
+
+    private final Supplier<Map<Integer, String>> current;
+    private Map<Integer, String> names = Map.of();
+    private Map<String, Integer> numbers = Map.of();
+
+    /** @param current immutable; a new map after each change */
+    public ProxyNames(Supplier<Map<Integer, String>> current) {
+        this.current = current;
+    }
+
+    /** The number, or {@link #UNKNOWN}. */
+    int number(String name) {
+        refresh();
+        return numbers.getOrDefault(name, UNKNOWN);
+    }
+
+    /** The name; empty if the proxy was removed. */
+    String name(int number) {
+        refresh();
+        return names.getOrDefault(number, "");
+    }
+
+    private void refresh() {
+        Map<Integer, String> latest = current.get();
+        if (latest != names) {
+            Map<String, Integer> inverse = new HashMap<>();
+            latest.forEach((number, name) -> inverse.put(name, number));
+            names = latest;
+            numbers = inverse;
+        }
+    }
+}

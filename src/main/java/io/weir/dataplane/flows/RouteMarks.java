@@ -1,0 +1,89 @@
+package io.weir.dataplane.flows;
+
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+import static java.lang.foreign.ValueLayout.JAVA_LONG_UNALIGNED;
+
+import io.weir.dataplane.abi.Field;
+import io.weir.dataplane.abi.FlowPlaces;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.ServiceAbi;
+import io.weir.dataplane.abi.StoredFlow;
+import io.weir.dataplane.maps.BpfObjects;
+import io.weir.libbpf.BpfMap;
+import io.weir.model.Protocol;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+
+/** The marks that tell which SNI route each flow took, see {@code bpf/route_mark.h}. For one thread. */
+public final class RouteMarks {
+
+    private final BpfMap marks;
+    private final Map<Long, String> names = new HashMap<>();
+    private final MemorySegment place;
+    private final MemorySegment mark;
+
+    /**
+     * @param routes the SNI routes; those that it has now are known by name
+     * @param arena closed after this
+     */
+    RouteMarks(BpfMap marks, BpfMap routes, Arena arena) {
+        this.marks = marks;
+        this.place = arena.allocate(JAVA_INT);
+        this.mark = arena.allocate(JAVA_LONG);
+        routes.forEach((key, _) -> names.put(hash(key), key.getString(ServiceAbi.SniKey.NAME.offset())));
+    }
+
+    /** The name of a flow's route. Empty if it took none, began on another node, or no proxy has that route any more. */
+    Optional<String> of(StoredFlow flow) {
+        place.set(JAVA_INT, 0, flow.place());
+        return flow.splice()
+                .filter(_ -> marks.lookup(place, mark))
+                .map(splice -> names.get(mark.get(JAVA_LONG, 0) ^ Integer.toUnsignedLong(splice.offset())));
+    }
+
+    /** Gives flows that were copied from earlier maps their marks, at their new places. */
+    public static void copy(Map<String, BpfMap> earlier, BpfObjects objects) {
+        BpfMap from = earlier.get(MapShape.ROUTE_MARKS);
+        BpfMap to = objects.maps().get(MapShape.ROUTE_MARKS);
+        if (from == null || to == null || from.info().id() == to.info().id()) {
+            return;
+        }
+        try (Arena arena = Arena.ofConfined()) {
+            FlowLookup table = new FlowLookup(objects::map, arena);
+            MemorySegment place = arena.allocate(JAVA_INT);
+            MemorySegment newPlace = arena.allocate(JAVA_INT);
+            MemorySegment mark = arena.allocate(JAVA_LONG);
+            FlowTable.walkRecords(Objects.requireNonNull(earlier.get(MapShape.FLOWS)), flow -> {
+                place.set(JAVA_INT, 0, flow.place());
+                if (flow.splice().isPresent() && from.lookup(place, mark) && mark.get(JAVA_LONG, 0) != 0) {
+                    copyOf(flow, table).ifPresent(copy -> {
+                        newPlace.set(JAVA_INT, 0, copy.place());
+                        to.update(newPlace, mark);
+                    });
+                }
+                return true;
+            });
+        }
+    }
+
+    /** With another splice, the same ports have a later connection. */
+    private static Optional<StoredFlow> copyOf(StoredFlow flow, FlowLookup table) {
+        return table.find(
+                flow.client(), flow.vip(), Protocol.TCP, copy -> copy.splice().equals(flow.splice()));
+    }
+
+    /** @param key of the map of SNI routes */
+    static long hash(MemorySegment key) {
+        Field name = ServiceAbi.SniKey.NAME;
+        long hash = 0;
+        for (long at = 0; at < name.count(); at += Long.BYTES) {
+            hash = FlowPlaces.mix(hash, key.get(JAVA_LONG_UNALIGNED, name.offset() + at));
+        }
+        return hash;
+    }
+}

@@ -1,0 +1,215 @@
+package io.weir.dataplane.flows;
+
+import io.weir.dataplane.abi.Field;
+import io.weir.dataplane.abi.FlowState;
+import io.weir.dataplane.abi.Jiffies;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.NodeAbi;
+import io.weir.dataplane.abi.OrderAbi;
+import io.weir.dataplane.maps.BpfObjects;
+import io.weir.flow.FlowRecord;
+import io.weir.flow.Shadows;
+import io.weir.model.NodeId;
+import java.lang.foreign.Arena;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * The flows of peers in the flow table. The data path changes them at the node's request, because only the kernel
+ * knows which flows this node has at that moment. The Java heap holds none.
+ *
+ * <p>Any thread may read counts. All other methods are for one thread.
+ */
+public final class ShadowTable implements Shadows, AutoCloseable {
+
+    private final BpfObjects objects;
+    private final FlowOrders orders;
+    private final OrderCodec codec;
+    private final ShadowOwners owners;
+    private final Runnable closing;
+
+    /**
+     * Takes over the flows that an earlier process held ready, and drops those without a known owner.
+     *
+     * @param objects closed after this
+     * @param closing called when this closes
+     */
+    public ShadowTable(BpfObjects objects, FlowOrders orders, Jiffies jiffies, ProxyNames proxies, Runnable closing) {
+        this.objects = objects;
+        this.orders = orders;
+        this.closing = closing;
+        this.codec = new OrderCodec(jiffies, proxies);
+        this.owners = new ShadowOwners(
+                objects.map(MapShape.SHADOW_OWNERS), number -> read(OrderAbi.ShadowState.OWNED, number));
+        Set<Integer> nameless = owners.nameless();
+        if (!nameless.isEmpty()) {
+            walk(OrderAbi.ORDER_REMOVE, nameless, flow -> true);
+        }
+    }
+
+    /**
+     * For programs that are loaded without a node.
+     *
+     * @param hz what the settings have
+     */
+    public static ShadowTable of(BpfObjects objects, int hz, Supplier<Map<Integer, String>> proxyNames) {
+        FlowOrders orders = new FlowOrders(objects);
+        return new ShadowTable(objects, orders, new Jiffies(hz), new ProxyNames(proxyNames), orders::close);
+    }
+
+    /** Drops the flows of all peers: a node without a cluster would keep them for ever. */
+    public static void forgetAll(BpfObjects objects, FlowOrders orders, Jiffies jiffies) {
+        try (ShadowTable table = new ShadowTable(objects, orders, jiffies, new ProxyNames(Map::of), () -> {})) {
+            table.owners().forEach(table::forget);
+        }
+    }
+
+    @Override
+    public Result put(NodeId owner, List<FlowRecord> flows) {
+        OptionalInt number = owners.number(owner);
+        if (number.isEmpty()) {
+            return new Result(0, List.of(), flows, List.of());
+        }
+        List<FlowRecord> kept = new ArrayList<>();
+        List<FlowRecord> refused = new ArrayList<>();
+        List<FlowRecord> unknown = new ArrayList<>();
+        int[] stored = {0};
+        FlowOrders.Batch<FlowRecord> batch = orders.batch((flow, result) -> {
+            switch (result) {
+                case OrderAbi.ORDER_KEPT -> kept.add(flow);
+                case OrderAbi.ORDER_REFUSED -> refused.add(flow);
+                case OrderAbi.ORDER_OUTDATED -> {} // its owner will learn of the later flow
+                default -> {
+                    stored[0]++;
+                    if (result == OrderAbi.ORDER_UNKNOWN || codec.isStrange(flow)) {
+                        unknown.add(flow);
+                    }
+                }
+            }
+        });
+        flows.forEach(
+                flow -> batch.add(flow, order -> codec.write(order, OrderAbi.ORDER_PUT, number.getAsInt(), flow)));
+        batch.run();
+        return new Result(stored[0], kept, refused, unknown);
+    }
+
+    @Override
+    public void remove(NodeId owner, List<FlowRecord> flows) {
+        owners.known(owner).ifPresent(number -> {
+            FlowOrders.Batch<FlowRecord> batch = orders.batch((flow, result) -> {});
+            flows.forEach(flow -> batch.add(flow, order -> codec.write(order, OrderAbi.ORDER_REMOVE, number, flow)));
+            batch.run();
+        });
+    }
+
+    @Override
+    public void handOver(NodeId from, NodeId to, List<FlowRecord> flows) {
+        OptionalInt owner = owners.known(from);
+        OptionalInt heir = owners.number(to);
+        if (owner.isEmpty() || heir.isEmpty()) {
+            return; // the flows stay with this owner until it sends all of them again
+        }
+        FlowOrders.Batch<FlowRecord> batch = orders.batch((flow, result) -> {});
+        flows.forEach(flow -> batch.add(flow, order -> {
+            codec.write(order, OrderAbi.ORDER_TURN, owner.getAsInt(), flow);
+            OrderAbi.FlowOrder.HEIR.set(order, heir.getAsInt());
+        }));
+        batch.run();
+    }
+
+    @Override
+    public long removeIf(NodeId owner, Predicate<FlowRecord> gone) {
+        return walk(OrderAbi.ORDER_REMOVE, owner, gone);
+    }
+
+    @Override
+    public long claim(NodeId owner, Predicate<FlowRecord> mine) {
+        return walk(OrderAbi.ORDER_CLAIM, owner, mine);
+    }
+
+    @Override
+    public long forget(NodeId owner) {
+        return walk(OrderAbi.ORDER_REMOVE, owner, flow -> true);
+    }
+
+    @Override
+    public Set<NodeId> owners() {
+        return owners.all();
+    }
+
+    @Override
+    public OptionalLong table(NodeId owner) {
+        return owners.table(owner);
+    }
+
+    @Override
+    public void noteTable(NodeId owner, long table) {
+        owners.noteTable(owner, table);
+    }
+
+    @Override
+    public long count(NodeId owner) {
+        OptionalInt number = owners.known(owner);
+        return number.isEmpty() ? 0 : read(OrderAbi.ShadowState.OWNED, number.getAsInt());
+    }
+
+    @Override
+    public long size() {
+        return read(OrderAbi.ShadowState.ALL, 0);
+    }
+
+    @Override
+    public long capacity() {
+        // Not through SettingsTable: mapping and unmapping its memory takes fifty times as long.
+        try (Arena arena = Arena.ofConfined()) {
+            return NodeAbi.Settings.FULL.get(objects.map(MapShape.SETTINGS).element(arena));
+        }
+    }
+
+    private long walk(int work, NodeId owner, Predicate<FlowRecord> which) {
+        OptionalInt number = owners.known(owner);
+        return number.isEmpty() ? 0 : walk(work, Set.of(number.getAsInt()), which);
+    }
+
+    /**
+     * Walks over the flows of some owners.
+     *
+     * @return the number of flows that were changed
+     */
+    private long walk(int work, Set<Integer> numbers, Predicate<FlowRecord> which) {
+        long now = orders.now();
+        long[] done = {0};
+        FlowOrders.Batch<FlowRecord> batch =
+                orders.batch((flow, result) -> done[0] += result == OrderAbi.ORDER_DONE ? 1 : 0);
+        FlowTable.walkRecords(objects.map(MapShape.FLOWS), stored -> {
+            if (stored.state() == FlowState.SHADOWED && numbers.contains(stored.owner())) {
+                int owner = stored.owner();
+                FlowRecord flow = codec.flow(stored, now);
+                if (which.test(flow)) {
+                    batch.add(flow, order -> codec.write(order, work, owner, flow));
+                }
+            }
+            return true;
+        });
+        batch.run();
+        return done[0];
+    }
+
+    private long read(Field field, int index) {
+        try (Arena arena = Arena.ofConfined()) {
+            return field.get(objects.map(MapShape.SHADOW_STATE).element(arena), index);
+        }
+    }
+
+    /** The flows stay in the kernel: packets promote them while no process runs, and the next process takes them over. */
+    @Override
+    public void close() {
+        closing.run();
+    }
+}

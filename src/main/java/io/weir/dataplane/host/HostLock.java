@@ -1,0 +1,25 @@
+package io.weir.dataplane.host;
+
+import io.weir.engine.DataplaneException;
+import io.weir.files.LockFile;
+import io.weir.files.OwnFiles;
+import java.io.IOException;
+import java.util.function.Supplier;
+
+/** A lock for this host: only one data path at a time may read other data paths' records and change its own. */
+final class HostLock {
+
+    private static final LockFile FILE =
+            new LockFile(OwnFiles.RUN.resolve("data-paths.lock"), OwnFiles.RUN.resolve("host.lock"));
+
+    private HostLock() {}
+
+    /** Runs the work with the lock. Not reentrant. */
+    static synchronized <T> T holding(Supplier<T> work) {
+        try (LockFile.Held _ = FILE.lock()) {
+            return work.get();
+        } catch (IOException failed) {
+            throw new DataplaneException("cannot lock the data paths of this host: " + failed.getMessage(), 0, failed);
+        }
+    }
+}

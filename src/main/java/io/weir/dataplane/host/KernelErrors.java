@@ -1,0 +1,34 @@
+package io.weir.dataplane.host;
+
+import io.weir.engine.DataplaneException;
+import io.weir.libbpf.BpfException;
+import io.weir.libbpf.Errno;
+import java.util.function.Supplier;
+
+/** Converts errors of the kernel to those of the engine's port. */
+public final class KernelErrors {
+
+    private KernelErrors() {}
+
+    /** @throws DataplaneException if the work throws a {@link BpfException}; with its errno and what to do */
+    public static <T> T translate(Supplier<T> work) {
+        try {
+            return work.get();
+        } catch (BpfException refused) {
+            throw translate(refused);
+        }
+    }
+
+    public static DataplaneException translate(BpfException refused) {
+        return translate(KernelNeeds.ofThisHost(), refused);
+    }
+
+    static DataplaneException translate(KernelNeeds needs, BpfException refused) {
+        return needs.unmet(refused)
+                .map(unmet -> new DataplaneException(unmet + "; " + refused.getMessage(), Errno.EOPNOTSUPP, refused))
+                .orElseGet(() -> {
+                    String advice = refused.category() == Errno.Category.NO_MEMORY ? "; lower :max-connections" : "";
+                    return new DataplaneException(refused.getMessage() + advice, refused.errno(), refused);
+                });
+    }
+}

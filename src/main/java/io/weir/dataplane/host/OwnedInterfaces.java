@@ -1,0 +1,76 @@
+package io.weir.dataplane.host;
+
+import io.weir.engine.DataplaneException;
+import io.weir.libbpf.Errno;
+import io.weir.libbpf.Interfaces;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * The interfaces of a data path, from its record. An interface can have only one data path: two would interfere with each other's
+ * packets, and on kernels before 6.6 their filters would replace each other.
+ */
+public final class OwnedInterfaces {
+
+    static final String KIND = "interface";
+
+    private final HostRecord record;
+
+    public OwnedInterfaces(HostRecord record) {
+        this.record = record;
+    }
+
+    /**
+     * Takes an interface for this data path.
+     *
+     * @throws DataplaneException if another data path has it, with its name
+     */
+    public void take(String name, int index) {
+        HostLock.holding(() -> {
+            record.others().stream()
+                    .filter(other -> is(other.find(KIND, name), index))
+                    .findFirst()
+                    .ifPresent(other -> {
+                        throw new DataplaneException(
+                                "interface " + name + " is held by the data path under " + other.pinPath()
+                                        + ": take it out of one of the two configurations, or take that data path off"
+                                        + " (weir detach --pin-path " + other.pinPath() + ")",
+                                Errno.EBUSY);
+                    });
+            note(name, index);
+            return true;
+        });
+    }
+
+    /** Records an interface that is attached already. */
+    public void note(String name, int index) {
+        if (!is(record.find(KIND, name), index)) {
+            release(name); // an earlier interface with this name
+            record.add(List.of(new HostRecord.Entry(KIND, name, String.valueOf(index))));
+        }
+    }
+
+    public void release(String name) {
+        record.find(KIND, name).ifPresent(record::remove);
+    }
+
+    public void releaseAll() {
+        record.entries(KIND).forEach(record::remove);
+    }
+
+    /** Existing interfaces by their present names. */
+    public Map<String, Integer> present() {
+        Map<String, Integer> present = new TreeMap<>();
+        for (HostRecord.Entry entry : record.entries(KIND)) {
+            int index = Integer.parseInt(entry.before());
+            Interfaces.name(index).ifPresent(name -> present.put(name, index));
+        }
+        return present;
+    }
+
+    private static boolean is(Optional<HostRecord.Entry> entry, int index) {
+        return entry.filter(held -> held.before().equals(String.valueOf(index))).isPresent();
+    }
+}

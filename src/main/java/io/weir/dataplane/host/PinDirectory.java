@@ -1,0 +1,245 @@
+package io.weir.dataplane.host;
+
+import io.weir.engine.DataplaneException;
+import io.weir.files.OwnFiles;
+import io.weir.libbpf.BpfException;
+import io.weir.libbpf.BpfLink;
+import io.weir.libbpf.Errno;
+import io.weir.libbpf.Pins;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * The pins of one data path: maps in the directories of {@link MapSets}, links in {@code links}. A directory with any other
+ * content is refused.
+ */
+public final class PinDirectory {
+
+    private static final String LINKS = "links";
+
+    /** Named like a link, of a hook that no version knows. */
+    private static final String FILTERS = "tc-filters@clsact";
+
+    private final Path root;
+
+    public PinDirectory(Path root) {
+        this.root = Pins.canonical(root);
+    }
+
+    public Path root() {
+        return root;
+    }
+
+    /**
+     * Makes the directories. Every user may make directories in a BPF file system, so one of another user is refused. Others may see
+     * the names of the links, which {@code weir-ready} looks for, and nothing else.
+     */
+    public void prepare() {
+        requireUsable();
+        try {
+            requireOurs();
+            OwnFiles.directory(root, "rwx--x--x");
+            OwnFiles.directory(root.resolve(LINKS), "rwxr-xr-x");
+            for (Path entry : children(root)) {
+                if (MapSets.isSet(entry)) {
+                    OwnFiles.directory(entry, MapSets.PERMISSIONS);
+                }
+            }
+        } catch (AccessDeniedException denied) {
+            throw new DataplaneException(
+                    "this user may not make " + denied.getMessage() + ": let root make " + root
+                            + " and give it to this user (chown), or run weir as root",
+                    0,
+                    denied);
+        } catch (IOException failed) {
+            throw new DataplaneException("cannot make the pin path " + root + ": " + failed.getMessage(), 0, failed);
+        }
+    }
+
+    public boolean exists() {
+        return Files.isDirectory(root);
+    }
+
+    /** @throws DataplaneException if it is not in a BPF file system, or another user has made it */
+    public void requireUsable() {
+        if (!Pins.wouldLieInBpfFileSystem(root)) {
+            throw new DataplaneException(
+                    "the pin path " + root
+                            + " does not lie in a BPF file system: mount one (mount -t bpf bpf /sys/fs/bpf)"
+                            + " or set :pin-path",
+                    0);
+        }
+        try {
+            OwnFiles.require(root);
+        } catch (IOException theirs) {
+            throw new DataplaneException("cannot use the pin path: " + theirs.getMessage(), 0, theirs);
+        }
+    }
+
+    /** @throws DataplaneException if it contains anything that Weir does not make */
+    void requireOurs() throws IOException {
+        for (Path entry : children(root)) {
+            String name = name(entry);
+            boolean ours = Files.isDirectory(entry) && (name.equals(LINKS) || MapSets.isSet(entry));
+            if (ours) {
+                OwnFiles.close(entry);
+                OwnFiles.require(entry);
+            }
+            // The kernel adds maps.debug and progs.debug to the root of a BPF file system. No other name can have a
+            // dot.
+            if (!ours && !name.contains(".")) {
+                throw new DataplaneException(
+                        "the pin path " + root + " holds '" + name + "', which is not ours: set another :pin-path", 0);
+            }
+        }
+    }
+
+    public MapSets sets() {
+        return new MapSets(root);
+    }
+
+    public Path link(LinkName name) {
+        return root.resolve(LINKS).resolve(name.fileName());
+    }
+
+    /**
+     * Filters cannot be pinned. While there are some, an empty directory stands among the links, so that scripts such as
+     * {@code weir-ready} see an attached data path on every kernel.
+     */
+    public void markFilters(boolean areAttached) {
+        Path mark = root.resolve(LINKS).resolve(FILTERS);
+        if (!areAttached) {
+            remove(mark);
+            return;
+        }
+        try {
+            OwnFiles.directory(mark, "rwx------");
+        } catch (IOException failed) {
+            throw new DataplaneException("cannot make " + mark + ": " + failed.getMessage(), 0, failed);
+        }
+    }
+
+    /** All pinned links by name. Ignores pins with unknown names. */
+    public Map<LinkName, Path> links() {
+        Map<LinkName, Path> links = new LinkedHashMap<>();
+        children(root.resolve(LINKS)).forEach(pin -> LinkName.parse(name(pin)).ifPresent(name -> links.put(name, pin)));
+        return links;
+    }
+
+    /** Removes a directory with the pins in it. */
+    static void removeDirectory(Path directory) {
+        children(directory).forEach(PinDirectory::remove);
+        remove(directory);
+    }
+
+    /** Removes all of Weir's pins and then empty directories. */
+    public List<Path> removeAll() {
+        List<Path> removed = new ArrayList<>();
+        for (Path entry : children(root)) {
+            boolean maps = MapSets.isSet(entry);
+            if (maps || name(entry).equals(LINKS)) {
+                children(entry).stream()
+                        .filter(maps ? PinDirectory::isMap : PinDirectory::isLink)
+                        .forEach(PinDirectory::remove);
+                if (children(entry).isEmpty()) {
+                    remove(entry);
+                    removed.add(entry);
+                }
+            }
+        }
+        if (exists() && children(root).isEmpty() && !isMountPoint() && isRemovable()) {
+            remove(root);
+        }
+        return removed;
+    }
+
+    private static boolean isLink(Path pin) {
+        return LinkName.parse(name(pin)).isPresent() || name(pin).equals(FILTERS);
+    }
+
+    /** Any file is a map: other ABIs may have other names, and there are no directories. */
+    private static boolean isMap(Path pin) {
+        return !Files.isDirectory(pin);
+    }
+
+    /** Whether this user may remove it: root can give a directory to the service's user where only root makes others. */
+    private boolean isRemovable() {
+        Path parent = root.getParent();
+        return parent != null && Files.isWritable(parent);
+    }
+
+    /** Whether this is the root of the file system, which cannot be removed. */
+    private boolean isMountPoint() {
+        Path parent = root.getParent();
+        return parent == null || !Pins.isBpfFileSystem(parent);
+    }
+
+    /**
+     * Detaches a pinned link and removes its pin, if there is one. Removing only the pin is not enough: the kernel would detach
+     * the program some time later.
+     */
+    public static void takeOff(Path link) {
+        if (!Files.exists(link)) {
+            return;
+        }
+        try (BpfLink pinned = BpfLink.open(link)) {
+            pinned.detach();
+        } catch (BpfException gone) {
+            if (gone.errno() != Errno.ENOLINK) {
+                throw gone;
+            }
+        }
+        remove(link);
+    }
+
+    /** Replaces an existing pin of the new name. */
+    public static void rename(Path pin, Path now) {
+        try {
+            Files.move(pin, now, StandardCopyOption.ATOMIC_MOVE);
+        } catch (IOException e) {
+            throw new DataplaneException("cannot rename " + pin + " to " + name(now) + ": " + e.getMessage(), 0, e);
+        }
+    }
+
+    public static void remove(Path path) {
+        try {
+            Files.deleteIfExists(path);
+        } catch (IOException failed) {
+            throw new DataplaneException("cannot remove " + path + ": " + failed.getMessage(), 0, failed);
+        }
+    }
+
+    public static String name(Path path) {
+        return String.valueOf(path.getFileName());
+    }
+
+    /** Root has made it, usually, and Weir now runs as a user of its own. */
+    private static String notReadable(Path directory) {
+        boolean isPart = MapSets.isSet(directory) || name(directory).equals(LINKS);
+        Path dataPath = isPart ? directory.resolve("..").normalize() : directory;
+        return "this user may not read " + directory
+                + ", as the data path was made by another one: let root run 'chown -R "
+                + System.getProperty("user.name") + " " + dataPath + "', and connections go on";
+    }
+
+    public static List<Path> children(Path directory) {
+        if (!Files.isDirectory(directory)) {
+            return List.of();
+        }
+        try (Stream<Path> children = Files.list(directory)) {
+            return children.sorted().toList();
+        } catch (AccessDeniedException denied) {
+            throw new DataplaneException(notReadable(directory), 0, denied);
+        } catch (IOException failed) {
+            throw new DataplaneException("cannot read " + directory + ": " + failed.getMessage(), 0, failed);
+        }
+    }
+}

@@ -1,0 +1,207 @@
+package io.weir.dataplane.host;
+
+import io.weir.engine.DataplaneException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * The kernel settings that the data path needs. They are restored on detach, unless another data path still needs them. BPF
+ * programs can use the routing table only for interfaces with forwarding enabled, and 127.0.0.0/8 can be reached from outside
+ * only with {@code route_localnet}.
+ */
+public final class Sysctls {
+
+    public static final String LOOPBACK = "lo";
+
+    static final String KIND = "sysctl";
+    private static final String ALL_IPV6 = "ipv6/conf/all/forwarding";
+    private static final String LOCALNET = "/route_localnet";
+    private static final Path ROOT = Path.of("/proc/sys/net");
+
+    /** All settings that Weir changes. */
+    private static final Pattern KNOWN =
+            Pattern.compile("ipv[46]/conf/" + HostRecord.INTERFACE + "/forwarding|ipv4/conf/" + HostRecord.INTERFACE
+                    + "/(route_localnet|arp_announce)|ipv4/conf/" + LOOPBACK + "/accept_local");
+
+    private final HostRecord record;
+
+    public Sysctls(HostRecord record) {
+        this.record = record;
+    }
+
+    /** Enables forwarding of IPv4 packets from this interface. */
+    public List<String> forwardIpv4(String interfaceName) {
+        return set(List.of("ipv4/conf/" + interfaceName + "/forwarding"));
+    }
+
+    /**
+     * Enables forwarding of IPv6 packets from this interface. The kernel forwards only if {@code all} is set, and writing that
+     * changes every interface, so the former values of all are recorded. A forwarding interface no longer takes router
+     * advertisements unless {@code accept_ra} is 2.
+     */
+    public List<String> forwardIpv6(String interfaceName) {
+        if (!Files.isDirectory(ROOT.resolve("ipv6"))) {
+            return List.of();
+        }
+        return HostLock.holding(() -> {
+            String one = "ipv6/conf/" + interfaceName + "/forwarding";
+            boolean forwards = read(ALL_IPV6).equals("1");
+            if (forwards && record.others().stream().noneMatch(other -> other.has(KIND, ALL_IPV6))) {
+                return setAlone(List.of(one));
+            }
+            record.add(forwards ? inherited() : ipv6Interfaces());
+            return setAlone(List.of(ALL_IPV6, one));
+        });
+    }
+
+    /** The former values of all interfaces. */
+    private static List<HostRecord.Entry> ipv6Interfaces() {
+        List<HostRecord.Entry> before = new ArrayList<>();
+        before.add(entry(ALL_IPV6));
+        try (Stream<Path> interfaces = Files.list(ROOT.resolve("ipv6/conf"))) {
+            interfaces
+                    .map(path -> "ipv6/conf/" + path.getFileName() + "/forwarding")
+                    .sorted()
+                    .forEach(path -> before.add(entry(path)));
+            return before;
+        } catch (IOException failed) {
+            throw refused(ALL_IPV6, failed);
+        }
+    }
+
+    /** The values before another data path wrote {@code all}. The last data path restores them. */
+    private List<HostRecord.Entry> inherited() {
+        return record.others().stream()
+                .flatMap(other -> other.entries(KIND).stream())
+                .filter(entry -> entry.subject().startsWith("ipv6/"))
+                .toList();
+    }
+
+    /**
+     * Allows packets from this interface to loopback addresses. An ARP request for a reply would name the reply's source, and
+     * neighbours ignore one from 127.0.0.1. With {@code arp_announce} it names the interface's address.
+     */
+    public List<String> routeLocalnet(String interfaceName) {
+        String localnet = "ipv4/conf/" + interfaceName + LOCALNET;
+        String announce = "ipv4/conf/" + interfaceName + "/arp_announce";
+        return set(read(announce).equals("2") ? List.of(localnet) : List.of(localnet, announce));
+    }
+
+    /**
+     * Restores {@code route_localnet}. Call it before the data path is detached: it drops what others send to loopback addresses.
+     *
+     * @param interfaceName empty for all
+     */
+    public List<String> closeLocalnet(Optional<String> interfaceName) {
+        return restore(entry -> interfaceName
+                .map(name -> entry.subject().equals("ipv4/conf/" + name + LOCALNET))
+                .orElse(entry.subject().endsWith(LOCALNET)));
+    }
+
+    /**
+     * Lets this host be a client of its own VIPs: the kernel takes packets from its own addresses only on the loopback interface,
+     * and after a detour through another one only with this setting.
+     */
+    public List<String> acceptLocal() {
+        return set(List.of("ipv4/conf/" + LOOPBACK + "/accept_local"));
+    }
+
+    /** Whether Weir changes this setting, and it can have had this value: a whole number. */
+    static boolean isPossible(HostRecord.Entry entry) {
+        return KNOWN.matcher(entry.subject()).matches() && entry.before().matches("-?[0-9]{1,10}");
+    }
+
+    /**
+     * Restores all settings that are unchanged since and that no other data path needs, in the order of the changes.
+     *
+     * @return the restored settings, one line each
+     */
+    public List<String> restore() {
+        return restore(_ -> true);
+    }
+
+    private List<String> restore(Predicate<HostRecord.Entry> which) {
+        return HostLock.holding(() -> {
+            List<String> done = new ArrayList<>();
+            List<HostRecord> others = record.others();
+            for (HostRecord.Entry entry :
+                    record.entries(KIND).stream().filter(which).toList()) {
+                // The interface may have been deleted.
+                if (Files.exists(ROOT.resolve(entry.subject()))
+                        && !read(entry.subject()).equals(entry.before())) {
+                    done.add(others.stream()
+                            .filter(other -> other.has(KIND, entry.subject()))
+                            .findFirst()
+                            .map(other -> "left " + text(entry.subject()) + ": the data path under " + other.pinPath()
+                                    + " needs it")
+                            .orElseGet(() -> restore(entry)));
+                }
+                record.remove(entry);
+            }
+            return done;
+        });
+    }
+
+    private static String restore(HostRecord.Entry entry) {
+        write(entry.subject(), entry.before());
+        return "restored " + text(entry.subject()) + " = " + entry.before();
+    }
+
+    private List<String> set(List<String> paths) {
+        return HostLock.holding(() -> setAlone(paths));
+    }
+
+    private List<String> setAlone(List<String> paths) {
+        List<String> changed = new ArrayList<>();
+        for (String path : paths) {
+            if (read(path).equals("1")) {
+                // Another data path may have changed it first and been detached before.
+                record.others().stream()
+                        .flatMap(other -> other.find(KIND, path).stream())
+                        .findFirst()
+                        .ifPresent(entry -> record.add(List.of(entry)));
+            } else {
+                record.add(List.of(entry(path)));
+                write(path, "1");
+                changed.add("set " + text(path) + " = 1");
+            }
+        }
+        return changed;
+    }
+
+    private static HostRecord.Entry entry(String path) {
+        return new HostRecord.Entry(KIND, path, read(path));
+    }
+
+    private static String text(String path) {
+        return "net." + path.replace('/', '.');
+    }
+
+    private static String read(String path) {
+        try {
+            return Files.readString(ROOT.resolve(path)).strip();
+        } catch (IOException failed) {
+            throw refused(path, failed);
+        }
+    }
+
+    private static void write(String path, String value) {
+        try {
+            Files.writeString(ROOT.resolve(path), value);
+        } catch (IOException failed) {
+            throw refused(path, failed);
+        }
+    }
+
+    private static DataplaneException refused(String path, IOException cause) {
+        return new DataplaneException(
+                "cannot reach the kernel setting " + text(path) + ": " + cause.getMessage(), 0, cause);
+    }
+}

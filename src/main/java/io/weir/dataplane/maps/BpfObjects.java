@@ -1,0 +1,278 @@
+package io.weir.dataplane.maps;
+
+import io.weir.dataplane.abi.AbiCheck;
+import io.weir.dataplane.abi.ObjectFiles;
+import io.weir.dataplane.abi.Sizes;
+import io.weir.dataplane.host.KernelNeeds;
+import io.weir.libbpf.BpfException;
+import io.weir.libbpf.BpfMap;
+import io.weir.libbpf.BpfObject;
+import io.weir.libbpf.BpfProgram;
+import io.weir.libbpf.Btf;
+import io.weir.libbpf.Errno;
+import io.weir.libbpf.ObjectMap;
+import io.weir.libbpf.TestRun;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The loaded data path: the programs of all objects with one shared set of maps. Does not attach or pin anything. For one thread;
+ * another one may close it, which waits for a program that is being loaded. Closing it does not affect attached programs or pins.
+ */
+public final class BpfObjects implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(BpfObjects.class);
+
+    public static final String XDP = "weir_xdp";
+    public static final String XDP_LOCAL = "weir_xdp_local";
+    public static final String XDP_GENERIC = "weir_xdp_generic";
+    public static final String INGRESS = "weir_ingress";
+    public static final String EGRESS = "weir_egress";
+    public static final String WAIT = "weir_wait";
+    public static final String EXPIRE = "weir_expire";
+    public static final String ORDER = "weir_order";
+    public static final String HELLO = "weir_hello";
+    public static final String TICK = "weir_tick";
+
+    /** An object that is not looked at before one of its programs is asked for: its own maps are large. */
+    private static final String HELLO_OBJECT = "weir_hello";
+
+    private static final String XDP_OBJECT = "weir_xdp";
+
+    /** Objects whose programs are loaded when they are asked for. A host needs few of them or none, and each takes long to verify. */
+    private static final Set<String> BY_NEED = Set.of(XDP_OBJECT, HELLO_OBJECT);
+
+    private static final Map<String, List<String>> PROGRAMS = Map.of(
+            XDP_OBJECT,
+            List.of(XDP, XDP_LOCAL, XDP_GENERIC),
+            "weir_tc",
+            List.of(INGRESS, EGRESS, WAIT),
+            "weir_expire",
+            List.of(EXPIRE),
+            "weir_order",
+            List.of(ORDER),
+            HELLO_OBJECT,
+            List.of(HELLO, TICK));
+
+    /** Runs a TC program that ignores its packet, the smallest that the kernel takes. */
+    public static final TestRun RUN = TestRun.packet(new byte[64]);
+
+    private final Map<String, BpfMap> maps = new ConcurrentHashMap<>();
+    private final Map<String, List<Btf.MapDeclaration>> declarations = new ConcurrentHashMap<>();
+    private final Map<String, Verification> programs = new HashMap<>();
+    private final Map<String, String> refusals = new HashMap<>();
+    private final ObjectFiles files;
+    private final Sizes sizes;
+    private boolean isClosed;
+
+    private BpfObjects(ObjectFiles files, Sizes sizes) {
+        this.files = files;
+        this.sizes = sizes;
+    }
+
+    /**
+     * Loads all objects with maps of their own.
+     *
+     * @throws BpfException with the verifier's text if the kernel refuses
+     * @throws io.weir.engine.DataplaneException if an object is of another ABI
+     */
+    public static BpfObjects load(ObjectFiles files, Sizes sizes) {
+        return load(files, sizes, Map.of());
+    }
+
+    /**
+     * Loads all objects.
+     *
+     * @param existing maps to use instead of new ones; the caller closes them
+     */
+    public static BpfObjects load(ObjectFiles files, Sizes sizes, Map<String, BpfMap> existing) {
+        BpfObjects objects = begin(files, sizes, existing);
+        try {
+            objects.awaitPrograms();
+            return objects;
+        } catch (RuntimeException refused) {
+            objects.close();
+            throw refused;
+        }
+    }
+
+    /** Makes the maps, and returns while the kernel verifies the programs. */
+    public static BpfObjects begin(ObjectFiles files, Sizes sizes, Map<String, BpfMap> existing) {
+        BpfObjects objects = new BpfObjects(files, sizes);
+        try {
+            existing.forEach((name, map) -> objects.maps.put(name, map.duplicate()));
+            files.elf().keySet().stream()
+                    .filter(object -> !object.equals(HELLO_OBJECT))
+                    .forEach(objects::makeMaps);
+            objects.alwaysNeeded().forEach(objects::expect);
+            return objects;
+        } catch (RuntimeException failed) {
+            objects.close();
+            throw failed;
+        }
+    }
+
+    /**
+     * Waits for the programs that every host needs.
+     *
+     * @throws BpfException with the verifier's text if the kernel refuses one
+     */
+    public void awaitPrograms() {
+        alwaysNeeded().forEach(this::program);
+    }
+
+    public List<String> alwaysNeeded() {
+        return files.elf().keySet().stream()
+                .filter(object -> !BY_NEED.contains(object))
+                .flatMap(object -> programs(object).stream())
+                .toList();
+    }
+
+    /** The map with this name in {@code maps.h}. Closed with this object. */
+    public BpfMap map(String name) {
+        BpfMap map = maps.get(name);
+        if (map == null) {
+            throw new IllegalArgumentException("there is no map " + name);
+        }
+        return map;
+    }
+
+    /** All maps by name. Closed with this object. */
+    public Map<String, BpfMap> maps() {
+        return Map.copyOf(maps);
+    }
+
+    /**
+     * The program with this name. Closed with this object.
+     *
+     * @throws BpfException with the verifier's text if the program is loaded now and the kernel refuses it
+     * @throws IllegalStateException if this is closed: a program loaded then would have maps of its own, which nobody fills
+     */
+    public synchronized BpfProgram program(String name) {
+        try {
+            return verification(name).program();
+        } catch (BpfException refused) {
+            programs.remove(name); // memory may be there the next time
+            throw refused;
+        }
+    }
+
+    /**
+     * Loads a program, and tells why this kernel will never run it, with what to do. It is not offered to the kernel again.
+     *
+     * @throws BpfException if it fails for another reason, such as missing memory
+     */
+    public synchronized Optional<String> refusal(String name) {
+        if (!refusals.containsKey(name)) {
+            try {
+                program(name);
+            } catch (BpfException refused) {
+                refusals.put(name, KernelNeeds.ofThisHost().unmet(refused).orElseThrow(() -> refused));
+                LOG.debug("{}", refused.getMessage());
+            }
+        }
+        return Optional.ofNullable(refusals.get(name));
+    }
+
+    /** Begins to load a program that will be asked for, and does not wait. {@link #program} tells whether the kernel refused it. */
+    public synchronized void expect(String name) {
+        verification(name);
+    }
+
+    private Verification verification(String name) {
+        if (isClosed) {
+            throw new IllegalStateException("the data path is closed, so program " + name + " is not there");
+        }
+        return programs.computeIfAbsent(name, _ -> {
+            String object = files.elf().keySet().stream()
+                    .filter(candidate -> programs(candidate).contains(name))
+                    .findFirst()
+                    .orElseThrow(() -> new IllegalArgumentException("there is no program " + name));
+            makeMaps(object);
+            return new Verification(() -> load(
+                    object, Optional.of(name), loaded -> loaded.program(name).loaded()));
+        });
+    }
+
+    /**
+     * Starts the timer for expiry. Needed after every load, because the timer keeps the old program.
+     *
+     * @throws BpfException if the kernel does not start it
+     */
+    public void startExpiry() {
+        BpfProgram program = program(EXPIRE);
+        ExpiryTimer.start(() -> program.run(RUN).action(), LockSupport::parkNanos);
+    }
+
+    private static List<String> programs(String object) {
+        return PROGRAMS.getOrDefault(object, List.of());
+    }
+
+    /** Makes the object's maps, as far as they are not there yet. Its programs are loaded apart, and share only these. */
+    private void makeMaps(String object) {
+        List<Btf.MapDeclaration> declared = declarations.computeIfAbsent(object, _ -> {
+            Btf types = Btf.ofObject(Objects.requireNonNull(files.elf().get(object)));
+            AbiCheck.require(object, types);
+            return types.maps();
+        });
+        List<String> missing = declared.stream()
+                .map(Btf.MapDeclaration::name)
+                .filter(name -> !maps.containsKey(name))
+                .toList();
+        if (!missing.isEmpty()) {
+            load(object, Optional.empty(), loaded -> {
+                missing.forEach(name -> maps.put(name, loaded.map(name).loaded()));
+                return true;
+            });
+        }
+    }
+
+    /** Loads an object with one of its programs or none, and takes from it what is to stay. */
+    private <T> T load(String name, Optional<String> wanted, Function<BpfObject, T> take) {
+        byte[] elf = Objects.requireNonNull(files.elf().get(name));
+        try {
+            return load(name, elf, wanted, take);
+        } catch (BpfException refused) {
+            if (refused.errno() != Errno.EINVAL || !name.equals(XDP_OBJECT)) {
+                throw refused;
+            }
+            // Kernels before 5.18 have no multi-buffer packets and refuse their flag.
+            return load(name, BpfObject.withoutFragments(elf), wanted, take);
+        }
+    }
+
+    private <T> T load(String name, byte[] elf, Optional<String> wanted, Function<BpfObject, T> take) {
+        try (BpfObject object = BpfObject.open(name, elf)) {
+            for (Btf.MapDeclaration declared : Objects.requireNonNull(declarations.get(name))) {
+                ObjectMap map = object.map(declared.name());
+                BpfMap known = maps.get(declared.name());
+                if (known == null) {
+                    sizes.of(declared.name()).ifPresent(map::maxEntries);
+                } else {
+                    map.reuse(known);
+                }
+            }
+            programs(name).forEach(program -> object.program(program).autoload(wanted.equals(Optional.of(program))));
+            object.load();
+            return take.apply(object);
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        isClosed = true;
+        programs.values().forEach(Verification::close);
+        maps.values().forEach(BpfMap::close);
+        programs.clear();
+        maps.clear();
+    }
+}

@@ -1,0 +1,133 @@
+package io.weir.dataplane.maps;
+
+import io.weir.dataplane.abi.Jiffies;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.VipFilter;
+import io.weir.engine.image.Image;
+import io.weir.engine.image.Write;
+import io.weir.libbpf.BpfMap;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Function;
+
+/** All maps that the engine's thread writes, read and written as an {@link Image}. */
+public final class ConfigTables implements AutoCloseable {
+
+    private final TargetTable targets;
+    private final SlotTable slots;
+    private final ServiceTable services;
+    private final SniTable names;
+    private final PortTable ports;
+    private final SettingsTable settings;
+    private final GuardTables guards;
+    private final ConnectionTable connections;
+    private final Jiffies jiffies;
+
+    /** @param maps the maps by name; the caller closes them */
+    public ConfigTables(Function<String, BpfMap> maps) {
+        this.targets = new TargetTable(
+                maps.apply(MapShape.TARGETS),
+                maps.apply(MapShape.TARGET_INDICES),
+                maps.apply(MapShape.TARGET_COUNTERS));
+        this.slots =
+                new SlotTable(maps.apply(MapShape.SLOTS), maps.apply(MapShape.MEMBERS), maps.apply(MapShape.GROUPS));
+        this.services = new ServiceTable(
+                maps.apply(MapShape.SERVICES), maps.apply(MapShape.RANGES), maps.apply(MapShape.ROUTES));
+        this.names =
+                new SniTable(maps.apply(MapShape.SNI_ROUTES), maps.apply(MapShape.HELLO_COUNTS), services::proxies);
+        this.ports = new PortTable(maps.apply(MapShape.PORTS));
+        this.settings = new SettingsTable(maps.apply(MapShape.SETTINGS));
+        this.guards = new GuardTables(maps.apply(MapShape.TARGET_HOSTS), maps.apply(MapShape.CLIENT_LINKS));
+        this.jiffies = settings.jiffies();
+        this.connections = new ConnectionTable(
+                maps.apply(MapShape.CONNECTIONS),
+                services::proxies,
+                () -> targets.read().keySet());
+    }
+
+    /**
+     * Writes what follows from other maps: the addresses of targets, and the filter of VIPs, unless an earlier process has. Only for
+     * the process that writes the maps.
+     */
+    public void begin() {
+        guards.begin(targets.read());
+        names.forgetOrphans();
+        if (settings.vipFilter().isEmpty()) {
+            settings.write(VipFilter.of(services.services().keySet().stream()
+                    .map(Image.ServiceKey::address)
+                    .toList()));
+        }
+    }
+
+    public SettingsTable settings() {
+        return settings;
+    }
+
+    public TargetTable targets() {
+        return targets;
+    }
+
+    public Image read(Map<String, Image.Hook> hooks) {
+        Map<Image.GroupKey, Image.Slice> groups = slots.groups();
+        Map<Image.Slice, Image.Slots> contents = new HashMap<>();
+        groups.values().forEach(slice -> contents.computeIfAbsent(slice, slots::slots));
+        Map<Image.Match, Image.Route> routes = new HashMap<>(services.routes());
+        routes.putAll(names.read());
+        return new Image(
+                targets.read(),
+                contents,
+                groups,
+                services.services(),
+                routes,
+                ports.read(),
+                hooks,
+                settings.parameters(jiffies).withGuarded(guards.links()));
+    }
+
+    /** Carries out a write to a map. Ignores {@link Write.Attach} and {@link Write.Detach}. */
+    public void apply(Write write) {
+        switch (write) {
+            case Write.PutTarget put -> {
+                connections.forgetGone();
+                targets.put(put.index(), put.endpoint());
+                guards.put(put.index(), put.endpoint());
+            }
+            case Write.RemoveTarget remove -> {
+                targets.remove(remove.index(), remove.endpoint());
+                guards.remove(remove.index());
+                connections.noteGone();
+            }
+            case Write.PutSlots put -> slots.put(put.slice(), put.slots());
+            case Write.PutGroup put -> slots.put(put.group(), put.slice());
+            case Write.PutService put -> {
+                // The address of a removed listener stays in the filter, because its half-open flows go on.
+                VipFilter filter = settings.vipFilter();
+                filter.add(put.key().address());
+                settings.write(filter);
+                services.put(put.key(), put.service());
+            }
+            case Write.RemoveService remove -> {
+                services.remove(remove.key());
+                connections.noteGone();
+                names.noteListenerGone();
+            }
+            case Write.PutRoute put -> services.put(put.key(), put.route());
+            case Write.RemoveRoute remove -> services.remove(remove.key());
+            case Write.PutSniRoute put -> names.put(put.key(), put.route());
+            case Write.RemoveSniRoute remove -> names.remove(remove.key());
+            case Write.PutPort put -> ports.put(put.port(), put.bits());
+            case Write.PutParameters put -> {
+                guards.putLinks(put.parameters().guarded());
+                settings.write(put.parameters(), jiffies);
+            }
+            case Write.Attach _, Write.Detach _ -> throw new IllegalArgumentException(write + " is about no map");
+        }
+    }
+
+    @Override
+    public void close() {
+        slots.close();
+        ports.close();
+        settings.close();
+    }
+}

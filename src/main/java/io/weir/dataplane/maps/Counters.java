@@ -1,0 +1,222 @@
+package io.weir.dataplane.maps;
+
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+
+import io.weir.dataplane.abi.Field;
+import io.weir.dataplane.abi.FlowAbi;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.NodeAbi;
+import io.weir.dataplane.abi.Reason;
+import io.weir.dataplane.abi.ServiceAbi;
+import io.weir.dataplane.abi.TargetAbi;
+import io.weir.engine.Tally;
+import io.weir.libbpf.BpfMap;
+import io.weir.libbpf.Cpus;
+import io.weir.stats.DataPathCounts.Connections;
+import io.weir.stats.DataPathCounts.Place;
+import io.weir.stats.DataPathCounts.Table;
+import io.weir.stats.HelloOutcome;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+
+/** The data path's counters, summed over all CPUs. */
+public final class Counters {
+
+    private final Function<String, BpfMap> maps;
+
+    /** @param maps the maps by name; the caller closes them */
+    public Counters(Function<String, BpfMap> maps) {
+        this.maps = maps;
+    }
+
+    /** Traffic of a target since it got its index. */
+    public record TargetCounts(
+            long packetsToTarget,
+            long packetsToClient,
+            long bytesToTarget,
+            long bytesToClient,
+            long connections,
+            long active,
+            long syns,
+            long handshakes,
+            long handshakeResets,
+            long handshakeTimeouts,
+            long earlyResets) {
+
+        public Tally tally() {
+            return new Tally(active, syns, handshakes, handshakeResets, handshakeTimeouts, earlyResets);
+        }
+    }
+
+    /** The work of expiry since its map was created. */
+    public record Expiry(long flows, long expired, long slices, long rounds, long halfOpen) {}
+
+    /** Packets that were not plainly forwarded, by reason, without zeros. */
+    public Map<Reason, Long> verdicts() {
+        Map<Reason, Long> counts = new EnumMap<>(Reason.class);
+        BpfMap map = maps.apply(MapShape.VERDICTS);
+        map.forEach((key, value) -> {
+            int reason = key.get(JAVA_INT, 0);
+            long sum = sum(map, value);
+            if (sum > 0 && reason < Reason.values().length) {
+                counts.put(Reason.values()[reason], sum);
+            }
+        });
+        return counts;
+    }
+
+    /** The counters of the target with this index. */
+    public TargetCounts target(int index) {
+        return targets(Set.of(index)).values().iterator().next();
+    }
+
+    /** The counters of these targets, by index. */
+    public Map<Integer, TargetCounts> targets(Set<Integer> indices) {
+        BpfMap map = maps.apply(MapShape.TARGET_COUNTERS);
+        Map<Integer, TargetCounts> targets = new HashMap<>();
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment key = arena.allocate(JAVA_INT);
+            MemorySegment value = arena.allocate(map.valueSize(), 8);
+            for (int index : indices) {
+                key.set(JAVA_INT, 0, index);
+                map.lookup(key, value);
+                targets.put(index, counts(map, value));
+            }
+        }
+        return targets;
+    }
+
+    private static TargetCounts counts(BpfMap map, MemorySegment value) {
+        return new TargetCounts(
+                sum(map, value, TargetAbi.TargetCounters.PACKETS, FlowAbi.DIRECTION_FORWARD),
+                sum(map, value, TargetAbi.TargetCounters.PACKETS, FlowAbi.DIRECTION_REPLY),
+                sum(map, value, TargetAbi.TargetCounters.BYTES, FlowAbi.DIRECTION_FORWARD),
+                sum(map, value, TargetAbi.TargetCounters.BYTES, FlowAbi.DIRECTION_REPLY),
+                sum(map, value, TargetAbi.TargetCounters.CONNECTIONS, 0),
+                sum(map, value, TargetAbi.TargetCounters.ACTIVE, 0),
+                sum(map, value, TargetAbi.TargetCounters.SYNS, 0),
+                sum(map, value, TargetAbi.TargetCounters.HANDSHAKES, 0),
+                sum(map, value, TargetAbi.TargetCounters.HANDSHAKE_RESETS, 0),
+                sum(map, value, TargetAbi.TargetCounters.HANDSHAKE_TIMEOUTS, 0),
+                sum(map, value, TargetAbi.TargetCounters.EARLY_RESETS, 0));
+    }
+
+    /** The exact number of a target's confirmed flows that have not ended. */
+    public long active(int index) {
+        return target(index).active();
+    }
+
+    /** The number of a target's flows that are not confirmed. */
+    public long halfOpen(int index) {
+        BpfMap map = maps.apply(MapShape.TARGET_COUNTERS);
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment value = arena.allocate(map.valueSize(), 8);
+            map.lookup(arena.allocateFrom(JAVA_INT, index), value);
+            return sum(map, value, TargetAbi.TargetCounters.HALF_OPEN, 0);
+        }
+    }
+
+    /** The same for one proxy. */
+    public long active(int proxy, int target) {
+        BpfMap map = maps.apply(MapShape.CONNECTIONS);
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment key = TargetAbi.ConnectionKey.LAYOUT.allocate(arena);
+            TargetAbi.ConnectionKey.PROXY.set(key, proxy);
+            TargetAbi.ConnectionKey.TARGET.set(key, target);
+            MemorySegment value = arena.allocate(map.valueSize(), 8);
+            return map.lookup(key, value) ? sum(map, value, TargetAbi.ConnectionCounts.ACTIVE, 0) : 0;
+        }
+    }
+
+    /** Connections by proxy and target. Pairs without connections are absent. */
+    public Map<Place, Connections> connections() {
+        Map<Place, Connections> counts = new HashMap<>();
+        BpfMap map = maps.apply(MapShape.CONNECTIONS);
+        map.forEach((key, value) -> counts.put(
+                new Place(TargetAbi.ConnectionKey.PROXY.getInt(key), TargetAbi.ConnectionKey.TARGET.getInt(key)),
+                new Connections(
+                        sum(map, value, TargetAbi.ConnectionCounts.OPENED, 0),
+                        sum(map, value, TargetAbi.ConnectionCounts.ACTIVE, 0))));
+        return counts;
+    }
+
+    /**
+     * How full the flow table is, in the numbers of the metric {@code lb_table_entries}: a confirmed flow is two entries there.
+     * Half-open flows were counted when expiry last passed the table, some seconds ago.
+     */
+    public Map<String, Table> tables() {
+        Expiry expiry = expiry();
+        long places = (long) FlowAbi.FlowBucket.FLOWS.count()
+                * maps.apply(MapShape.FLOWS).info().maxEntries();
+        try (SettingsTable settings = new SettingsTable(maps.apply(MapShape.SETTINGS))) {
+            return Map.of(
+                    "flows", new Table(2 * expiry.flows(), 2L * settings.full()),
+                    "half_open_flows", new Table(expiry.halfOpen(), places));
+        }
+    }
+
+    /** What TLS hellos led to, by the number of the proxy. Proxies that never had one are absent. */
+    public Map<Integer, Map<HelloOutcome, Long>> hellos() {
+        Map<Integer, Map<HelloOutcome, Long>> counts = new HashMap<>();
+        BpfMap map = maps.apply(MapShape.HELLO_COUNTS);
+        HelloOutcome[] outcomes = HelloOutcome.values();
+        map.forEach((key, value) -> {
+            Map<HelloOutcome, Long> ofProxy = new EnumMap<>(HelloOutcome.class);
+            for (int i = 0; i < outcomes.length; i++) {
+                ofProxy.put(outcomes[i], sum(map, value, ServiceAbi.HelloCounts.OUTCOMES, i));
+            }
+            counts.put(key.get(JAVA_INT, 0), ofProxy);
+        });
+        return counts;
+    }
+
+    public Expiry expiry() {
+        BpfMap map = maps.apply(MapShape.EXPIRY);
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment value = map.element(arena);
+            return new Expiry(
+                    NodeAbi.Expiry.FLOWS.get(value),
+                    NodeAbi.Expiry.EXPIRED.get(value),
+                    NodeAbi.Expiry.SLICES.get(value),
+                    NodeAbi.Expiry.ROUNDS.get(value),
+                    NodeAbi.Expiry.HALF_OPEN.get(value));
+        }
+    }
+
+    /** Events that were lost because the ring buffer was full. */
+    public long eventsLost() {
+        BpfMap map = maps.apply(MapShape.EVENTS_LOST);
+        try (Arena arena = Arena.ofConfined()) {
+            return sum(map, map.element(arena));
+        }
+    }
+
+    /** The programs' clock when expiry last ran, at most a twentieth of a second ago. */
+    public static long jiffies(BpfMap expiry) {
+        try (Arena arena = Arena.ofConfined()) {
+            return NodeAbi.Expiry.JIFFIES.get(expiry.element(arena));
+        }
+    }
+
+    private static long sum(BpfMap map, MemorySegment value) {
+        long sum = 0;
+        for (int cpu = 0; cpu < Cpus.possible(); cpu++) {
+            sum += value.get(ValueLayout.JAVA_LONG_UNALIGNED, (long) cpu * map.cpuStride());
+        }
+        return sum;
+    }
+
+    static long sum(BpfMap map, MemorySegment value, Field field, int index) {
+        long sum = 0;
+        for (int cpu = 0; cpu < Cpus.possible(); cpu++) {
+            sum += field.get(value.asSlice((long) cpu * map.cpuStride(), map.cpuStride()), index);
+        }
+        return sum;
+    }
+}

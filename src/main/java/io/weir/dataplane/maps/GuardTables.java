@@ -1,0 +1,106 @@
+package io.weir.dataplane.maps;
+
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+
+import io.weir.dataplane.abi.Addresses;
+import io.weir.dataplane.abi.NodeAbi;
+import io.weir.libbpf.BpfMap;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+
+/** The maps {@code target_hosts} and {@code client_links}: which addresses the data path protects, and from whom. */
+public final class GuardTables {
+
+    private final BpfMap hosts;
+    private final BpfMap links;
+
+    /** The address of each target, by index. */
+    private final Map<Integer, IpAddress> targets = new HashMap<>();
+
+    /** The number of targets with an address. */
+    private final Map<IpAddress, Integer> uses = new HashMap<>();
+
+    public GuardTables(BpfMap hosts, BpfMap links) {
+        this.hosts = hosts;
+        this.links = links;
+    }
+
+    /** Takes over the targets of an earlier process. */
+    void begin(Map<Integer, Endpoint> known) {
+        known.forEach(this::put);
+        Set<IpAddress> present = hosts();
+        present.removeAll(uses.keySet());
+        delete(present);
+    }
+
+    /** Each map is written before it is noted here: after a refusal of the kernel, the same call tries again. */
+    void put(int index, Endpoint endpoint) {
+        IpAddress address = endpoint.address();
+        if (address.equals(targets.get(index))) {
+            return;
+        }
+        remove(index);
+        if (!uses.containsKey(address)) {
+            try (Arena arena = Arena.ofConfined()) {
+                hosts.update(key(address, arena), arena.allocateFrom(JAVA_INT, 1));
+            }
+        }
+        uses.merge(address, 1, Integer::sum);
+        targets.put(index, address);
+    }
+
+    void remove(int index) {
+        IpAddress before = targets.get(index);
+        if (before == null) {
+            return;
+        }
+        if (uses.getOrDefault(before, 0) == 1) {
+            delete(Set.of(before));
+        }
+        uses.computeIfPresent(before, (_, count) -> count == 1 ? null : count - 1);
+        targets.remove(index);
+    }
+
+    private void delete(Collection<IpAddress> addresses) {
+        try (Arena arena = Arena.ofConfined()) {
+            addresses.forEach(address -> hosts.delete(key(address, arena)));
+        }
+    }
+
+    public Set<IpAddress> hosts() {
+        Set<IpAddress> found = new HashSet<>();
+        hosts.forEach((key, _) -> found.add(Addresses.read(
+                key, NodeAbi.OwnAddress.ADDRESS, Addresses.family(NodeAbi.OwnAddress.FAMILY.getInt(key)))));
+        return found;
+    }
+
+    /** The interfaces by which clients come. */
+    Set<Integer> links() {
+        Set<Integer> found = new HashSet<>();
+        links.forEach((key, _) -> found.add(key.get(JAVA_INT, 0)));
+        return found;
+    }
+
+    void putLinks(Set<Integer> wanted) {
+        Set<Integer> gone = links();
+        gone.removeAll(wanted);
+        try (Arena arena = Arena.ofConfined()) {
+            wanted.forEach(link -> links.update(arena.allocateFrom(JAVA_INT, link), arena.allocateFrom(JAVA_INT, 1)));
+            gone.forEach(link -> links.delete(arena.allocateFrom(JAVA_INT, link)));
+        }
+    }
+
+    private static MemorySegment key(IpAddress address, Arena arena) {
+        MemorySegment key = NodeAbi.OwnAddress.LAYOUT.allocate(arena);
+        Addresses.write(key, NodeAbi.OwnAddress.ADDRESS, address);
+        NodeAbi.OwnAddress.FAMILY.set(key, Addresses.number(address.family()));
+        return key;
+    }
+}

@@ -1,0 +1,195 @@
+package io.weir.dataplane.maps;
+
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import io.weir.dataplane.abi.Addresses;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.NodeAbi;
+import io.weir.dataplane.host.HostLinks;
+import io.weir.libbpf.BpfMap;
+import io.weir.libbpf.NetworkLink;
+import io.weir.libbpf.OwnAddresses;
+import io.weir.model.IpAddress;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+
+/** The maps {@code links}, {@code stations} and {@code own_addresses}, which describe this host to the data path. */
+public final class HostTables {
+
+    private static final byte[] PRESENT = {1, 0, 0, 0};
+
+    /** How long a card that refused XDP frames gets none. Doubled after each refusal. */
+    private static final Duration REFUSED = Duration.ofMinutes(1);
+
+    private static final int MOST_DOUBLINGS = 10;
+
+    private final Map<Integer, Integer> written = new HashMap<>();
+    private final Map<Integer, Refusal> refusals = new HashMap<>();
+    private final BpfMap links;
+    private final BpfMap stations;
+    private final BpfMap addresses;
+    private final BpfMap settings;
+
+    /** @param until System.nanoTime() */
+    private record Refusal(long until, int times) {}
+
+    public HostTables(Function<String, BpfMap> maps) {
+        this.links = maps.apply(MapShape.LINKS);
+        this.stations = maps.apply(MapShape.STATIONS);
+        this.addresses = maps.apply(MapShape.OWN_ADDRESSES);
+        this.settings = maps.apply(MapShape.SETTINGS);
+    }
+
+    /**
+     * Updates the maps to the present interfaces and addresses.
+     *
+     * @param attached names of interfaces on which the data path is attached
+     * @param ours interfaces that run our XDP program
+     */
+    public void refresh(Set<String> attached, Set<String> ours) {
+        HostLinks host = HostLinks.read();
+        written.keySet().retainAll(host.links().keySet());
+        refusals.keySet().retainAll(host.links().keySet());
+        writeLinks(host, attached, ours);
+        writeStations(host, ours);
+        writeAddresses();
+    }
+
+    /** Stops XDP frames to an interface. */
+    public void withhold(String name) {
+        HostLinks host = HostLinks.read();
+        host.named(name).ifPresent(link -> {
+            try (Arena arena = Arena.ofConfined()) {
+                int flags = host.flags(link) & ~NodeAbi.LINK_REDIRECT;
+                links.update(arena.allocateFrom(JAVA_INT, link.index()), noted(host, link, flags, arena));
+            }
+        });
+    }
+
+    private void writeLinks(HostLinks host, Set<String> attached, Set<String> ours) {
+        Map<ByteBuffer, byte[]> wanted = new HashMap<>();
+        try (Arena arena = Arena.ofConfined()) {
+            host.links().forEach((index, link) -> {
+                int flags = host.flags(link)
+                        | (isOurs(host, link, ours) ? NodeAbi.LINK_OURS : 0)
+                        | (attached.contains(link.name()) ? NodeAbi.LINK_TRANSLATES : 0);
+                flags = isRefusing(index) ? flags & ~NodeAbi.LINK_REDIRECT : flags;
+                wanted.put(key(arena.allocateFrom(JAVA_INT, index)), bytes(noted(host, link, flags, arena)));
+            });
+        }
+        replace(links, wanted);
+    }
+
+    /** Returns the value to write and remembers it for {@link #isRefusing}. */
+    private MemorySegment noted(HostLinks host, NetworkLink link, int flags, Arena arena) {
+        MemorySegment value = NodeAbi.Link.LAYOUT.allocate(arena);
+        written.put(link.index(), flags);
+        NodeAbi.Link.FLAGS.set(value, flags);
+        NodeAbi.Link.MASTER.set(value, host.bond(link));
+        return value;
+    }
+
+    /** Whether the card refused frames: then {@code weir_lost} has cleared its flag. */
+    private boolean isRefusing(int index) {
+        long now = System.nanoTime();
+        boolean hadFlag = (written.getOrDefault(index, 0) & NodeAbi.LINK_REDIRECT) != 0;
+        if (hadFlag && (flagsOf(index) & NodeAbi.LINK_REDIRECT) == 0) {
+            int times =
+                    Optional.ofNullable(refusals.get(index)).map(Refusal::times).orElse(0);
+            long pause = REFUSED.toNanos() << Math.min(times, MOST_DOUBLINGS);
+            refusals.put(index, new Refusal(now + pause, times + 1));
+        }
+        return refusals.containsKey(index) && now - refusals.get(index).until() < 0;
+    }
+
+    private int flagsOf(int index) {
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment value = NodeAbi.Link.LAYOUT.allocate(arena);
+            links.lookup(arena.allocateFrom(JAVA_INT, index), value);
+            return NodeAbi.Link.FLAGS.getInt(value);
+        }
+    }
+
+    /** Frames for a bond arrive at its members. */
+    private static boolean isOurs(HostLinks host, NetworkLink link, Set<String> ours) {
+        NetworkLink owner = host.links().getOrDefault(host.bond(link), link);
+        return ours.contains(owner.name());
+    }
+
+    /** Interfaces with our XDP program get the first slots. */
+    private void writeStations(HostLinks host, Set<String> ours) {
+        Map<ByteBuffer, byte[]> wanted = new HashMap<>();
+        long[] slots = new long[NodeAbi.Settings.STATIONS.count()];
+        int odd = 0;
+        try (Arena arena = Arena.ofConfined()) {
+            for (long station : host.stations()) {
+                wanted.put(key(arena.allocateFrom(JAVA_LONG, station)), PRESENT);
+            }
+        }
+        for (NetworkLink link : host.links().values()) {
+            int slot = NodeAbi.stationSlot(link.index());
+            if (slots[slot] == 0 || isOurs(host, link, ours)) {
+                slots[slot] = NodeAbi.station(link.index(), link.mac());
+            }
+            boolean isOdd = host.bond(link) != 0 || (host.flags(link) & NodeAbi.LINK_UNTAGS) != 0;
+            odd |= isOdd ? 1 << link.index() : 0; // Java shifts modulo 32
+        }
+        replace(stations, wanted);
+        try (SettingsTable table = new SettingsTable(settings)) {
+            table.writeLinks(odd, slots);
+        }
+    }
+
+    private void writeAddresses() {
+        Map<ByteBuffer, byte[]> wanted = new HashMap<>();
+        try (Arena arena = Arena.ofConfined()) {
+            for (byte[] address : OwnAddresses.all()) {
+                IpAddress own = IpAddress.ofBytes(address);
+                MemorySegment struct = NodeAbi.OwnAddress.LAYOUT.allocate(arena);
+                Addresses.write(struct, NodeAbi.OwnAddress.ADDRESS, own);
+                NodeAbi.OwnAddress.FAMILY.set(struct, Addresses.number(own.family()));
+                wanted.put(key(struct), PRESENT);
+            }
+        }
+        replace(addresses, wanted);
+    }
+
+    /** Writes present entries before it deletes old ones, so that no packet misses one. */
+    private static void replace(BpfMap map, Map<ByteBuffer, byte[]> wanted) {
+        List<ByteBuffer> gone = new ArrayList<>();
+        map.forEach((key, _) -> {
+            ByteBuffer known = key(key);
+            if (!wanted.containsKey(known)) {
+                gone.add(known);
+            }
+        });
+        try (Arena arena = Arena.ofConfined()) {
+            wanted.forEach((key, value) -> map.update(copy(key.array(), arena), copy(value, arena)));
+            gone.forEach(key -> map.delete(copy(key.array(), arena)));
+        }
+    }
+
+    private static ByteBuffer key(MemorySegment memory) {
+        return ByteBuffer.wrap(bytes(memory));
+    }
+
+    private static byte[] bytes(MemorySegment memory) {
+        return memory.toArray(java.lang.foreign.ValueLayout.JAVA_BYTE);
+    }
+
+    private static MemorySegment copy(byte[] bytes, Arena arena) {
+        MemorySegment memory = arena.allocate(bytes.length, 8);
+        memory.copyFrom(MemorySegment.ofArray(bytes));
+        return memory;
+    }
+}

@@ -1,0 +1,222 @@
+package io.weir.dataplane.maps;
+
+import io.weir.dataplane.abi.Field;
+import io.weir.dataplane.abi.FlowPlaces;
+import io.weir.dataplane.abi.Jiffies;
+import io.weir.dataplane.abi.NodeAbi;
+import io.weir.dataplane.abi.Sizes;
+import io.weir.dataplane.abi.VipFilter;
+import io.weir.engine.image.Image;
+import io.weir.libbpf.BpfMap;
+import io.weir.libbpf.MappedArray;
+import io.weir.libbpf.NetworkNamespace;
+import io.weir.model.ControlPlane.Rate;
+import io.weir.model.ControlPlane.RateLimits;
+import io.weir.model.HashSeed.HashKey;
+import io.weir.model.Settings;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.IntStream;
+
+/** The element of the map {@code settings}, mapped into memory. Each field is written atomically while packets pass. */
+public final class SettingsTable implements AutoCloseable {
+
+    /** How long idle flows are remembered while there is room, as RFC 5382 (REQ-5) and RFC 4787 (REQ-5) ask of a NAT. */
+    private static final Duration TCP_MEMORY = Duration.ofMinutes(124);
+
+    private static final Duration UDP_MEMORY = Duration.ofMinutes(2);
+
+    private final MappedArray memory;
+
+    public SettingsTable(BpfMap map) {
+        this.memory = map.map();
+    }
+
+    /**
+     * Writes what the data path needs before its first packet.
+     *
+     * @param buckets of the flow table, which may have been made for other sizes: then its limits stay
+     */
+    public void begin(Jiffies jiffies, Sizes sizes, int buckets) {
+        write(NodeAbi.Settings.HZ, jiffies.hz());
+        if (buckets == sizes.buckets() || full() == 0) {
+            writeCrowded(sizes.crowded());
+            write(NodeAbi.Settings.FULL, sizes.maxConnections());
+        }
+        write(NodeAbi.Settings.TCP_MEMORY, jiffies.of(TCP_MEMORY));
+        write(NodeAbi.Settings.UDP_MEMORY, jiffies.of(UDP_MEMORY));
+        memory.writeLong(0, NodeAbi.Settings.NAMESPACE.offset(), NetworkNamespace.cookie());
+        if (places().key() == 0) {
+            memory.writeLong(0, NodeAbi.Settings.TABLE_KEY.offset(), new SecureRandom().nextLong() | 1);
+        }
+        write(NodeAbi.Settings.BUCKETS, buckets);
+    }
+
+    /** The number of connections that the table takes. */
+    public int full() {
+        return (int) read(NodeAbi.Settings.FULL);
+    }
+
+    public int crowded() {
+        return (int) read(NodeAbi.Settings.CROWDED);
+    }
+
+    /** The number of flows from which on the table takes no more unproven ones; two thirds of it push silent ones out. */
+    public void writeCrowded(int flows) {
+        write(NodeAbi.Settings.CROWDED, flows);
+    }
+
+    /** Where flows stand in the table. */
+    FlowPlaces places() {
+        return new FlowPlaces(
+                (int) read(NodeAbi.Settings.BUCKETS), memory.readLong(0, NodeAbi.Settings.TABLE_KEY.offset()));
+    }
+
+    /**
+     * Pauses expiry for {@link NodeAbi#REST_SECONDS}, unless it is resumed earlier. Expiry ignores longer pauses.
+     *
+     * @param now jiffies
+     */
+    public void rest(long now, Jiffies jiffies) {
+        write(NodeAbi.Settings.RESTING, now + (long) NodeAbi.REST_SECONDS * jiffies.hz() - 1 | 1); // never 0
+    }
+
+    public void wake() {
+        write(NodeAbi.Settings.RESTING, 0);
+    }
+
+    /** The clock that an earlier process measured, if there was one. */
+    public Jiffies jiffies() {
+        return new Jiffies((int) Math.max(1, read(NodeAbi.Settings.HZ)));
+    }
+
+    /** Invalidates all cached next hops. */
+    public void raiseGeneration() {
+        write(NodeAbi.Settings.GENERATION, read(NodeAbi.Settings.GENERATION) + 1);
+    }
+
+    void write(Image.Parameters parameters, Jiffies jiffies) {
+        writeTimeouts(parameters.timeouts(), jiffies);
+        memory.writeLong(0, NodeAbi.Settings.RANGES.offset(), parameters.ranges());
+        RateLimits limits = parameters.limits();
+        // Write the limits and the key before the flags that enable them.
+        memory.writeLong(0, hashKey(0), parameters.hashKey().first());
+        memory.writeLong(0, hashKey(1), parameters.hashKey().second());
+        write(NodeAbi.Settings.SOURCE_RATE, NodeAbi.Settings.SOURCE_BURST, limits.perSource());
+        write(NodeAbi.Settings.TARGET_RATE, NodeAbi.Settings.TARGET_BURST, limits.perTarget());
+        write(
+                NodeAbi.Settings.FLAGS,
+                (parameters.events() ? NodeAbi.SETTINGS_EVENTS : 0)
+                        | (parameters.totals() ? NodeAbi.SETTINGS_TOTALS : 0)
+                        | (limits.perSource().isPresent() ? NodeAbi.SETTINGS_LIMIT_SOURCES : 0)
+                        | (limits.perTarget().isPresent() ? NodeAbi.SETTINGS_LIMIT_TARGETS : 0)
+                        | (isProven(limits.perSource()) ? NodeAbi.SETTINGS_PROVEN_SOURCES : 0)
+                        | (isProven(limits.perTarget()) ? NodeAbi.SETTINGS_PROVEN_TARGETS : 0)
+                        | (parameters.hashKey().equals(HashKey.NONE) ? 0 : NodeAbi.SETTINGS_KEYED)
+                        | (parameters.guarded().isEmpty() ? 0 : NodeAbi.SETTINGS_PROTECT));
+        write(NodeAbi.Settings.SEED, parameters.seed());
+    }
+
+    /** Without the guarded interfaces, which are in a map of their own. */
+    public Image.Parameters parameters(Jiffies jiffies) {
+        long flags = read(NodeAbi.Settings.FLAGS);
+        return new Image.Parameters(
+                new Settings.Timeouts(
+                        jiffies.duration(read(NodeAbi.Settings.ESTABLISHED_TIMEOUT)),
+                        jiffies.duration(read(NodeAbi.Settings.UDP_TIMEOUT)),
+                        jiffies.duration(read(NodeAbi.Settings.SYN_TIMEOUT)),
+                        jiffies.duration(read(NodeAbi.Settings.CLOSING_TIMEOUT))),
+                (flags & NodeAbi.SETTINGS_EVENTS) != 0,
+                (flags & NodeAbi.SETTINGS_TOTALS) != 0,
+                (int) read(NodeAbi.Settings.SEED),
+                new RateLimits(
+                        (flags & NodeAbi.SETTINGS_LIMIT_SOURCES) != 0
+                                ? rate(
+                                        NodeAbi.Settings.SOURCE_RATE,
+                                        NodeAbi.Settings.SOURCE_BURST,
+                                        (flags & NodeAbi.SETTINGS_PROVEN_SOURCES) != 0)
+                                : Optional.empty(),
+                        (flags & NodeAbi.SETTINGS_LIMIT_TARGETS) != 0
+                                ? rate(
+                                        NodeAbi.Settings.TARGET_RATE,
+                                        NodeAbi.Settings.TARGET_BURST,
+                                        (flags & NodeAbi.SETTINGS_PROVEN_TARGETS) != 0)
+                                : Optional.empty()),
+                memory.readLong(0, NodeAbi.Settings.RANGES.offset()),
+                new HashKey(memory.readLong(0, hashKey(0)), memory.readLong(0, hashKey(1))),
+                Set.of());
+    }
+
+    private static int hashKey(int word) {
+        return NodeAbi.Settings.HASH_KEY.offset() + word * NodeAbi.Settings.HASH_KEY.width();
+    }
+
+    private static boolean isProven(Optional<Rate> limit) {
+        return limit.filter(rate -> rate.count() == Rate.Count.HANDSHAKES).isPresent();
+    }
+
+    private void write(Field perSecond, Field burst, Optional<Rate> limit) {
+        limit.ifPresent(rate -> {
+            write(perSecond, rate.perSecond());
+            write(burst, rate.burst());
+        });
+    }
+
+    private Optional<Rate> rate(Field perSecond, Field burst, boolean proven) {
+        return Optional.of(new Rate(
+                (int) read(perSecond), (int) read(burst), proven ? Rate.Count.HANDSHAKES : Rate.Count.ATTEMPTS));
+    }
+
+    public void writeTimeouts(Settings.Timeouts timeouts, Jiffies jiffies) {
+        write(NodeAbi.Settings.ESTABLISHED_TIMEOUT, jiffies.of(timeouts.established()));
+        write(NodeAbi.Settings.UDP_TIMEOUT, jiffies.of(timeouts.udp()));
+        write(NodeAbi.Settings.SYN_TIMEOUT, jiffies.of(timeouts.syn()));
+        write(NodeAbi.Settings.CLOSING_TIMEOUT, jiffies.of(timeouts.closing()));
+    }
+
+    /**
+     * @param odd a bit for each interface that needs a lookup
+     * @param slots destination MACs; see {@link io.weir.dataplane.host.HostLinks#stations}
+     */
+    void writeLinks(int odd, long[] slots) {
+        write(NodeAbi.Settings.ODD_LINKS, odd);
+        for (int slot = 0; slot < slots.length; slot++) {
+            memory.writeLong(
+                    0,
+                    NodeAbi.Settings.STATIONS.offset() + (long) slot * NodeAbi.Settings.STATIONS.width(),
+                    slots[slot]);
+        }
+    }
+
+    /** The present filter of VIPs. */
+    VipFilter vipFilter() {
+        return VipFilter.ofWords(IntStream.range(0, NodeAbi.Settings.NO_VIPS.count())
+                .map(word -> memory.readInt(0, noVips(word)))
+                .toArray());
+    }
+
+    void write(VipFilter filter) {
+        for (int word = 0; word < filter.words(); word++) {
+            memory.writeInt(0, noVips(word), filter.word(word));
+        }
+    }
+
+    private static int noVips(int word) {
+        return NodeAbi.Settings.NO_VIPS.offset() + word * NodeAbi.Settings.NO_VIPS.width();
+    }
+
+    private long read(Field field) {
+        return memory.readInt(0, field.offset()) & 0xffffffffL;
+    }
+
+    private void write(Field field, long value) {
+        memory.writeInt(0, field.offset(), (int) value);
+    }
+
+    @Override
+    public void close() {
+        memory.close();
+    }
+}

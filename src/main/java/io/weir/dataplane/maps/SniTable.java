@@ -1,0 +1,84 @@
+package io.weir.dataplane.maps;
+
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+
+import io.weir.dataplane.abi.ServiceAbi;
+import io.weir.engine.image.Image;
+import io.weir.libbpf.BpfMap;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/** The map {@code sni_routes}, and the removal of entries from {@code hello_counts}, which programs fill. */
+final class SniTable {
+
+    private final BpfMap routes;
+    private final BpfMap counts;
+    private final Supplier<Set<Integer>> proxies;
+
+    /** True at first, because an earlier process may have died after it removed a listener. */
+    private boolean mayHaveOrphans = true;
+
+    /** @param proxies the numbers that have a listener, at each call */
+    SniTable(BpfMap routes, BpfMap counts, Supplier<Set<Integer>> proxies) {
+        this.routes = routes;
+        this.counts = counts;
+        this.proxies = proxies;
+    }
+
+    void put(Image.SniKey key, Image.Route route) {
+        forgetOrphans();
+        try (Arena arena = Arena.ofConfined()) {
+            routes.update(key(key, arena), ServiceTable.value(route, arena));
+        }
+    }
+
+    void remove(Image.SniKey key) {
+        forgetOrphans();
+        try (Arena arena = Arena.ofConfined()) {
+            routes.delete(key(key, arena));
+        }
+    }
+
+    Map<Image.SniKey, Image.Route> read() {
+        Map<Image.SniKey, Image.Route> found = new HashMap<>();
+        routes.forEach((key, value) -> found.put(
+                new Image.SniKey(ServiceAbi.SniKey.PROXY.getInt(key), key.getString(ServiceAbi.SniKey.NAME.offset())),
+                ServiceTable.route(value)));
+        return found;
+    }
+
+    /** A change removes all its listeners before their routes, so one walk at the next route serves them all. */
+    void noteListenerGone() {
+        mayHaveOrphans = true;
+    }
+
+    /** Deletes the counts of proxies that have no listener. After a restart, another proxy may get such a number. */
+    void forgetOrphans() {
+        if (!mayHaveOrphans) {
+            return;
+        }
+        Set<Integer> orphans = new HashSet<>();
+        counts.forEach((key, value) -> orphans.add(key.get(JAVA_INT, 0)));
+        if (!orphans.isEmpty()) {
+            orphans.removeAll(proxies.get());
+        }
+        try (Arena arena = Arena.ofConfined()) {
+            for (int proxy : orphans) {
+                counts.delete(arena.allocateFrom(JAVA_INT, proxy));
+            }
+        }
+        mayHaveOrphans = false;
+    }
+
+    private static MemorySegment key(Image.SniKey key, Arena arena) {
+        MemorySegment struct = ServiceAbi.SniKey.LAYOUT.allocate(arena);
+        ServiceAbi.SniKey.PROXY.set(struct, key.proxy());
+        struct.setString(ServiceAbi.SniKey.NAME.offset(), key.name());
+        return struct;
+    }
+}

@@ -1,0 +1,51 @@
+package io.weir.dataplane.upgrade;
+
+import io.weir.dataplane.abi.Layout;
+import io.weir.engine.DataplaneException;
+import io.weir.libbpf.BpfException;
+import io.weir.libbpf.BpfMap;
+import io.weir.libbpf.Btf;
+import io.weir.libbpf.Errno;
+
+/** The structs in the maps of another version, as the kernel knows them. */
+final class EarlierTypes {
+
+    private EarlierTypes() {}
+
+    /** The struct of a map's keys. */
+    static Layout key(BpfMap map) {
+        int type = map.info().keyTypeId();
+        return of(map).struct(type).map(Layout::of).orElseThrow(() -> unknown(map, "struct " + type));
+    }
+
+    /** The struct of a map's values. */
+    static Layout value(BpfMap map) {
+        int type = map.info().valueTypeId();
+        return of(map).struct(type).map(Layout::of).orElseThrow(() -> unknown(map, "struct " + type));
+    }
+
+    /** A struct that stands in a map's values, by its name. */
+    static Layout named(BpfMap map, String name) {
+        return of(map).struct(name).map(Layout::of).orElseThrow(() -> unknown(map, name));
+    }
+
+    private static DataplaneException unknown(BpfMap map, String what) {
+        return new DataplaneException("the kernel does not know the type " + what + " of " + map, 0);
+    }
+
+    /** All types that came with a map. */
+    static Btf of(BpfMap map) {
+        try {
+            return Btf.ofKernel(map.info().btfId());
+        } catch (BpfException refused) {
+            if (refused.errno() != Errno.EPERM) {
+                throw refused;
+            }
+            throw new DataplaneException(
+                    "the flows of another version are under the pin path, and reading its maps takes CAP_SYS_ADMIN: start"
+                            + " this version once with it (as root), or end all connections (weir detach)",
+                    Errno.EPERM,
+                    refused);
+        }
+    }
+}

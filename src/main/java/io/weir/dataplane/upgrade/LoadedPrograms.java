@@ -1,0 +1,120 @@
+package io.weir.dataplane.upgrade;
+
+import io.weir.dataplane.abi.Jiffies;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.ObjectFiles;
+import io.weir.dataplane.abi.Sizes;
+import io.weir.dataplane.attach.Attachments;
+import io.weir.dataplane.attach.ModeChoice;
+import io.weir.dataplane.attach.TcHook;
+import io.weir.dataplane.host.HostRecord;
+import io.weir.dataplane.host.MapSets;
+import io.weir.dataplane.host.OwnedInterfaces;
+import io.weir.dataplane.host.PinDirectory;
+import io.weir.dataplane.maps.BpfObjects;
+import io.weir.libbpf.BpfMap;
+import io.weir.model.Settings;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The programs with their pinned maps. Maps of an earlier process are reused if they have the right layout and size.
+ *
+ * @param objects programs and maps
+ * @param attachments where they are attached
+ * @param jiffies the programs' clock
+ * @param summary what was done, one line
+ */
+public record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffies jiffies, String summary)
+        implements AutoCloseable {
+
+    /**
+     * Parameters of loading.
+     *
+     * @param files the programs
+     * @param kind how programs are attached to TC
+     * @param listening interfaces on which clients come in
+     * @param steps called after each step
+     */
+    public record How(ObjectFiles files, TcHook.Kind kind, Set<String> listening, Takeover.Steps steps) {}
+
+    public static LoadedPrograms load(Settings settings, HostRecord record, How how) {
+        PinDirectory pins = new PinDirectory(settings.pinPath());
+        pins.prepare();
+        record.requireHere(pins);
+        record.open();
+        pins.sets().tidy();
+        Sizes sizes = Sizes.of(settings);
+        if (pins.sets().isInterrupted()) {
+            // First with the present sizes. Other sizes are changed afterwards.
+            load(pins, settings, Set.of(), record, how).close();
+        }
+        return load(pins, settings, replaced(pins, sizes), record, how);
+    }
+
+    private static LoadedPrograms load(
+            PinDirectory pins, Settings settings, Set<String> replaced, HostRecord record, How how) {
+        Sizes sizes = Sizes.of(settings);
+        List<MapSets.Opened> opened = new ArrayList<>();
+        try {
+            MapSets.Opened own = pins.sets().own().map(MapSets.Opened::of).orElseGet(MapSets.Opened::none);
+            opened.add(own);
+            pins.sets().others().forEach(set -> opened.add(MapSets.Opened.of(set)));
+            Map<String, BpfMap> adopted = new HashMap<>(own.maps());
+            adopted.keySet().removeAll(replaced);
+            BpfObjects objects = BpfObjects.begin(how.files(), sizes, adopted);
+            try {
+                // The kernel verifies the listeners' XDP programs while the rest of the node starts.
+                ModeChoice.programs(how.listening(), settings.xdpMode()).forEach(objects::expect);
+                if (opened.stream().anyMatch(set -> !set.maps().isEmpty())) {
+                    objects.awaitPrograms(); // a refusal must leave the earlier data path as it is
+                }
+                Attachments attachments = new Attachments(
+                        pins, new TcHook(pins, record, how.kind()), new OwnedInterfaces(record), objects);
+                Takeover takeover = new Takeover(pins.sets(), objects, sizes, attachments, how);
+                Jiffies jiffies = takeover.run(own, adopted.keySet(), opened.subList(1, opened.size()));
+                return new LoadedPrograms(objects, attachments, jiffies, takeover.summary());
+            } catch (RuntimeException failed) {
+                objects.close();
+                throw failed;
+            }
+        } finally {
+            opened.forEach(MapSets.Opened::close);
+        }
+    }
+
+    /** The maps of the wrong size. */
+    private static Set<String> replaced(PinDirectory pins, Sizes sizes) {
+        Set<String> replaced = new HashSet<>();
+        Map<String, BpfMap> own = pins.sets().own().map(MapSets::open).orElse(Map.of());
+        own.forEach((name, map) -> {
+            if (sizes.of(name).filter(size -> size != map.info().maxEntries()).isPresent()) {
+                replaced.add(name);
+            }
+        });
+        own.values().forEach(BpfMap::close);
+        if (replaced.contains(MapShape.FLOWS)) {
+            // What belongs to the table is replaced with it. So are the counters: while both sets are in use, a flow
+            // may begin or end in either.
+            replaced.addAll(Set.of(
+                    MapShape.TOTALS,
+                    MapShape.SETTINGS,
+                    MapShape.EXPIRY,
+                    MapShape.HELLO_PROGRAM,
+                    MapShape.TARGET_COUNTERS,
+                    MapShape.CONNECTIONS,
+                    MapShape.SHADOW_STATE,
+                    MapShape.SHADOW_OWNERS));
+        }
+        return replaced;
+    }
+
+    @Override
+    public void close() {
+        objects.close();
+    }
+}

@@ -1,0 +1,191 @@
+package io.weir.dataplane.upgrade;
+
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG_UNALIGNED;
+
+import io.weir.dataplane.abi.Layout;
+import io.weir.libbpf.BpfException;
+import io.weir.libbpf.BpfMap;
+import io.weir.libbpf.Btf;
+import io.weir.libbpf.Cpus;
+import io.weir.libbpf.Errno;
+import io.weir.libbpf.MapInfo;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.util.Optional;
+import java.util.Set;
+
+/** Copies the entries of a map into another one. The source may have an earlier ABI. */
+final class MapCopy {
+
+    private static final int BATCH = 4096;
+
+    private final int cpus = Cpus.possible();
+    private final BpfMap from;
+    private final BpfMap to;
+    private final StructCopy keys;
+    private final StructCopy values;
+
+    private MapCopy(BpfMap from, BpfMap to, StructCopy keys, StructCopy values) {
+        this.from = from;
+        this.to = to;
+        this.keys = keys;
+        this.values = values;
+    }
+
+    /**
+     * Empty if the keys of the two maps are not compatible.
+     *
+     * @param sameAbi whether the layouts are equal, so that fields need not be matched by name
+     * @param left names of fields of values that are not copied
+     */
+    static Optional<MapCopy> between(
+            Btf.MapDeclaration shape, BpfMap from, BpfMap to, boolean sameAbi, Set<String> left) {
+        MapInfo info = from.info();
+        if (info.type() != to.info().type()) {
+            return Optional.empty();
+        }
+        Optional<Layout> keyLayout = shape.key().map(Layout::of);
+        Optional<Layout> valueLayout = shape.value().map(Layout::of);
+        if (sameAbi) {
+            StructCopy keys = StructCopy.plain(info.keySize());
+            StructCopy values = valueLayout
+                    .map(layout -> StructCopy.without(layout, left))
+                    .orElseGet(() -> StructCopy.plain(info.valueSize()));
+            return Optional.of(new MapCopy(from, to, keys, values));
+        }
+        Optional<Btf> types = info.btfId() == 0 ? Optional.empty() : Optional.of(EarlierTypes.of(from));
+        Optional<StructCopy> keys = keyLayout
+                .flatMap(layout -> types.flatMap(btf -> btf.struct(info.keyTypeId()))
+                        .flatMap(before -> StructCopy.exact(before, layout)))
+                .or(() -> info.keySize() == to.info().keySize() && keyLayout.isEmpty()
+                        ? Optional.of(StructCopy.plain(info.keySize()))
+                        : Optional.empty());
+        Optional<StructCopy> values = valueLayout
+                .flatMap(layout -> types.flatMap(btf -> btf.struct(info.valueTypeId()))
+                        .map(before -> StructCopy.of(before, layout, left)))
+                .or(() -> info.valueSize() == to.info().valueSize() && valueLayout.isEmpty()
+                        ? Optional.of(StructCopy.plain(info.valueSize()))
+                        : Optional.empty());
+        return keys.flatMap(key -> values.map(value -> new MapCopy(from, to, key, value)));
+    }
+
+    /**
+     * Copies everything in batches, into a map that is not in use yet.
+     *
+     * @return the number of entries without room
+     */
+    int copyAll() {
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment batchKeys = arena.allocate((long) BATCH * to.keySize(), 8);
+            MemorySegment batchValues = arena.allocate((long) BATCH * to.valueSize(), 8);
+            int[] filled = {0};
+            int[] lost = {0};
+            from.forEach((oldKey, oldValue) -> {
+                if (isCopied(oldKey, oldValue)) {
+                    convert(oldKey, oldValue, key(batchKeys, filled[0]), value(batchValues, filled[0]));
+                    filled[0]++;
+                }
+                if (filled[0] == BATCH) {
+                    lost[0] += flush(batchKeys, batchValues, BATCH);
+                    filled[0] = 0;
+                }
+            });
+            return lost[0] + flush(batchKeys, batchValues, filled[0]);
+        }
+    }
+
+    /** Copies counters into a map that is not in use yet. What stands there in the fields that are not copied stays. */
+    void copyCounts() {
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment key = arena.allocate(Math.max(4, to.keySize()), 8);
+            MemorySegment value = arena.allocate(to.valueSize(), 8);
+            from.forEach((oldKey, oldValue) -> {
+                if (isCopied(oldKey, oldValue)) {
+                    keys.copy(oldKey, 0, key, 0, 1);
+                    value.fill((byte) 0);
+                    to.lookup(key, value);
+                    values.copyOnto(
+                            oldValue,
+                            from.cpuStride(),
+                            value,
+                            to.cpuStride(),
+                            to.info().perCpu() ? cpus : 1);
+                    to.update(key, value);
+                }
+            });
+        }
+    }
+
+    /** @return the number of entries without room */
+    private int flush(MemorySegment batchKeys, MemorySegment batchValues, int count) {
+        if (count == 0) {
+            return 0;
+        }
+        try {
+            to.updateAll(batchKeys, batchValues, count);
+            return 0;
+        } catch (BpfException refused) {
+            if (!isFull(refused)) {
+                throw refused;
+            }
+        }
+        int lost = 0;
+        for (int i = 0; i < count; i++) {
+            // A failed batch may have written its first entries.
+            lost += put(key(batchKeys, i), value(batchValues, i)) ? 0 : 1;
+        }
+        return lost;
+    }
+
+    private boolean isCopied(MemorySegment oldKey, MemorySegment oldValue) {
+        // The elements of an array that were never written need not be copied.
+        return !to.info().array() || (oldKey.get(JAVA_INT, 0) < to.info().maxEntries() && !isZero(oldValue));
+    }
+
+    private void convert(MemorySegment oldKey, MemorySegment oldValue, MemorySegment key, MemorySegment value) {
+        keys.copy(oldKey, 0, key, 0, 1);
+        values.copy(oldValue, from.cpuStride(), value, to.cpuStride(), to.info().perCpu() ? cpus : 1);
+    }
+
+    private MemorySegment key(MemorySegment all, int index) {
+        return all.asSlice((long) index * to.keySize(), to.keySize());
+    }
+
+    private MemorySegment value(MemorySegment all, int index) {
+        return all.asSlice((long) index * to.valueSize(), to.valueSize());
+    }
+
+    /** @return whether the entry is there now */
+    private boolean put(MemorySegment key, MemorySegment value) {
+        try {
+            to.update(key, value, to.info().array() ? BpfMap.ANY : BpfMap.NO_EXIST);
+            return true;
+        } catch (BpfException refused) {
+            if (refused.category() == Errno.Category.EXISTS) {
+                return true;
+            }
+            if (isFull(refused)) {
+                return false;
+            }
+            throw refused;
+        }
+    }
+
+    private static boolean isFull(BpfException refused) {
+        return refused.category() == Errno.Category.FULL || refused.category() == Errno.Category.NO_MEMORY;
+    }
+
+    private static boolean isZero(MemorySegment value) {
+        long word = 0;
+        long at = 0;
+        for (; at + Long.BYTES <= value.byteSize(); at += Long.BYTES) {
+            word |= value.get(JAVA_LONG_UNALIGNED, at);
+        }
+        for (; at < value.byteSize(); at++) {
+            word |= value.get(JAVA_BYTE, at);
+        }
+        return word == 0;
+    }
+}

@@ -1,0 +1,224 @@
+package io.weir.dataplane.upgrade;
+
+import io.weir.dataplane.abi.Addresses;
+import io.weir.dataplane.abi.Field;
+import io.weir.dataplane.abi.FlowAbi;
+import io.weir.dataplane.abi.FlowState;
+import io.weir.dataplane.abi.Jiffies;
+import io.weir.dataplane.abi.Layout;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.libbpf.BpfMap;
+import io.weir.model.Flow;
+import io.weir.model.IpAddress;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Flows of data paths that have two entries for each: one for packets to the target and one for those to the client, in a
+ * table for each address family. Their half-open flows stand in a table of their own. Fields are found by their names in the
+ * kernel's copy of the types, so that each of those versions is understood.
+ */
+final class PairedFlows implements EarlierFlows {
+
+    /** The client's entry alone tells enough of a flow that is open and had a packet in this time. */
+    private static final long BUSY_SECONDS = 10;
+
+    private final Map<String, BpfMap> maps;
+
+    /** For {@link #has}, which is asked of many flows: to read the types takes longer than to look for one. */
+    private final Map<IpAddress.Family, Entries> asked = new EnumMap<>(IpAddress.Family.class);
+
+    PairedFlows(Map<String, BpfMap> maps) {
+        this.maps = maps;
+    }
+
+    private Optional<BpfMap> map(String name) {
+        return Optional.ofNullable(maps.get(name));
+    }
+
+    @Override
+    public void each(Consumer<EarlierFlow> consumer) {
+        for (IpAddress.Family family : IpAddress.Family.values()) {
+            map(table(family)).ifPresent(table -> {
+                try (Arena arena = Arena.ofConfined()) {
+                    Entries entries = new Entries(family, table, arena);
+                    table.forEach((key, value) -> entries.read(key, value).ifPresent(consumer));
+                }
+            });
+        }
+        map("half_open_flows").ifPresent(table -> eachHalfOpen(table, consumer));
+    }
+
+    @Override
+    public boolean has(Flow.Peer client, Flow.Peer vip, int protocol) {
+        IpAddress.Family family = client.address().family();
+        BpfMap table = maps.get(table(family));
+        if (table == null) {
+            return true;
+        }
+        return asked.computeIfAbsent(family, first -> new Entries(first, table, Arena.ofAuto()))
+                .lookup(client, vip, protocol);
+    }
+
+    private static String table(IpAddress.Family family) {
+        return family == IpAddress.Family.V4 ? "flows4" : "flows6";
+    }
+
+    /** Entries of one address family. */
+    private final class Entries {
+        private final IpAddress.Family family;
+        private final BpfMap table;
+        private final Optional<BpfMap> totals;
+        private final Layout keys;
+        private final Layout values;
+        private final MemorySegment key;
+        private final MemorySegment value;
+        private final MemorySegment counted;
+        private final long now = map(MapShape.EXPIRY).map(PairedFlows::clock).orElse(0L);
+        private final long busy;
+
+        Entries(IpAddress.Family family, BpfMap table, Arena arena) {
+            this.family = family;
+            this.table = table;
+            this.totals = map(family == IpAddress.Family.V4 ? "totals4" : "totals6");
+            this.keys = EarlierTypes.key(table);
+            this.values = EarlierTypes.value(table);
+            this.key = arena.allocate(table.keySize(), 8);
+            this.value = arena.allocate(table.valueSize(), 8);
+            this.counted = arena.allocate(16, 8);
+            this.busy = BUSY_SECONDS * Jiffies.at(now, System.nanoTime()).hz();
+        }
+
+        /** Reads the entry of packets from one end to another. */
+        boolean lookup(Flow.Peer source, Flow.Peer destination, int protocol) {
+            writeKey(source, destination, protocol);
+            return table.lookup(key, value);
+        }
+
+        private void writeKey(Flow.Peer source, Flow.Peer destination, int protocol) {
+            key.fill((byte) 0);
+            Addresses.write(key, keys.field("source"), source.address());
+            Addresses.write(key, keys.field("destination"), destination.address());
+            keys.field("source_port").set(key, source.port());
+            keys.field("destination_port").set(key, destination.port());
+            keys.field("protocol").set(key, protocol);
+        }
+
+        /** Empty for entries of the other direction, and for those that are being removed. */
+        Optional<EarlierFlow> read(MemorySegment at, MemorySegment entry) {
+            FlowState state = FlowState.of(values.field("state").getInt(entry));
+            if (values.field("direction").getInt(entry) != FlowAbi.DIRECTION_FORWARD || state == FlowState.NONE) {
+                return Optional.empty();
+            }
+            Flow.Peer client = peer(keys, "source", "source_port", at, family);
+            Flow.Peer vip = peer(keys, "destination", "destination_port", at, family);
+            Flow.Peer target = peer(values, "address", "port", entry, family);
+            int protocol = keys.field("protocol").getInt(at);
+            int flags = values.field("flags").getInt(entry);
+            long seen = values.field("seen").get(entry);
+            Flow.Totals counts = totals(client, vip, target, protocol);
+            boolean plain = state == FlowState.ESTABLISHED && flags == 0 && (int) (now - seen) < busy;
+            boolean replied = !plain && lookup(target, client, protocol);
+            long answered = replied ? values.field("seen").get(value) : seen;
+            return Optional.of(new EarlierFlow(
+                    client,
+                    vip,
+                    target,
+                    protocol,
+                    state,
+                    flags,
+                    0,
+                    (int) number(entry, "proxy"),
+                    values.field("target").getInt(entry),
+                    replied ? number(value, "proxy") : 0, // that entry has its low bytes there
+                    0,
+                    (int) (answered - seen) > 0 ? answered : seen,
+                    values.field("created").get(entry),
+                    counts));
+        }
+
+        /** A number that some versions keep in bytes, the low one first. */
+        private long number(MemorySegment entry, String name) {
+            Field field = values.field(name);
+            long number = 0;
+            for (int i = field.count() - 1; i >= 0; i--) {
+                number = number << Byte.SIZE | field.get(entry, i);
+            }
+            return number;
+        }
+
+        private Flow.Totals totals(Flow.Peer client, Flow.Peer vip, Flow.Peer target, int protocol) {
+            if (totals.isEmpty()) {
+                return EarlierFlow.UNCOUNTED;
+            }
+            long[] there = count(client, vip, protocol);
+            long[] back = there[0] == 0 ? there : count(target, client, protocol);
+            return new Flow.Totals(there[0], there[1], back[0], back[1]);
+        }
+
+        private long[] count(Flow.Peer source, Flow.Peer destination, int protocol) {
+            writeKey(source, destination, protocol);
+            boolean found = totals.filter(map -> map.lookup(key, counted)).isPresent();
+            return found
+                    ? new long[] {counted.get(ValueLayout.JAVA_LONG, 0), counted.get(ValueLayout.JAVA_LONG, 8)}
+                    : new long[2];
+        }
+    }
+
+    private static Flow.Peer peer(
+            Layout layout, String address, String port, MemorySegment struct, IpAddress.Family family) {
+        return new Flow.Peer(
+                Addresses.read(struct, layout.field(address), family),
+                layout.field(port).getInt(struct));
+    }
+
+    private static long clock(BpfMap expiry) {
+        try (Arena arena = Arena.ofConfined()) {
+            return EarlierTypes.value(expiry).field("jiffies").get(expiry.element(arena));
+        }
+    }
+
+    private static void eachHalfOpen(BpfMap table, Consumer<EarlierFlow> consumer) {
+        Layout bucket = EarlierTypes.value(table);
+        Layout entries = EarlierTypes.named(table, "half_open");
+        Field tags = bucket.field("tag");
+        table.forEach((index, value) -> {
+            for (int way = 0; way < tags.count(); way++) {
+                if (tags.get(value, way) != 0) {
+                    long seen = bucket.field("seen").get(value, way);
+                    consumer.accept(halfOpen(entries, bucket.field("entries").slice(value, way), seen));
+                }
+            }
+        });
+    }
+
+    private static EarlierFlow halfOpen(Layout layout, MemorySegment entry, long seen) {
+        IpAddress.Family family = Addresses.family(layout.field("family").getInt(entry));
+        FlowState state = FlowState.of(layout.field("state").getInt(entry));
+        Flow.Peer vip = peer(layout, "vip", "vip_port", entry, family);
+        return new EarlierFlow(
+                peer(layout, "client", "client_port", entry, family),
+                vip,
+                vip, // the data path knows the target by its index
+                layout.field("protocol").getInt(entry),
+                switch (state) {
+                    case ESTABLISHED -> FlowState.GUEST;
+                    case CLOSING -> FlowState.GUEST_CLOSING;
+                    default -> state;
+                },
+                state == FlowState.PICKED_UP_FIN ? FlowAbi.FLOW_FIN_CLIENT : 0,
+                layout.field("answered").getInt(entry),
+                layout.field("proxy").getInt(entry),
+                layout.field("target").getInt(entry),
+                layout.field("acknowledgment").get(entry),
+                0,
+                seen,
+                layout.field("created").get(entry),
+                EarlierFlow.UNCOUNTED);
+    }
+}

@@ -1,0 +1,293 @@
+package io.weir.dataplane.upgrade;
+
+import io.weir.dataplane.abi.Jiffies;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.Sizes;
+import io.weir.dataplane.attach.Attachments;
+import io.weir.dataplane.flows.FlowOrders;
+import io.weir.dataplane.flows.RouteMarks;
+import io.weir.dataplane.host.MapSets;
+import io.weir.dataplane.maps.BpfObjects;
+import io.weir.dataplane.maps.Counters;
+import io.weir.dataplane.maps.DelayedBinding;
+import io.weir.dataplane.maps.HostTables;
+import io.weir.dataplane.maps.SettingsTable;
+import io.weir.engine.DataplaneException;
+import io.weir.libbpf.BpfMap;
+import io.weir.model.Plural;
+import io.weir.model.Settings;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Replaces attached programs with newly loaded ones. If some maps are new, flows are moved from the earlier ones in steps. The
+ * process may be killed after any step: the attached programs go on forwarding with pinned maps, and the next start finishes the
+ * work, which it finds by the names of the {@link MapSets}.
+ *
+ * <pre>
+ * MADE       the new set is pinned, but nothing uses it         killed: it is removed, as if it had not been
+ * COPIED     it has the flows
+ * ANNOUNCED  from here on programs may use it                   killed: both sets are pinned, each flow is in the one
+ * REPLACED   after each hook                                    whose programs confirmed it, and all are brought together
+ * EXPIRY     the timer runs on the new set
+ * COMPLETED  it has the flows confirmed meanwhile as well
+ * RETIRED    the others are not asked any more                  killed: they are removed
+ * ENFORCED   it has the name of the set that is in force
+ * TIDIED     the others are removed
+ * </pre>
+ *
+ * Expiry pauses for both sets of maps up to RETIRED, so that no flow ends twice. If no process gets that far, the pause
+ * ends by itself. Each set of maps has its own counters.
+ *
+ * A flow that is confirmed after the last copy and before its hook is replaced is unknown until COMPLETED. Meanwhile, a listener
+ * with a VIP picks it up and chooses the same target by its hash.
+ */
+public final class Takeover {
+
+    /**
+     * Flows that were confirmed this long before the copy are copied again, because the clocks are not read at the same moment.
+     */
+    private static final int OVERLAP_SECONDS = 2;
+
+    private final MapSets sets;
+    private final BpfObjects objects;
+    private final Sizes sizes;
+    private final Attachments attachments;
+    private final Set<String> listening;
+    private final Steps steps;
+    private final List<Migration> migrations = new ArrayList<>();
+    private String summary = "";
+
+    public enum Step {
+        MADE,
+        COPIED,
+        ANNOUNCED,
+        REPLACED,
+        EXPIRY,
+        COMPLETED,
+        RETIRED,
+        ENFORCED,
+        TIDIED
+    }
+
+    /** Called after each step. */
+    public interface Steps {
+
+        Steps UNWATCHED = step -> {};
+
+        void after(Step step);
+    }
+
+    Takeover(MapSets sets, BpfObjects objects, Sizes sizes, Attachments attachments, LoadedPrograms.How how) {
+        this.sets = sets;
+        this.objects = objects;
+        this.sizes = sizes;
+        this.attachments = attachments;
+        this.listening = how.listening();
+        this.steps = how.steps();
+    }
+
+    /**
+     * Takes all steps.
+     *
+     * @param own the pinned set of this ABI; without maps if there is none
+     * @param adopted names of the pinned maps that the programs use
+     * @param others other sets that have flows
+     * @return the programs' clock
+     */
+    Jiffies run(MapSets.Opened own, Set<String> adopted, List<MapSets.Opened> others) {
+        try (FlowOrders orders = new FlowOrders(objects)) {
+            return run(own, adopted, others, orders);
+        }
+    }
+
+    private Jiffies run(MapSets.Opened own, Set<String> adopted, List<MapSets.Opened> others, FlowOrders orders) {
+        boolean isNew = MapShape.ALL.stream().anyMatch(shape -> !adopted.contains(shape.name()));
+        List<MapSets.Opened> sources = sources(own, others, isNew);
+        if (isNew && !sources.isEmpty()) {
+            requireRoom(sources.getLast());
+        } else if (!isNew && isSmaller()) {
+            requireRoom(own);
+        }
+        Jiffies jiffies = clock(own.maps(), adopted);
+        attachments.loadPrograms();
+        boolean binds = Stream.concat(Stream.of(own), sources.stream())
+                .anyMatch(set -> set.maps().containsKey(MapShape.HELLOS));
+        if (binds) {
+            objects.refusal(BpfObjects.HELLO); // makes its maps; a refusal costs only the proxies with SNI routes
+        }
+        if (isNew) {
+            sets.make(objects.maps());
+            steps.after(Step.MADE);
+        }
+        long began = now();
+        rest(sources, jiffies);
+        copy(sources, isNew, jiffies, orders);
+        if (binds) {
+            DelayedBinding.start(objects); // with the secret that was copied
+        }
+        begin(jiffies);
+        rest(sources, jiffies);
+        if (isNew) {
+            steps.after(Step.COPIED);
+            sets.announce();
+            steps.after(Step.ANNOUNCED);
+        }
+        long switched = now();
+        attachments.replacePrograms(listening, () -> steps.after(Step.REPLACED));
+        objects.startExpiry();
+        steps.after(Step.EXPIRY);
+        rest(sources, jiffies);
+        migrations.forEach(migration -> migration.complete(since(began, jiffies)));
+        migrations.forEach(migration -> migration.closeEnded(migrations, switched));
+        rest(sources, jiffies);
+        sources.forEach(source -> RouteMarks.copy(source.maps(), objects));
+        steps.after(Step.COMPLETED);
+        sets.retireOthers();
+        steps.after(Step.RETIRED);
+        wake();
+        sets.enforce();
+        steps.after(Step.ENFORCED);
+        sets.tidy();
+        steps.after(Step.TIDIED);
+        summarize(adopted);
+        return jiffies;
+    }
+
+    /** What was done, one line. */
+    String summary() {
+        return summary;
+    }
+
+    private static List<MapSets.Opened> sources(MapSets.Opened own, List<MapSets.Opened> others, boolean isNew) {
+        List<MapSets.Opened> sources = new ArrayList<>(others);
+        if (isNew && !own.maps().isEmpty()) {
+            sources.add(own);
+        }
+        return sources;
+    }
+
+    /** Whether the table stays, but is to take fewer connections. */
+    private boolean isSmaller() {
+        try (SettingsTable table = new SettingsTable(settings())) {
+            return buckets() == sizes.buckets() && sizes.maxConnections() < table.full();
+        }
+    }
+
+    /** Fails before any change if there are more flows than connections from now on. */
+    private void requireRoom(MapSets.Opened source) {
+        int room = sizes.maxConnections();
+        if (source.isOwnAbi() && Migration.flows(source) > room) {
+            SilentFlows.leave(source.maps(), room);
+        }
+        long flows = Migration.flows(source);
+        if (flows > room) {
+            throw new DataplaneException(
+                    flows + " flows are established, more than :max-connections " + room + " has room for: set it to "
+                            + flows + " or more, or wait until enough have ended",
+                    0);
+        }
+    }
+
+    /** Copies everything from the newest set, and from earlier ones only flows that are missing or further advanced there. */
+    private void copy(List<MapSets.Opened> sources, boolean isNew, Jiffies jiffies, FlowOrders orders) {
+        List<MapSets.Opened> flowsAlone = new ArrayList<>(sources);
+        if (isNew && !sources.isEmpty()) {
+            Migration whole = new Migration(flowsAlone.removeLast(), objects, orders);
+            whole.copyMaps();
+            begin(jiffies); // the copied settings are the old ones
+            rest(sources, jiffies);
+            whole.copyFlows();
+            whole.copyCounts();
+            migrations.add(whole);
+        }
+        for (MapSets.Opened source : flowsAlone.reversed()) {
+            Migration flows = new Migration(source, objects, orders);
+            flows.copyFlows();
+            migrations.add(flows);
+        }
+    }
+
+    private long now() {
+        return Counters.jiffies(objects.map(MapShape.EXPIRY));
+    }
+
+    private static long since(long began, Jiffies jiffies) {
+        return began - (long) OVERLAP_SECONDS * jiffies.hz();
+    }
+
+    /**
+     * Pauses expiry again before each long step. Programs of another ABI may not support the pause; the flows that they end are
+     * counted in their own maps.
+     */
+    private void rest(List<MapSets.Opened> sources, Jiffies jiffies) {
+        long now = now();
+        if (!sources.isEmpty()) {
+            rest(settings(), now, jiffies);
+        }
+        sources.stream()
+                .filter(MapSets.Opened::isOwnAbi)
+                .flatMap(source -> Optional.ofNullable(source.maps().get(MapShape.SETTINGS)).stream())
+                .forEach(map -> rest(map, now, jiffies));
+    }
+
+    private static void rest(BpfMap settings, long now, Jiffies jiffies) {
+        try (SettingsTable table = new SettingsTable(settings)) {
+            table.rest(now, jiffies);
+        }
+    }
+
+    private void wake() {
+        try (SettingsTable table = new SettingsTable(settings())) {
+            table.wake();
+        }
+    }
+
+    /** Reads the programs' clock. The expiry timer provides it, so a new timer is started if none runs yet. */
+    private Jiffies clock(Map<String, BpfMap> own, Set<String> adopted) {
+        if (adopted.contains(MapShape.EXPIRY)) {
+            try (SettingsTable table = new SettingsTable(own.getOrDefault(MapShape.SETTINGS, settings()))) {
+                return table.jiffies();
+            }
+        }
+        try (SettingsTable table = new SettingsTable(settings())) {
+            // The timer needs the timeouts before it runs.
+            table.writeTimeouts(Settings.Timeouts.DEFAULT, Jiffies.FASTEST);
+            objects.startExpiry();
+            Jiffies found = Jiffies.at(Counters.jiffies(objects.map(MapShape.EXPIRY)), System.nanoTime());
+            table.writeTimeouts(Settings.Timeouts.DEFAULT, found);
+            return found;
+        }
+    }
+
+    /** Writes what programs need before their first packet. */
+    private void begin(Jiffies jiffies) {
+        attachments.read();
+        new HostTables(objects::map).refresh(attachments.names(), attachments.withXdp());
+        try (SettingsTable table = new SettingsTable(settings())) {
+            table.begin(jiffies, sizes, buckets());
+            table.raiseGeneration(); // copied flows have outdated next hops
+        }
+    }
+
+    private int buckets() {
+        return objects.map(MapShape.FLOWS).info().maxEntries();
+    }
+
+    private BpfMap settings() {
+        return objects.map(MapShape.SETTINGS);
+    }
+
+    private void summarize(Set<String> adopted) {
+        String done = adopted.isEmpty() && migrations.isEmpty()
+                ? "made new maps"
+                : "adopted " + Plural.of(adopted.size(), "map");
+        StringBuilder text = new StringBuilder(done);
+        migrations.forEach(migration -> text.append("; ").append(migration.summary()));
+        summary = text + "; the tables take " + MemoryEstimate.of(objects).text();
+    }
+}

@@ -1,0 +1,48 @@
+package io.weir.admin.routes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.engine.RouteChange;
+import io.weir.model.Endpoint;
+import io.weir.model.Feed;
+import io.weir.model.Group;
+import io.weir.model.Target;
+import java.util.Collections;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class RouteBacklogTest {
+
+    private final Feed<List<RouteChange>> feed = new Feed<>();
+    private final RouteBacklog backlog = new RouteBacklog(feed.subscribe(4));
+
+    private void step(int changes, String name) {
+        Group group = new Group(List.of(Target.of(Endpoint.parse("10.0.0.1:443"))));
+        feed.tell(Collections.nCopies(
+                changes, new RouteChange("web", RouteChange.Kind.SNI, name, RouteChange.Action.ADDED, group, false)));
+    }
+
+    @Test
+    void steps_are_handed_out_in_batches_and_in_order() {
+        step(3, "a");
+        step(2, "b");
+
+        assertThat(backlog.take(2)).map(RouteChange::route).containsExactly("a", "a");
+        assertThat(backlog.take(2)).map(RouteChange::route).containsExactly("a", "b");
+        assertThat(backlog.isEmpty()).isFalse();
+        assertThat(backlog.take(2)).map(RouteChange::route).containsExactly("b");
+        assertThat(backlog.isEmpty()).isTrue();
+    }
+
+    @Test
+    void a_step_of_any_size_is_kept_until_the_next_finds_the_reader_too_far_behind() {
+        step(RouteBacklog.MAX_BEHIND + 1, "a");
+        backlog.collect();
+        assertThat(backlog.hasLost()).isFalse();
+
+        step(1, "b");
+        backlog.collect();
+        assertThat(backlog.hasLost()).isTrue();
+        assertThat(backlog.take(2)).map(RouteChange::route).containsExactly("b");
+    }
+}

@@ -1,0 +1,71 @@
+package io.weir.admin.routes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.admin.Rig;
+import io.weir.model.AdminApi;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** Paths and origins as people type them. */
+class SpellingsTest {
+
+    @Test
+    void a_final_slash_is_taken_outside_of_the_api_and_no_odd_path_is_an_error_of_the_server() {
+        Map<String, Integer> statuses = Map.of(
+                "/health/", 200,
+                "/ready/", 200,
+                "/dashboard/main.js/", 200,
+                "/dashboard/", 404,
+                "/health/x", 404,
+                "/HEALTH", 404,
+                "/health;a", 404,
+                "/health//", 400,
+                "/api/v1/status/", 404,
+                "/a/../health", 404);
+        try (Rig rig = new Rig(Rig.OPEN)) {
+            statuses.forEach((path, status) ->
+                    assertThat(rig.get(path).statusCode()).as(path).isEqualTo(status));
+            assertThat(rig.send("POST", "/health/", Optional.empty()).statusCode())
+                    .isEqualTo(405);
+            assertThat(rig.send("DELETE", "/api/v1/connections/", Optional.empty())
+                            .statusCode())
+                    .isEqualTo(404);
+        }
+    }
+
+    @Test
+    void an_origin_matches_in_the_spelling_of_an_address_bar() {
+        Map<String, String> sent = Map.of(
+                "https://slash.example/", "https://slash.example",
+                "https://Port.example:443", "https://port.example",
+                "http://plain.example:80/", "http://plain.example",
+                "https://other.example:8443/", "https://other.example:8443",
+                "https://büro.example", "https://xn--bro-hoa.example",
+                "http://[2001:DB8:0:0::1]:3000", "http://[2001:db8::1]:3000");
+        AdminApi settings = new AdminApi(
+                true,
+                Rig.OPEN.bind(),
+                0,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.of(List.copyOf(sent.keySet())));
+        try (Rig rig = new Rig(settings)) {
+            for (String origin : sent.values()) {
+                assertThat(rig.get("/api/v1/status", "Origin", origin)
+                                .headers()
+                                .firstValue("Access-Control-Allow-Origin"))
+                        .contains(origin);
+            }
+            for (String origin : List.of("https://other.example", "http://slash.example", "https://plain.example")) {
+                assertThat(rig.get("/api/v1/status", "Origin", origin).statusCode())
+                        .as(origin)
+                        .isEqualTo(403);
+            }
+        }
+    }
+}

@@ -1,0 +1,79 @@
+package io.weir.admin.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.admin.Rig;
+import io.weir.admin.server.Keys.Grant;
+import io.weir.model.IpAddress;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+
+class KeyGuessesTest {
+
+    private static final String KEY = "correct-horse";
+    private static final Optional<Grant> WRONG = Optional.of(Grant.NONE);
+    private static final Optional<Grant> RIGHT = Optional.of(Grant.FULL);
+    private static final Optional<Grant> WAIT = Optional.empty();
+
+    private final Keys keys = Keys.of(Rig.settings(Optional.of(KEY)));
+    private final KeyGuesses guesses = new KeyGuesses();
+    private long now;
+
+    private Optional<Grant> attempt(String from, String key) {
+        return guesses.grant(IpAddress.parse(from), key, keys, now);
+    }
+
+    private void exhaust(String from) {
+        for (int i = 0; i < KeyGuesses.BURST; i++) {
+            assertThat(attempt(from, "guess-" + i)).isEqualTo(WRONG);
+        }
+        assertThat(attempt(from, "one-more")).isEqualTo(WAIT);
+    }
+
+    @Test
+    void after_ten_wrong_keys_one_a_second_is_looked_at() {
+        exhaust("198.51.100.7");
+        int looked = 0;
+        for (int i = 0; i < 6000; i++) {
+            now += TimeUnit.MILLISECONDS.toNanos(10);
+            looked += attempt("198.51.100.7", "word-" + i).isPresent() ? 1 : 0;
+        }
+        assertThat(looked).isEqualTo(60);
+    }
+
+    @Test
+    void the_right_key_is_not_told_from_a_wrong_one_until_then() {
+        exhaust("198.51.100.7");
+        assertThat(attempt("198.51.100.7", KEY)).isEqualTo(WAIT);
+        now += TimeUnit.SECONDS.toNanos(1);
+        assertThat(attempt("198.51.100.7", KEY)).isEqualTo(RIGHT);
+        assertThat(attempt("198.51.100.7", KEY)).as("it costs nothing").isEqualTo(RIGHT);
+    }
+
+    @Test
+    void who_must_not_be_refused_waits_a_turn_for_each_key() {
+        AtomicInteger turns = new AtomicInteger();
+        KeyGuesses slow = new KeyGuesses(turns::incrementAndGet);
+        assertThat(slow.grantInTurn("a-guess-more", keys)).isEqualTo(Grant.NONE);
+        assertThat(slow.grantInTurn(KEY, keys)).isEqualTo(Grant.FULL);
+        assertThat(turns).hasValue(2);
+    }
+
+    @Test
+    void others_are_not_affected_and_a_network_of_ipv6_is_one_caller() {
+        exhaust("2001:db8:0:1::7");
+        assertThat(attempt("2001:db8:0:1:abcd::8", KEY)).isEqualTo(WAIT);
+        assertThat(attempt("2001:db8:0:2::7", KEY)).isEqualTo(RIGHT);
+        assertThat(attempt("198.51.100.7", KEY)).isEqualTo(RIGHT);
+    }
+
+    @Test
+    void a_program_with_an_old_key_does_not_keep_its_neighbours_away() {
+        for (int i = 0; i < 1000; i++) {
+            assertThat(attempt("198.51.100.7", "the-old-key")).isEqualTo(WRONG);
+        }
+        assertThat(attempt("198.51.100.7", KEY)).isEqualTo(RIGHT);
+    }
+}

@@ -1,0 +1,166 @@
+package io.weir.admin.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.admin.Rig;
+import io.weir.admin.routes.Route;
+import io.weir.admin.routes.Route.Access;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Nothing that a request says is ignored. */
+class KnownParametersTest {
+
+    private final Rig rig = new Rig();
+
+    @BeforeEach
+    void connect() {
+        rig.flows.add(10);
+    }
+
+    @AfterEach
+    void stop() {
+        rig.close();
+    }
+
+    @Test
+    void a_misspelt_filter_ends_no_connection_and_the_nearest_one_is_named() {
+        HttpResponse<String> answer = rig.delete("/api/v1/connections?proxy=web&taget=10.0.0.1:8080");
+
+        assertThat(answer.statusCode()).isEqualTo(422);
+        assertThat(Rig.json(answer).path("error").asText())
+                .isEqualTo("?taget: unknown parameter \"taget\"; the nearest known one is \"target\"");
+        assertThat(rig.flows.table).hasSize(10);
+    }
+
+    @Test
+    void every_route_refuses_an_unknown_parameter_before_it_does_anything() {
+        for (Route route : rig.table().routes()) {
+            String path = route.path().replaceAll("\\{\\w+}", "web");
+            HttpResponse<String> answer = rig.send(route.method().name(), path + "?bogus=1", Optional.empty());
+
+            assertThat(answer.statusCode()).as(route.method() + " " + path).isEqualTo(422);
+            assertThat(answer.body()).contains("unknown parameter \\\"bogus\\\"");
+        }
+    }
+
+    @Test
+    void every_route_without_a_body_refuses_one_that_says_something() {
+        for (Route route : rig.table().routes()) {
+            if (route.request().isEmpty() && route.access() == Access.WRITE) {
+                String path = route.path().replaceAll("\\{\\w+}", "web");
+                HttpResponse<String> answer =
+                        rig.send(route.method().name(), path, Optional.of("{\"target\": \"10.0.0.1:8080\"}"));
+
+                assertThat(answer.statusCode()).as(route.method() + " " + path).isEqualTo(422);
+                assertThat(answer.body()).contains("this path takes no body");
+            }
+        }
+        assertThat(rig.flows.table).hasSize(10);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "{}", " { }\n", "null"})
+    void a_body_that_says_nothing_is_allowed(String body) {
+        assertThat(rig.post("/api/v1/reload", body).statusCode()).isEqualTo(200);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "proxy=web&proxy=web           | 422 | ?proxy: is there 2 times; once is enough",
+                "proxy=                        | 422 | ?proxy: is empty; give it a value, or leave it out",
+                "proxy                         | 422 | ?proxy: is empty; give it a value, or leave it out",
+                "proxy=web&target=%20          | 422 | ?target: is empty; give it a value, or leave it out",
+                "Proxy=web                     | 422 | ?Proxy: unknown parameter \"Proxy\"; the nearest known one is \"proxy\"",
+                "proxy=wbe                     | 404 | there is no proxy 'wbe'; the nearest known one is web",
+            })
+    void a_filter_that_cannot_be_meant_ends_no_connection(String query, int status, String error) {
+        HttpResponse<String> answer = rig.delete("/api/v1/connections?" + query);
+
+        assertThat(answer.statusCode()).as(answer.body()).isEqualTo(status);
+        assertThat(Rig.json(answer).path("error").asText()).isEqualTo(error);
+        assertThat(rig.flows.table).hasSize(10);
+    }
+
+    @Test
+    void a_path_without_parameters_says_so() {
+        assertThat(Rig.json(rig.get("/api/v1/status?verbose=true"))
+                        .path("error")
+                        .asText())
+                .isEqualTo("?verbose: unknown parameter \"verbose\"; this path takes none");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "GET    | /api/v1/proxies/wbe                            | there is no proxy 'wbe'; the nearest known one is web",
+                "GET    | /api/v1/connections?proxy=wbe                  | there is no proxy 'wbe'; the nearest known one is web",
+                "DELETE | /api/v1/drains/10.0.0.1:8080?proxy=wbe         | there is no proxy 'wbe'; the nearest known one is web",
+                "POST   | /api/v1/circuits/10.0.0.1:8080/open?proxy=wbe  | there is no proxy 'wbe'; the nearest known one is web",
+                "POST   | /api/v1/circuits/10.0.0.3:8081/open            | no proxy has the target 10.0.0.3:8081; the nearest known one is 10.0.0.3:8080",
+                "POST   | /api/v1/circuits/10.0.0.1:any/open             | no proxy has the target 10.0.0.1:any; the nearest known one is 10.0.0.1:8080",
+            })
+    void an_unknown_name_is_refused_with_the_nearest_known_one(String method, String path, String error) {
+        HttpResponse<String> answer = rig.send(method, path, Optional.empty());
+
+        assertThat(answer.statusCode()).isEqualTo(404);
+        assertThat(Rig.json(answer).path("error").asText()).isEqualTo(error);
+    }
+
+    @Test
+    void a_word_without_quotes_in_a_body_is_not_shown_because_it_can_be_a_key() {
+        HttpResponse<String> answer =
+                rig.post("/api/v1/config", "{\"settings\": {\"admin-api\": {\"api-key\": s3cret}}}");
+
+        assertThat(answer.statusCode()).isEqualTo(400);
+        assertThat(answer.body()).contains("a string stands in double quotes").doesNotContain("s3cret");
+    }
+
+    @Test
+    void advice_about_a_body_is_in_json() {
+        String target = "{\"ip\": \"10.0.0.1\", \"port\": 80, \"health-check\": {\"type\": \":http\"}}";
+
+        assertThat(Rig.json(rig.put("/api/v1/proxies/web/targets", target))
+                        .path("error")
+                        .asText())
+                .isEqualTo("health-check.type: found the string \":http\"; write \"tcp\" or \"http\" or \"https\" or"
+                        + " \"none\"");
+    }
+
+    /** Requests that Java's client refuses to send, but curl does not. */
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "POST /api/v1/circuits/[2001:db8::1]:8080/open   | 404 | no proxy has the target [2001:db8::1]:8080",
+                "DELETE /api/v1/connections?proxy=web&target=%zz | 400 | the query is not percent-encoded",
+                "DELETE /api/v1/connections?proxy=web&%zz=1      | 400 | the query is not percent-encoded",
+            })
+    void brackets_need_no_encoding_and_a_broken_encoding_is_refused(String request, int status, String error)
+            throws IOException {
+        URI url = URI.create(rig.admin.url());
+        try (Socket socket = new Socket(url.getHost(), url.getPort())) {
+            socket.setSoTimeout(10_000);
+            socket.getOutputStream()
+                    .write((request + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")
+                            .getBytes(StandardCharsets.US_ASCII));
+            String answer = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+
+            assertThat(answer).startsWith("HTTP/1.1 " + status).contains(error);
+        }
+        assertThat(rig.flows.table).hasSize(10);
+    }
+}

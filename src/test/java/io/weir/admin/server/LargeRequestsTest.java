@@ -1,0 +1,61 @@
+package io.weir.admin.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.admin.Rig;
+import java.net.http.HttpResponse;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class LargeRequestsTest {
+
+    private final Rig rig = new Rig();
+
+    @AfterEach
+    void close() {
+        rig.close();
+    }
+
+    @Test
+    void a_large_answer_comes_in_chunks_and_whole() {
+        rig.setSniRoutes(2000);
+        HttpResponse<String> answer = rig.get("/api/v1/config");
+        assertThat(answer.headers().firstValue("Transfer-Encoding")).contains("chunked");
+        JsonNode routes = Rig.json(answer).at("/proxies/0/sni-routes");
+        assertThat(routes).hasSize(2000);
+        assertThat(routes.get(1999).path("sni-hostname").asText()).isEqualTo("n1999.example");
+    }
+
+    /** Twice, because a refusal must give back its share of the heap, which such a body takes whole. */
+    @Test
+    void a_body_with_more_values_than_a_file_may_have_is_refused_with_the_limit() {
+        for (int i = 0; i < 2; i++) {
+            HttpResponse<String> answer =
+                    rig.post("/api/v1/config?dry-run=true", "{\"proxies\":[" + "{},".repeat(1_300_000) + "{}]}");
+            assertThat(answer.statusCode()).isEqualTo(413);
+            assertThat(Rig.json(answer).path("error").asText()).isEqualTo("the body has more than 1000000 values");
+        }
+    }
+
+    @Test
+    void a_proxy_that_the_heap_has_no_room_for_is_not_added() {
+        String path = "/".repeat(60_000);
+        String defaults = "{\"proxies\": [], \"settings\": {\"health-check-defaults\": {\"path\": \"" + path + "\"}}}";
+        assertThat(rig.post("/api/v1/config", defaults).statusCode()).isEqualTo(200);
+        String targets = IntStream.rangeClosed(1, 1000)
+                .mapToObj(port -> "{\"ip\": \"10.0.0.1\", \"port\": " + port + ", \"weight\": 1, \"health-check\": {}}")
+                .collect(Collectors.joining(",", "[", "]"));
+        String routes = IntStream.rangeClosed(1, 20)
+                .mapToObj(i -> "{\"source\": \"10.1.0." + i + "\", \"targets\": " + targets + "}")
+                .collect(Collectors.joining(",", "[", "]"));
+        HttpResponse<String> answer = rig.post("/api/v1/proxies", """
+                {"name": "large", "listen": {"interfaces": ["eth0"], "port": 81}, "default-target": %s, "source-routes": %s}
+                """.formatted(targets, routes));
+        assertThat(answer.statusCode()).isEqualTo(409);
+        assertThat(Rig.json(answer).path("error").asText()).contains("MiB of heap, and the heap is limited to");
+        assertThat(rig.operations.proxies().list()).isEmpty();
+    }
+}

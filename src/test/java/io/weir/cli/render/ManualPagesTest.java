@@ -1,0 +1,31 @@
+package io.weir.cli.render;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+
+class ManualPagesTest {
+
+    @Command(
+            name = "weir",
+            description = {"Does it", "at once.", "", "Examples:", "  weir a", "  weir b", "", "'a' is first."},
+            footer = {"", "Example:", "  weir c"})
+    private static final class Program {}
+
+    @Test
+    void examples_keep_their_lines_and_paragraphs_are_filled() {
+        String page = new ManualPages(new CommandLine(new Program())).pages().get("weir");
+        assertThat(page)
+                .contains(
+                        "weir \\- Does it at once\n",
+                        ".SH DESCRIPTION\nDoes it\nat once.\n.PP\nExamples:\n.nf\n  weir a\n  weir b\n.fi\n.PP\n\\&'a' is first.\n",
+                        ".SH NOTES\nExample:\n.nf\n  weir c\n.fi\n");
+    }
+
+    @Test
+    void no_line_of_a_text_is_a_request() {
+        assertThat(ManualPages.text(".profile\n'a' \\ `b`\n-c")).isEqualTo("\\&.profile\n\\&'a' \\e b\n\\-c");
+    }
+}

@@ -1,0 +1,131 @@
+package io.weir.config.lint;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.config.ConfigFile;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Warnings about what a valid configuration says in vain. */
+final class IneffectiveTest {
+
+    private static final String PROXY = """
+            {:proxies [{:name "web" :listen {:interfaces ["eth0"] :port 80}
+              :default-target [{:ip "10.0.0.1" :port 80 :weight 50}
+                               {:ip "10.0.0.2" :port 80 :weight 50 :health-check {:type :http}}]
+              :source-routes [{:source "10.1.0.0/16"
+                               :target {:ip "10.0.0.3" :port 80 :health-check {:type %s}}}]}]
+             :settings {:health-check-enabled %s}}
+            """;
+
+    @Test
+    void a_check_that_is_never_made_is_a_warning_for_each_group() {
+        String why = "this check is never made: write :health-check-enabled true under :settings";
+
+        assertThat(ConfigFile.read(PROXY.formatted(":tcp", "false"), "web.edn").warnings())
+                .containsExactly(
+                        "web.edn:3: proxies[0].default-target[1].health-check: " + why,
+                        "web.edn:5: proxies[0].source-routes[0].target.health-check: " + why);
+        assertThat(ConfigFile.read(PROXY.formatted(":none", "false"), "web.edn").warnings())
+                .hasSize(1);
+        assertThat(ConfigFile.read(PROXY.formatted(":tcp", "true"), "web.edn").warnings())
+                .isEmpty();
+    }
+
+    @Test
+    void a_path_that_is_never_asked_for_is_a_warning() {
+        String config = """
+                {:proxies [{:name "web" :listen {:interfaces ["eth0"] :port 80}
+                            :default-target {:ip "10.0.0.1" :port 80 :health-check {%s :path "/up"}}}]
+                 :settings {:health-check-enabled true}}
+                """;
+
+        assertThat(ConfigFile.read(config.formatted(""), "web.edn").warnings())
+                .containsExactly(
+                        "web.edn:2: proxies[0].default-target.health-check.path: a check of :type :tcp has none:"
+                                + " write :type :http");
+        assertThat(ConfigFile.read(config.formatted(":type :http"), "web.edn").warnings())
+                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "{:metrics {:port 9100}} | settings.metrics: does nothing without :enabled true",
+                "{:admin-api {:port 9100}} | settings.admin-api: does nothing without :enabled true",
+                "{:access-log {:format :clf}} | settings.access-log: does nothing without :enabled true",
+                "{:cluster {:seeds []}} | settings.cluster: does nothing without :enabled true",
+                "{:circuit-breaker {:min-requests 5}} | settings.circuit-breaker: does nothing without :enabled true",
+                "{:health-check-defaults {:type :http}} | settings.health-check-defaults: a check by these is never made: write :health-check-enabled true under :settings",
+            })
+    void a_section_that_is_not_switched_on_is_a_warning(String settings, String warning) {
+        assertThat(ConfigFile.read("{:proxies []\n :settings " + settings + "}", "web.edn")
+                        .warnings())
+                .containsExactly("web.edn:2: " + warning);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "https://*.example.com",
+                "https://example.com/app",
+                "https://example.com?a",
+                "https://me@example.com",
+                "https://a.example,https://b.example",
+                "https://example.com:99999"
+            })
+    void an_origin_that_no_browser_sends_is_a_warning(String origin) {
+        String settings = "{:admin-api {:enabled true :allowed-origins [\"https://example.com/\" \"" + origin + "\"]}}";
+        assertThat(ConfigFile.read("{:proxies [] :settings " + settings + "}", "web.edn")
+                        .warnings())
+                .singleElement()
+                .asString()
+                .startsWith("web.edn:1: settings.admin-api.allowed-origins[1]: matches no web page");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/metrics?a=b", "//metrics", "/a/../metrics", "/my%20metrics"})
+    void a_path_that_no_request_has_is_a_warning(String path) {
+        String settings = "{:metrics {:enabled true :path \"" + path + "\"}}";
+        assertThat(ConfigFile.read("{:proxies [] :settings " + settings + "}", "web.edn")
+                        .warnings())
+                .singleElement()
+                .asString()
+                .startsWith("web.edn:1: settings.metrics.path: matches no request");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{}",
+                "{:metrics {:enabled false :port 9100}}",
+                "{:metrics {}}",
+                "{:health-check-enabled false :health-check-defaults {:type :http}}",
+                "{:cluster {:enabled true :bind-address \"127.0.0.1\"}}"
+            })
+    void a_section_that_is_off_on_purpose_is_none(String settings) {
+        assertThat(ConfigFile.read("{:proxies [] :settings " + settings + "}", "web.edn")
+                        .warnings())
+                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10.1.0.o, true", "10.l.0.I, true", "a.example, false", "1.2.example.com, false"})
+    void an_address_that_can_only_be_a_name_is_a_warning(String source, boolean warned) {
+        String config = """
+                {:proxies [{:name "web" :listen {:interfaces ["eth0"] :port 80}
+                            :default-target {:ip "10.0.0.1" :port 80}
+                            :source-routes [{:source "%s" :target {:ip "10.0.0.3" :port 80}}]}]}
+                """.formatted(source);
+
+        assertThat(ConfigFile.read(config, "web.edn").warnings())
+                .isEqualTo(
+                        warned
+                                ? java.util.List.of("web.edn:3: proxies[0].source-routes[0].source: " + source
+                                        + " is taken for a host name; if an address is meant, correct it")
+                                : java.util.List.of());
+    }
+}

@@ -1,0 +1,178 @@
+package io.weir.dataplane.abi;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.engine.DataplaneException;
+import io.weir.libbpf.Btf;
+import io.weir.stats.HelloOutcome;
+import io.weir.testing.Clang;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.reflect.Field;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class AbiCheckTest {
+
+    private static final Pattern INCLUDE = Pattern.compile("#include \"(\\w+\\.h)\"");
+    private static final Pattern TYPE = Pattern.compile("^(?:struct|enum) (\\w+) \\{", Pattern.MULTILINE);
+
+    private static final List<Class<?>> SUBJECTS =
+            List.of(Abi.class, FlowAbi.class, TargetAbi.class, ServiceAbi.class, NodeAbi.class, OrderAbi.class);
+
+    /** Constants of these classes that are not values of an enum. */
+    private static final Set<String> SIZES = Set.of("SHADOW_OWNERS", "PORTS_IN_WORD", "PORT_BITS");
+
+    /** A file of {@code bpf/} with its includes inserted, so that a test can change any of them. */
+    private static String source(String file) {
+        try {
+            return INCLUDE.matcher(Files.readString(Path.of("bpf", file)))
+                    .replaceAll(include -> Matcher.quoteReplacement(source(include.group(1))))
+                    .replaceAll("WEIR_ASSERT_SIZE\\(struct.*", "");
+        } catch (IOException missing) {
+            throw new UncheckedIOException(missing);
+        }
+    }
+
+    private static List<String> differences(String source) {
+        return AbiCheck.differences(Btf.ofObject(Clang.object(source)));
+    }
+
+    @Test
+    void every_struct_and_enum_of_the_header_is_in_the_object_that_has_the_types() {
+        List<String> types = TYPE.matcher(source("abi.h"))
+                .results()
+                .map(type -> type.group(1))
+                .toList();
+        assertThat(AbiCheck.NAMES)
+                .containsExactlyInAnyOrderElementsOf(types)
+                .allSatisfy(name -> assertThat(Abi.TYPES.struct(name).isPresent()
+                                || Abi.TYPES.enumeration(name).isPresent())
+                        .as(name)
+                        .isTrue());
+    }
+
+    @Test
+    void every_struct_and_field_that_is_used_is_in_the_object() {
+        assertThat(SUBJECTS.stream().flatMap(subject -> Arrays.stream(subject.getDeclaredClasses())))
+                .isNotEmpty()
+                .allSatisfy(struct -> assertThat(value(struct, "LAYOUT")).isInstanceOf(Layout.class));
+    }
+
+    @Test
+    void what_the_object_lacks_is_named() {
+        assertThatThrownBy(() -> Layout.of("flaw"))
+                .isInstanceOf(DataplaneException.class)
+                .hasMessageContaining("of another build")
+                .hasMessageContaining("struct flaw");
+        assertThatThrownBy(() -> FlowAbi.Flow.LAYOUT.field("colour"))
+                .isInstanceOf(DataplaneException.class)
+                .hasMessageContaining("of another build")
+                .hasMessageContaining("struct flow with a field colour");
+    }
+
+    @Test
+    void every_enum_has_the_same_values_on_both_sides() {
+        Map<String, Long> compiled = new HashMap<>();
+        AbiCheck.NAMES.forEach(name -> Abi.TYPES.enumeration(name).ifPresent(compiled::putAll));
+        assertThat(constants()).isNotEmpty().containsExactlyInAnyOrderEntriesOf(compiled);
+    }
+
+    /** The values of all enums in the Java classes, by their names in C. */
+    private static Map<String, Long> constants() {
+        Map<String, Long> constants = new HashMap<>();
+        SUBJECTS.forEach(subject -> numbers(subject, "", constants));
+        constants.keySet().removeAll(SIZES);
+        numbers(type("io.weir.engine.plan.PortBits"), "PORT_", constants);
+        constants.keySet().removeAll(Set.of("PORT_LISTENER", "PORT_TARGET")); // both protocols
+        Stream.of(FlowState.values()).forEach(state -> constants.put("FLOW_" + state, (long) state.ordinal()));
+        Stream.of(Reason.values()).forEach(reason -> constants.put("REASON_" + reason, (long) reason.ordinal()));
+        constants.put("REASON_COUNT", (long) Reason.values().length);
+        Stream.of(HelloOutcome.values())
+                .forEach(outcome -> constants.put("HELLO_" + outcome, (long) outcome.ordinal()));
+        constants.put("HELLO_OUTCOMES", (long) HelloOutcome.values().length);
+        return constants;
+    }
+
+    private static void numbers(Class<?> type, String prefix, Map<String, Long> into) {
+        Stream.of(type.getDeclaredFields())
+                .filter(field -> field.getType() == int.class)
+                .forEach(field ->
+                        into.put(prefix + field.getName(), ((Number) value(type, field.getName())).longValue()));
+    }
+
+    private static Class<?> type(String name) {
+        try {
+            return Class.forName(name);
+        } catch (ClassNotFoundException gone) {
+            throw new AssertionError(gone);
+        }
+    }
+
+    private static Object value(Class<?> type, String name) {
+        try {
+            Field field = type.getDeclaredField(name);
+            field.setAccessible(true);
+            return field.get(null);
+        } catch (ReflectiveOperationException gone) {
+            throw new AssertionError(gone);
+        }
+    }
+
+    @Test
+    void every_map_has_a_name_on_both_sides() {
+        assertThat(Stream.of(MapShape.class.getDeclaredFields())
+                        .filter(field -> field.getType() == String.class)
+                        .map(field -> value(MapShape.class, field.getName())))
+                .containsExactlyInAnyOrderElementsOf(
+                        Abi.TYPES.maps().stream().map(Btf.MapDeclaration::name).toList());
+    }
+
+    @Test
+    void an_object_of_the_same_headers_does_not_differ() {
+        assertThat(differences(source("weir_abi.bpf.c"))).isEmpty();
+    }
+
+    @Test
+    void a_moved_field_another_name_width_or_order_a_new_value_and_another_map_are_all_seen() {
+        String source = source("weir_abi.bpf.c")
+                        .replace("__u64 handshake_resets;", "__u32 handshake_resets; __u32 more;")
+                        .replace("__u32 resting;", "__u32 sleeping;")
+                        .replace("__be32 identification;", "__u32 identification;")
+                        .replace("	__u32 group;\n	__u32 flags; /* SERVICE", "	__u32 flags;\n	__u32 group; /* SERVICE")
+                        .replace("REASON_VLAN =", "REASON_TAGGED =")
+                        .replace("__type(value, struct route);", "__type(value, struct service);")
+                + """
+                struct { __uint(type, BPF_MAP_TYPE_ARRAY); __uint(max_entries, 1); __type(key, __u32); __type(value, __u64); } more SEC(".maps");
+                """;
+        assertThat(differences(source))
+                .containsExactlyInAnyOrder(
+                        "struct target_counters",
+                        "struct settings",
+                        "struct fragment_key",
+                        "struct route",
+                        "enum reason",
+                        "map routes",
+                        "map sni_routes",
+                        "map more");
+    }
+
+    /**
+     * Maps are pinned under this name. Another one means that a new version copies the tables of a running one instead of
+     * taking them over, which a changed layout requires and nothing else should.
+     */
+    @Test
+    void the_hash_is_that_of_the_layouts_in_force() {
+        assertThat(AbiCheck.hash()).isEqualTo("d7ceace35dd6");
+    }
+}

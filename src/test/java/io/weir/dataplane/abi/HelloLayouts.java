@@ -1,0 +1,11 @@
+package io.weir.dataplane.abi;
+
+/** Structs of delayed binding that only tests look into. */
+public final class HelloLayouts {
+
+    public static final Layout HELLO = Layout.of("hello");
+    public static final Layout SET = Layout.of("hello_set");
+    public static final Layout STATE = Layout.of("hello_state");
+
+    private HelloLayouts() {}
+}

@@ -1,0 +1,15 @@
+package io.weir.dataplane.abi;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class SizesTest {
+
+    @ParameterizedTest
+    @CsvSource({"1, 0, 256", "100000, 0, 9344", "100000, 100000, 14000", "1000000, 1000000, 140000"})
+    void two_thirds_of_the_table_are_free_for_ipv4(int connections, int shadows, int buckets) {
+        assertThat(new Sizes(connections, false, shadows).buckets()).isEqualTo(buckets);
+    }
+}

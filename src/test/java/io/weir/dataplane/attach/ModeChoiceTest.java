@@ -1,0 +1,99 @@
+package io.weir.dataplane.attach;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.dataplane.host.KernelVersion;
+import io.weir.dataplane.host.LinkName;
+import io.weir.libbpf.Interfaces;
+import io.weir.libbpf.NetworkLink;
+import io.weir.model.Settings.XdpMode;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ModeChoiceTest {
+
+    @ParameterizedTest
+    @CsvSource({
+        "AUTO, '', pci, NATIVE",
+        "AUTO, '', virtio, NATIVE",
+        "AUTO, bond, '', NATIVE",
+        "AUTO, veth, '', TC",
+        "AUTO, bridge, '', TC",
+        "AUTO, vlan, '', TC",
+        "AUTO, tun, '', TC",
+        "AUTO, macvlan, '', TC",
+        "AUTO, team, '', TC",
+        "NATIVE, veth, '', NATIVE",
+        "GENERIC, '', virtio, GENERIC",
+        "TC, '', pci, TC",
+    })
+    void the_mode_follows_the_setting_and_else_whether_there_is_a_card(
+            XdpMode wanted, String kind, String bus, XdpMode mode) {
+        assertThat(ModeChoice.of(link(Interfaces.ARPHRD_ETHER, kind, bus), wanted, true)
+                        .mode())
+                .isEqualTo(mode);
+    }
+
+    @Test
+    void the_loopback_interface_has_no_card() {
+        assertThat(ModeChoice.of(link(Interfaces.ARPHRD_LOOPBACK, "", ""), XdpMode.AUTO, false))
+                .satisfies(chosen -> assertThat(chosen.mode()).isEqualTo(XdpMode.TC))
+                .satisfies(chosen -> assertThat(chosen.why()).contains("no card of its own: loopback"));
+    }
+
+    /** The kernel lets no card that cannot run XDP join a bond that does. */
+    @Test
+    void a_bond_gets_xdp_when_it_has_members() {
+        NetworkLink bond = link(Interfaces.ARPHRD_ETHER, "bond", "");
+        assertThat(ModeChoice.of(bond, XdpMode.AUTO, false).mode()).isEqualTo(XdpMode.TC);
+        assertThat(ModeChoice.of(bond, XdpMode.AUTO, true).mode()).isEqualTo(XdpMode.NATIVE);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "NATIVE, '', pci, weir_xdp",
+        "NATIVE, '', virtio, weir_xdp",
+        "NATIVE, bond, '', weir_xdp",
+        "NATIVE, '', xen, weir_xdp_local",
+        "NATIVE, '', vmbus, weir_xdp_local",
+        "NATIVE, veth, '', weir_xdp_local",
+        "GENERIC, '', pci, weir_xdp_generic",
+    })
+    void only_a_driver_of_a_card_shows_packets_as_a_wire_brings_them(
+            XdpMode mode, String kind, String bus, String program) {
+        assertThat(ModeChoice.program(link(Interfaces.ARPHRD_ETHER, kind, bus), mode))
+                .isEqualTo(program);
+    }
+
+    @Test
+    void an_interface_without_ethernet_frames_is_refused() {
+        assertThatThrownBy(() -> ModeChoice.of(link(65534, "wireguard", ""), XdpMode.TC, false))
+                .hasMessageContaining("eth0 carries no Ethernet frames");
+    }
+
+    @Test
+    void names_of_pins_keep_dots_of_interfaces() {
+        LinkName vlan = new LinkName(LinkName.Hook.EGRESS, "eth0.100%");
+        assertThat(vlan.fileName()).isEqualTo("tc-egress@eth0%2e100%25");
+        assertThat(LinkName.parse(vlan.fileName())).contains(vlan);
+        assertThat(LinkName.parse("something@eth0")).isEmpty();
+    }
+
+    @Test
+    void kernel_versions_are_compared_by_number() {
+        assertThat(KernelVersion.parse("6.12.48+deb13-amd64").atLeast(6, 6)).isTrue();
+        assertThat(KernelVersion.parse("5.15.0").atLeast(6, 1)).isFalse();
+        assertThat(KernelVersion.parse("6.1.0-39-amd64").atLeast(6, 1)).isTrue();
+    }
+
+    private static NetworkLink link(int hardwareType, String kind, String bus) {
+        return new NetworkLink(2, "eth0", hardwareType, name(kind), 1, 1500, 0, 0, true, false, name(bus));
+    }
+
+    private static Optional<String> name(String text) {
+        return text.isEmpty() ? Optional.empty() : Optional.of(text);
+    }
+}

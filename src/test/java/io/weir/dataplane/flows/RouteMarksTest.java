@@ -1,0 +1,19 @@
+package io.weir.dataplane.flows;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.dataplane.abi.ServiceAbi;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import org.junit.jupiter.api.Test;
+
+class RouteMarksTest {
+
+    @Test
+    void the_hash_of_a_name_is_the_one_in_marks_that_are_pinned_already() {
+        MemorySegment key = ServiceAbi.SniKey.LAYOUT.allocate(Arena.ofAuto());
+        key.setString(ServiceAbi.SniKey.NAME.offset(), "*.example.com");
+
+        assertThat(RouteMarks.hash(key)).isEqualTo(0x516f208bdc70b88bL);
+    }
+}

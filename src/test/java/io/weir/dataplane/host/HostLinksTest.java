@@ -1,0 +1,133 @@
+package io.weir.dataplane.host;
+
+import static io.weir.dataplane.abi.NodeAbi.LINK_REDIRECT;
+import static io.weir.dataplane.abi.NodeAbi.LINK_SCATTERED;
+import static io.weir.dataplane.abi.NodeAbi.LINK_STACKED;
+import static io.weir.dataplane.abi.NodeAbi.LINK_UNTAGS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.dataplane.abi.NodeAbi;
+import io.weir.libbpf.Interfaces;
+import io.weir.libbpf.NetworkLink;
+import io.weir.libbpf.XdpFeatures;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The parameters of interfaces that the data path gets, depending on what they are stacked on. */
+class HostLinksTest {
+
+    private static final long CARD_MAC = 0x0102_0304_0502L;
+    private static final long VIRTUAL_MAC = 0x3301_005e_0000L;
+
+    private static final NetworkLink CARD = link(2, "eth0", "", CARD_MAC, 0, 0);
+    private static final NetworkLink MEMBER = link(3, "eth1", "", 11, 0, 5);
+    private static final NetworkLink OTHER_MEMBER = link(4, "eth2", "", 12, 0, 5);
+    private static final NetworkLink BOND = link(5, "bond0", "bond", 11, 0, 0);
+    private static final NetworkLink VLAN = link(6, "eth0.7", "vlan", CARD_MAC, 2, 0);
+    private static final NetworkLink VRRP = link(7, "vrrp.51", "macvlan", VIRTUAL_MAC, 2, 0);
+    private static final NetworkLink BRIDGE = link(8, "br0", "bridge", 13, 0, 0);
+    private static final NetworkLink PORT = link(9, "eth3", "", 14, 0, 8);
+
+    private static final List<NetworkLink> ALL = List.of(CARD, MEMBER, OTHER_MEMBER, BOND, VLAN, VRRP, BRIDGE, PORT);
+
+    @Test
+    void what_stands_on_other_interfaces_is_told_from_ports() {
+        HostLinks host = host(_ -> false);
+        assertThat(ALL.stream().filter(host::isStacked)).containsExactly(BOND, VLAN, VRRP, BRIDGE);
+        assertThat(host.flags(VLAN)).isEqualTo(LINK_STACKED);
+        assertThat(host.flags(CARD)).isEqualTo(LINK_REDIRECT | LINK_SCATTERED);
+        assertThat(host.flags(PORT)).isZero();
+    }
+
+    @Test
+    void tags_matter_where_a_card_hides_them_and_vlans_stand_on_it() {
+        assertThat(host(_ -> true).flags(CARD) & LINK_UNTAGS).isEqualTo(LINK_UNTAGS);
+        assertThat(host(_ -> true).flags(PORT) & LINK_UNTAGS).isZero();
+        assertThat(host(_ -> false).flags(CARD) & LINK_UNTAGS).isZero();
+    }
+
+    @Test
+    void a_vlan_on_a_bond_makes_tags_matter_on_its_members_and_one_of_another_namespace_on_none() {
+        NetworkLink onBond = link(10, "bond0.7", "vlan", 11, BOND.index(), 0);
+        NetworkLink elsewhere = link(10, "eth9.7", "vlan", 15, 0, 0);
+        assertThat(untagging(onBond)).containsExactlyInAnyOrder(MEMBER, OTHER_MEMBER, BOND);
+        assertThat(untagging(elsewhere)).isEmpty();
+    }
+
+    private static List<NetworkLink> untagging(NetworkLink vlan) {
+        List<NetworkLink> all = List.of(CARD, MEMBER, OTHER_MEMBER, BOND, vlan);
+        HostLinks host = HostLinks.of(all, _ -> Map.of(), _ -> true);
+        return all.stream()
+                .filter(link -> (host.flags(link) & LINK_UNTAGS) != 0)
+                .toList();
+    }
+
+    @Test
+    void packets_of_members_are_their_bonds_but_those_of_ports_are_not_their_bridges() {
+        HostLinks host = host(_ -> false);
+        assertThat(host.bond(MEMBER)).isEqualTo(BOND.index());
+        assertThat(host.bond(OTHER_MEMBER)).isEqualTo(BOND.index());
+        assertThat(host.bond(PORT)).isZero();
+        assertThat(host.bond(CARD)).isZero();
+    }
+
+    @Test
+    void frames_are_for_an_interface_and_for_whatever_stands_on_it() {
+        assertThat(host(_ -> false).stations())
+                .containsExactlyInAnyOrder(
+                        at(CARD, CARD_MAC),
+                        at(CARD, VIRTUAL_MAC),
+                        at(VLAN, CARD_MAC),
+                        at(VRRP, VIRTUAL_MAC),
+                        at(MEMBER, 11),
+                        at(OTHER_MEMBER, 12),
+                        at(OTHER_MEMBER, 11),
+                        at(BOND, 11),
+                        at(BRIDGE, 13),
+                        at(PORT, 13),
+                        at(PORT, 14));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "virtio_net, false, false",
+        "virtio_net, true, true",
+        "ice, true, true",
+        "e1000e, true, false",
+        "veth, false, false", // until its other end runs XDP or GRO
+        "tun, false, true",
+        "802.1Q VLAN Support, true, false",
+    })
+    void before_the_kernel_tells_drivers_take_frames_while_they_run_a_program(
+            String driver, boolean runsNative, boolean takes) {
+        assertThat(RedirectSupport.takesFrames(driver, runsNative)).isEqualTo(takes);
+    }
+
+    private static HostLinks host(Predicate<NetworkLink> takesTagsOff) {
+        return HostLinks.of(ALL, _ -> Map.of(CARD.index(), new XdpFeatures(4 | 64)), takesTagsOff);
+    }
+
+    private static long at(NetworkLink link, long mac) {
+        return NodeAbi.station(link.index(), mac);
+    }
+
+    private static NetworkLink link(int index, String name, String kind, long mac, int lower, int master) {
+        return new NetworkLink(
+                index,
+                name,
+                Interfaces.ARPHRD_ETHER,
+                kind.isEmpty() ? Optional.empty() : Optional.of(kind),
+                mac,
+                1500,
+                lower,
+                master,
+                true,
+                name.equals("eth2"),
+                kind.isEmpty() ? Optional.of("pci") : Optional.empty());
+    }
+}

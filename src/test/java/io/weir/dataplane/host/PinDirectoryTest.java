@@ -1,0 +1,57 @@
+package io.weir.dataplane.host;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.engine.DataplaneException;
+import io.weir.testing.KernelTest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+@KernelTest
+class PinDirectoryTest {
+
+    private static final Path ROOT =
+            Path.of("/sys/fs/bpf", "weir-modes-" + ProcessHandle.current().pid());
+    private static final Path SET = ROOT.resolve("0123456789ab");
+    private static final Path LINKS = ROOT.resolve("links");
+
+    @AfterEach
+    void clean() throws IOException {
+        for (Path directory : List.of(SET, LINKS, ROOT)) {
+            Files.deleteIfExists(directory);
+        }
+    }
+
+    private static String mode(Path directory) throws IOException {
+        return PosixFilePermissions.toString(Files.getPosixFilePermissions(directory));
+    }
+
+    @Test
+    void maps_are_for_their_user_alone_also_those_of_an_earlier_version_and_names_of_links_for_weir_ready()
+            throws IOException {
+        Files.createDirectories(SET);
+        Files.setPosixFilePermissions(ROOT, PosixFilePermissions.fromString("rwxr-xr-x"));
+        Files.setPosixFilePermissions(SET, PosixFilePermissions.fromString("rwxrwxrwx")); // without a umask
+
+        new PinDirectory(ROOT).prepare();
+
+        assertThat(List.of(mode(ROOT), mode(SET), mode(LINKS))).containsExactly("rwx--x--x", "rwx------", "rwxr-xr-x");
+    }
+
+    @Test
+    void a_directory_that_another_user_made_before_is_refused_by_name() throws IOException {
+        Files.createDirectories(SET);
+        for (Path theirs : List.of(SET, ROOT)) {
+            Files.setAttribute(theirs, "unix:uid", 65534);
+            assertThatThrownBy(() -> new PinDirectory(ROOT).prepare())
+                    .isInstanceOf(DataplaneException.class)
+                    .hasMessageContaining(theirs + " belongs to the user nobody");
+        }
+    }
+}

@@ -1,0 +1,103 @@
+package io.weir.dataplane.maps;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.ObjectFiles;
+import io.weir.dataplane.abi.Sizes;
+import io.weir.lab.Await;
+import io.weir.libbpf.BpfMap;
+import io.weir.libbpf.MapInfo;
+import io.weir.testing.KernelTest;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+@KernelTest
+class BpfObjectsTest {
+
+    @Test
+    void all_objects_load_and_share_their_maps() {
+        try (BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000))) {
+            int settings = objects.map(MapShape.SETTINGS).info().id();
+            for (String program : List.of(BpfObjects.XDP, BpfObjects.INGRESS, BpfObjects.EGRESS, BpfObjects.EXPIRE)) {
+                assertThat(objects.program(program).mapIds()).as(program).contains(settings);
+            }
+            assertThat(objects.program(BpfObjects.ORDER).mapIds())
+                    .contains(objects.map(MapShape.EXPIRY).info().id());
+            MapShape.ALL.forEach(shape -> {
+                MapInfo info = objects.map(shape.name()).info();
+                assertThat(info.type()).as(shape.name()).isEqualTo(shape.type());
+                assertThat(info.keySize()).as(shape.name()).isEqualTo(shape.keySize());
+                assertThat(info.valueSize()).as(shape.name()).isEqualTo(shape.valueSize());
+            });
+        }
+    }
+
+    @Test
+    void tables_have_the_sizes_asked_for() {
+        try (BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(50_000, true))) {
+            assertThat(objects.map(MapShape.FLOWS).info().maxEntries()).isEqualTo(4672);
+            assertThat(objects.map(MapShape.TOTALS).info().maxEntries()).isEqualTo(50_000);
+        }
+    }
+
+    @Test
+    void existing_maps_are_taken_and_expiry_starts() {
+        try (BpfObjects first = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000));
+                BpfMap flows = first.map(MapShape.FLOWS).duplicate();
+                BpfObjects second =
+                        BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of(MapShape.FLOWS, flows))) {
+            first.startExpiry();
+            second.startExpiry();
+            assertThat(second.map(MapShape.FLOWS).info().id())
+                    .isEqualTo(flows.info().id());
+            assertThat(second.map(MapShape.TOTALS).info().id())
+                    .isNotEqualTo(first.map(MapShape.TOTALS).info().id());
+        }
+    }
+
+    @Test
+    void the_timer_of_expiry_is_taken_over_while_it_fires() {
+        try (BpfObjects first = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000));
+                BpfObjects second = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000), first.maps())) {
+            for (int i = 0; i < 1000; i++) {
+                first.startExpiry();
+                second.startExpiry();
+            }
+        }
+    }
+
+    @Test
+    void a_packet_of_no_service_is_passed_and_counted() {
+        try (BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000))) {
+            byte[] packet = new byte[60];
+            packet[12] = 0x08;
+            packet[13] = 0x06; // ARP
+            assertThat(objects.program(BpfObjects.XDP)
+                            .run(io.weir.libbpf.TestRun.packet(packet))
+                            .action())
+                    .isEqualTo(2);
+        }
+    }
+
+    @Test
+    void a_program_that_is_expected_and_never_asked_for_ends_with_the_others() {
+        BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000));
+        int settings = objects.map(MapShape.SETTINGS).info().id();
+        objects.expect(BpfObjects.XDP);
+        objects.close();
+        Await.until(
+                "no program holds the maps",
+                () -> catchThrowable(() -> BpfMap.ofId(settings).close()) != null);
+    }
+
+    @Test
+    void no_program_is_loaded_after_the_end_with_maps_that_nobody_fills() {
+        BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000));
+        objects.close();
+        assertThatThrownBy(() -> objects.program(BpfObjects.XDP).close()).isInstanceOf(IllegalStateException.class);
+    }
+}

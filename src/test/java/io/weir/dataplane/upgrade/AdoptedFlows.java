@@ -1,0 +1,59 @@
+package io.weir.dataplane.upgrade;
+
+import io.weir.dataplane.abi.FlowState;
+import io.weir.dataplane.abi.ObjectFiles;
+import io.weir.dataplane.abi.OrderAbi;
+import io.weir.dataplane.abi.Sizes;
+import io.weir.dataplane.flows.FlowOrders;
+import io.weir.dataplane.host.MapSets;
+import io.weir.dataplane.maps.BpfObjects;
+import io.weir.libbpf.BpfMap;
+import io.weir.model.Endpoint;
+import io.weir.model.Flow;
+import io.weir.model.IpAddress;
+import io.weir.model.Protocol;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+
+/** Puts flows into a pinned table, as a start does with those of an earlier data path. */
+public final class AdoptedFlows {
+
+    private AdoptedFlows() {}
+
+    /** A flow that began and had its last packet so many jiffies ago. */
+    public static EarlierFlow flow(String client, int port, Endpoint target, int index, long jiffies) {
+        return new EarlierFlow(
+                new Flow.Peer(IpAddress.parse(client), port),
+                new Flow.Peer(IpAddress.parse("10.0.1.1"), 80),
+                new Flow.Peer(target.address(), target.port()),
+                Protocol.TCP.number(),
+                FlowState.ESTABLISHED,
+                0,
+                0,
+                0,
+                index,
+                0,
+                0,
+                -jiffies,
+                -jiffies,
+                EarlierFlow.UNCOUNTED);
+    }
+
+    /** @param set the directory of the pinned maps */
+    public static void put(Path set, List<EarlierFlow> flows) {
+        Map<String, BpfMap> maps = MapSets.open(set);
+        try (BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1), maps);
+                FlowOrders orders = new FlowOrders(objects)) {
+            FlowOrders.Batch<EarlierFlow> batch = orders.batch((flow, result) -> {
+                if (result != OrderAbi.ORDER_DONE) {
+                    throw new AssertionError("the result for " + flow + " is " + result);
+                }
+            });
+            flows.forEach(flow -> batch.add(flow, order -> flow.write(order, flow.state(), 0)));
+            batch.run();
+        } finally {
+            maps.values().forEach(BpfMap::close);
+        }
+    }
+}

@@ -1,0 +1,137 @@
+package io.weir.dataplane.upgrade;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.dataplane.abi.Abi;
+import io.weir.dataplane.abi.Field;
+import io.weir.dataplane.abi.FlowAbi;
+import io.weir.dataplane.abi.FlowState;
+import io.weir.dataplane.abi.Jiffies;
+import io.weir.dataplane.abi.Layout;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.ObjectFiles;
+import io.weir.dataplane.abi.OrderAbi;
+import io.weir.dataplane.abi.Sizes;
+import io.weir.dataplane.abi.TargetAbi;
+import io.weir.dataplane.flows.FlowOrders;
+import io.weir.dataplane.flows.FlowTable;
+import io.weir.dataplane.host.MapSets;
+import io.weir.dataplane.maps.BpfObjects;
+import io.weir.dataplane.maps.SettingsTable;
+import io.weir.libbpf.BpfMap;
+import io.weir.libbpf.BpfObject;
+import io.weir.model.Flow;
+import io.weir.model.IpAddress;
+import io.weir.model.Protocol;
+import io.weir.model.Settings;
+import io.weir.testing.Clang;
+import io.weir.testing.KernelTest;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+@KernelTest
+class MigrationTest {
+
+    /** The count stands elsewhere than today. */
+    private static final String EARLIER = """
+            #include <linux/bpf.h>
+            #include <bpf/bpf_helpers.h>
+            struct expiry { __u64 examined[3]; __s64 flows; };
+            struct {
+                __uint(type, BPF_MAP_TYPE_ARRAY);
+                __uint(max_entries, 1);
+                __type(key, __u32);
+                __type(value, struct expiry);
+            } expiry_state SEC(".maps");
+            """;
+
+    @Test
+    void the_connections_of_a_version_with_other_structs_are_counted_before_they_are_copied() {
+        try (BpfObject earlier = BpfObject.open("earlier", Clang.object(EARLIER));
+                Arena arena = Arena.ofConfined()) {
+            earlier.load();
+            try (BpfMap expiry = earlier.map(MapShape.EXPIRY).loaded()) {
+                MemorySegment value = arena.allocate(expiry.valueSize(), 8);
+                value.set(ValueLayout.JAVA_LONG, 24, 7);
+                expiry.update(arena.allocate(4, 4), value);
+                assertThat(Migration.flows(new MapSets.Opened(Map.of(MapShape.EXPIRY, expiry), false)))
+                        .isEqualTo(7);
+            }
+        }
+    }
+
+    @Test
+    void records_that_end_in_padding_are_known_and_those_that_end_in_something_new_are_not() {
+        assertThat(RecordedFlows.isKnown(endingIn("scales"))).isTrue();
+        assertThat(RecordedFlows.isKnown(endingIn("pad"))).isTrue();
+        assertThat(RecordedFlows.isKnown(endingIn("colour"))).isFalse();
+    }
+
+    private static Layout endingIn(String name) {
+        List<Field> fields = new ArrayList<>(FlowAbi.Flow.LAYOUT.fields());
+        fields.set(fields.size() - 1, new Field(name, 63, 1, 1, false));
+        return new Layout("flow", 64, fields);
+    }
+
+    @Test
+    void a_table_that_stays_in_use_is_not_copied_into_itself() {
+        try (BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1), Map.of());
+                FlowOrders orders = new FlowOrders(objects)) {
+            long now = orders.now();
+            Jiffies jiffies = Jiffies.at(now, System.nanoTime());
+            try (SettingsTable settings = new SettingsTable(objects.map(MapShape.SETTINGS))) {
+                settings.writeTimeouts(Settings.Timeouts.DEFAULT, jiffies);
+                settings.begin(
+                        jiffies,
+                        new Sizes(1),
+                        objects.map(MapShape.FLOWS).info().maxEntries());
+            }
+            long idle = 2L * jiffies.hz();
+            halfOpen(objects, orders, now - idle);
+            Migration migration = new Migration(new MapSets.Opened(objects.maps(), true), objects, orders);
+            migration.copyFlows();
+            migration.complete(0);
+            List<Long> seen = new ArrayList<>();
+            FlowTable.walkRecords(objects.map(MapShape.FLOWS), stored -> seen.add(stored.get(FlowAbi.Flow.SEEN)));
+            assertThat(seen).hasSize(1);
+            assertThat((int) (orders.now() - seen.getFirst())).isGreaterThanOrEqualTo((int) idle);
+        }
+    }
+
+    /** A connection whose SYN came at that time. */
+    private static void halfOpen(BpfObjects objects, FlowOrders orders, long seen) {
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment target = TargetAbi.Target.LAYOUT.allocate(arena);
+            TargetAbi.Target.FAMILY.set(target, Abi.FAMILY_V4);
+            objects.map(MapShape.TARGETS).update(arena.allocate(4, 4), target);
+        }
+        Flow.Peer client = new Flow.Peer(IpAddress.parse("10.0.1.2"), 40000);
+        Flow.Peer vip = new Flow.Peer(IpAddress.parse("10.0.1.1"), 80);
+        EarlierFlow flow = new EarlierFlow(
+                client,
+                vip,
+                vip,
+                Protocol.TCP.number(),
+                FlowState.SYN_SENT,
+                0,
+                0,
+                0,
+                0,
+                0,
+                0,
+                seen,
+                seen,
+                EarlierFlow.UNCOUNTED);
+        List<Integer> results = new ArrayList<>();
+        FlowOrders.Batch<EarlierFlow> batch = orders.batch((about, result) -> results.add(result));
+        long now = orders.now();
+        batch.add(flow, order -> flow.write(order, flow.state(), now));
+        batch.run();
+        assertThat(results).containsExactly(OrderAbi.ORDER_DONE);
+    }
+}
