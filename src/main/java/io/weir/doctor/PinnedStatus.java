@@ -14,6 +14,7 @@ import io.weir.engine.image.Image.GroupKey;
 import io.weir.engine.image.Image.Service;
 import io.weir.engine.image.Image.ServiceKey;
 import io.weir.engine.image.Image.Slots;
+import io.weir.engine.image.ServiceOptions;
 import io.weir.host.HostObstacles;
 import io.weir.libbpf.Interfaces;
 import io.weir.model.IpAddress;
@@ -96,7 +97,7 @@ public final class PinnedStatus {
         Map<Integer, List<String>> addresses = new TreeMap<>();
         ranges(image.services()).forEach((key, ports) -> {
             Service service = Objects.requireNonNull(image.services().get(key));
-            if (service.flags().contains(Image.ServiceFlag.SNI)) {
+            if (service.options().has(ServiceOptions.Flag.SNI)) {
                 addresses
                         .computeIfAbsent(service.proxy(), _ -> new ArrayList<>())
                         .add(place(key, isHere) + ":" + ports);

@@ -1,11 +1,15 @@
 package io.weir.model;
 
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A listener with its targets.
+ * A listener with its targets. Further settings are {@linkplain ProxyOption options}, not components. The {@code with} methods keep
+ * them. A constructor keeps them only if it is given the proxy's own {@link #sniRoutes()}, to which they are attached.
  *
  * @param name unique, 1 to 64 of {@code [A-Za-z0-9._-]}
  * @param listen which connections it accepts
@@ -28,7 +32,7 @@ public record Proxy(
 
     public Proxy {
         sourceRoutes = List.copyOf(sourceRoutes);
-        sniRoutes = List.copyOf(sniRoutes);
+        sniRoutes = sniRoutes instanceof RoutesWithOptions ? sniRoutes : List.copyOf(sniRoutes);
         if (!name.matches("[A-Za-z0-9._-]{1,64}")) {
             throw new IllegalArgumentException("a proxy's name is 1 to 64 of [A-Za-z0-9._-], not '" + name + "'");
         }
@@ -65,6 +69,11 @@ public record Proxy(
     }
 
     public Proxy withSniRoutes(List<SniRoute> routes) {
+        return with(routes, options());
+    }
+
+    private Proxy with(List<SniRoute> plainRoutes, Map<ProxyOption<?>, Object> options) {
+        List<SniRoute> routes = RoutesWithOptions.of(plainRoutes, options);
         return new Proxy(
                 name, listen, defaultGroup, sourceRoutes, routes, sessionPersistence, circuitBreaker, whenNoTarget);
     }
@@ -72,6 +81,28 @@ public record Proxy(
     public Proxy with(WhenNoTarget action) {
         return new Proxy(
                 name, listen, defaultGroup, sourceRoutes, sniRoutes, sessionPersistence, circuitBreaker, action);
+    }
+
+    /** @throws IllegalArgumentException if the option does not allow the value */
+    public <T> Proxy with(ProxyOption<T> option, T value) {
+        option.check(value);
+        if (value.equals(option(option))) {
+            return this;
+        }
+        Map<ProxyOption<?>, Object> options = new HashMap<>(options());
+        options.put(option, value);
+        options.remove(option, option.defaultValue());
+        return with(sniRoutes, options);
+    }
+
+    /** The option's value, or its default. */
+    @SuppressWarnings("unchecked") // with(option, value) stores only values of the option's type
+    public <T> T option(ProxyOption<T> option) {
+        return (T) options().getOrDefault(option, option.defaultValue());
+    }
+
+    private Map<ProxyOption<?>, Object> options() {
+        return RoutesWithOptions.options(sniRoutes);
     }
 
     /** The default group and those of the source routes and SNI routes. */
@@ -105,5 +136,36 @@ public record Proxy(
         return groups().flatMap(group -> group.targets().stream())
                 .flatMap(target ->
                         target.destination() instanceof Destination.Named named ? Stream.of(named) : Stream.of());
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return this == other || other instanceof Proxy proxy && values().equals(proxy.values());
+    }
+
+    @Override
+    public int hashCode() {
+        return values().hashCode();
+    }
+
+    @Override
+    public String toString() {
+        return ("Proxy[name=%s, listen=%s, defaultGroup=%s, sourceRoutes=%s, sniRoutes=%s, sessionPersistence=%s,"
+                        + " circuitBreaker=%s, whenNoTarget=%s, options=%s]")
+                .formatted(values().toArray());
+    }
+
+    /** The components and the options, which the generated methods of a record would leave out. */
+    private List<Object> values() {
+        return Arrays.asList(
+                name,
+                listen,
+                defaultGroup,
+                sourceRoutes,
+                sniRoutes,
+                sessionPersistence,
+                circuitBreaker,
+                whenNoTarget,
+                options());
     }
 }

@@ -19,6 +19,7 @@ import io.weir.dataplane.upgrade.AdoptedFlows;
 import io.weir.dataplane.upgrade.EarlierFlow;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.image.Image;
+import io.weir.engine.image.ServiceOptions;
 import io.weir.engine.image.Write;
 import io.weir.libbpf.BpfLink;
 import io.weir.libbpf.BpfMap;
@@ -638,7 +639,8 @@ class KernelDataplaneTest {
         dataplane.apply(new Write.PutRoute(new Image.RouteKey(4, Cidr.parse("10.1.0.0/16")), new Image.Route(3, true)));
         dataplane.apply(
                 new Write.PutRoute(new Image.RouteKey(4, Cidr.parse("2001:db8:1::/48")), new Image.Route(3, false)));
-        Image.Service service = new Image.Service(4, 3, Set.of(Image.ServiceFlag.ROUTES, Image.ServiceFlag.PICK_UP));
+        Image.Service service = new Image.Service(
+                4, 3, new ServiceOptions(Set.of(ServiceOptions.Flag.ROUTES, ServiceOptions.Flag.PICK_UP)));
         dataplane.apply(new Write.PutService(
                 new Image.ServiceKey(Optional.of(IpAddress.parse("2001:db8::1")), 0, 80, Protocol.TCP), service));
         dataplane.apply(new Write.PutService(new Image.ServiceKey(Optional.empty(), 2, 80, Protocol.UDP), service));

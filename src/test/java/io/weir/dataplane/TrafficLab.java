@@ -8,6 +8,7 @@ import io.weir.dataplane.attach.TcHook;
 import io.weir.dataplane.upgrade.LoadedPrograms;
 import io.weir.dataplane.upgrade.Takeover;
 import io.weir.engine.image.Image;
+import io.weir.engine.image.ServiceOptions;
 import io.weir.engine.image.Write;
 import io.weir.libbpf.Interfaces;
 import io.weir.libbpf.NetworkNamespace;
@@ -92,7 +93,7 @@ final class TrafficLab {
         dataplane.apply(new Write.PutPort(8080, 4));
         dataplane.apply(new Write.PutService(
                 new Image.ServiceKey(Optional.of(IpAddress.parse(vip)), 0, 80, Protocol.TCP),
-                new Image.Service(1, 1, Set.of())));
+                new Image.Service(1, 1, ServiceOptions.NONE)));
         for (String name : List.of("front", "back")) {
             int index = Interfaces.index(name).orElseThrow();
             dataplane.apply(new Write.Attach(name, new Image.Hook(index, mode)));

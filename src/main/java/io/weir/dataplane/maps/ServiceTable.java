@@ -4,6 +4,7 @@ import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.abi.Addresses;
 import io.weir.dataplane.abi.ServiceAbi;
 import io.weir.engine.image.Image;
+import io.weir.engine.image.ServiceOptions;
 import io.weir.libbpf.BpfMap;
 import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
@@ -41,7 +42,7 @@ final class ServiceTable {
             MemorySegment value = ServiceAbi.Service.LAYOUT.allocate(arena);
             ServiceAbi.Service.PROXY.set(value, service.proxy());
             ServiceAbi.Service.GROUP.set(value, service.group());
-            ServiceAbi.Service.FLAGS.set(value, bits(service.flags()));
+            ServiceAbi.Service.FLAGS.set(value, bits(service.options().flags()));
             if (key.portBits() == 0) {
                 services.update(key(key, arena), value);
             } else {
@@ -75,7 +76,7 @@ final class ServiceTable {
         return new Image.Service(
                 ServiceAbi.Service.PROXY.getInt(value),
                 ServiceAbi.Service.GROUP.getInt(value),
-                flags(ServiceAbi.Service.FLAGS.getInt(value)));
+                new ServiceOptions(flags(ServiceAbi.Service.FLAGS.getInt(value))));
     }
 
     /** Numbers of the proxies that have a listener. */
@@ -161,21 +162,21 @@ final class ServiceTable {
         return struct;
     }
 
-    private static int bits(Set<Image.ServiceFlag> flags) {
+    private static int bits(Set<ServiceOptions.Flag> flags) {
         return flags.stream().mapToInt(ServiceTable::bit).sum();
     }
 
-    private static Set<Image.ServiceFlag> flags(int bits) {
-        Set<Image.ServiceFlag> flags = EnumSet.noneOf(Image.ServiceFlag.class);
-        for (Image.ServiceFlag flag : Image.ServiceFlag.values()) {
+    private static Set<ServiceOptions.Flag> flags(int bits) {
+        Set<ServiceOptions.Flag> flags = EnumSet.noneOf(ServiceOptions.Flag.class);
+        for (ServiceOptions.Flag flag : ServiceOptions.Flag.values()) {
             if ((bits & bit(flag)) != 0) {
                 flags.add(flag);
             }
         }
-        return Set.copyOf(flags);
+        return flags;
     }
 
-    private static int bit(Image.ServiceFlag flag) {
+    private static int bit(ServiceOptions.Flag flag) {
         return switch (flag) {
             case ROUTES -> ServiceAbi.SERVICE_ROUTES;
             case PERSISTENT -> ServiceAbi.SERVICE_PERSISTENT;

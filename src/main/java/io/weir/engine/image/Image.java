@@ -116,16 +116,7 @@ public record Image(
         }
     }
 
-    public record Service(int proxy, int group, Set<ServiceFlag> flags) {}
-
-    public enum ServiceFlag {
-        ROUTES,
-        PERSISTENT,
-        PICK_UP,
-        SAME_PORT,
-        REJECT,
-        SNI
-    }
+    public record Service(int proxy, int group, ServiceOptions options) {}
 
     /** Which connections of a proxy a route takes. */
     public sealed interface Match {

@@ -8,21 +8,18 @@ import io.weir.engine.image.Image.GroupKey;
 import io.weir.engine.image.Image.Match;
 import io.weir.engine.image.Image.Route;
 import io.weir.engine.image.Image.Service;
-import io.weir.engine.image.Image.ServiceFlag;
 import io.weir.engine.image.Image.ServiceKey;
 import io.weir.engine.image.Image.Slice;
 import io.weir.engine.image.Image.Slots;
+import io.weir.engine.image.ServiceOptions;
 import io.weir.engine.image.SharedMap;
 import io.weir.engine.plan.Ids.GroupKind;
 import io.weir.model.Endpoint;
 import io.weir.model.PortRange;
 import io.weir.model.Protocol;
-import io.weir.model.Proxy;
 import io.weir.model.SniRoute;
-import io.weir.model.WhenNoTarget;
 import java.util.BitSet;
 import java.util.EnumMap;
-import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -93,7 +90,8 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
                         key,
                         byProtocol.computeIfAbsent(
                                 key.protocol(),
-                                protocol -> new Service(part.number(), group, flags(part.proxy(), protocol))));
+                                protocol ->
+                                        new Service(part.number(), group, ServiceOptions.of(part.proxy(), protocol))));
             }
         }
         parts.proxies()
@@ -105,29 +103,6 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
         Map<ServiceKey, Service> all = edit.done();
         requireRoom(all.size(), SERVICES, "listeners");
         return all;
-    }
-
-    private static Set<ServiceFlag> flags(Proxy proxy, Protocol protocol) {
-        Set<ServiceFlag> flags = EnumSet.noneOf(ServiceFlag.class);
-        if (!proxy.sourceRoutes().isEmpty()) {
-            flags.add(ServiceFlag.ROUTES);
-        }
-        if (protocol == Protocol.TCP && !proxy.sniRoutes().isEmpty()) {
-            flags.add(ServiceFlag.SNI);
-        }
-        if (proxy.sessionPersistence()) {
-            flags.add(ServiceFlag.PERSISTENT);
-        }
-        if (proxy.listen().address().isPresent()) {
-            flags.add(ServiceFlag.PICK_UP);
-        }
-        if (proxy.whenNoTarget() == WhenNoTarget.REJECT) {
-            flags.add(ServiceFlag.REJECT);
-        }
-        if (proxy.hasTargetsWithoutPort()) {
-            flags.add(ServiceFlag.SAME_PORT);
-        }
-        return Set.copyOf(flags);
     }
 
     /** @param proxies the parts of all proxies, changed or not */

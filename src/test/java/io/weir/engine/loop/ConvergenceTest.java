@@ -9,6 +9,7 @@ import io.weir.engine.image.Image;
 import io.weir.engine.image.Image.RouteKey;
 import io.weir.engine.image.Image.ServiceKey;
 import io.weir.engine.image.ImageDiff;
+import io.weir.engine.image.ServiceOptions;
 import io.weir.model.Cidr;
 import io.weir.model.Desired;
 import io.weir.model.Destination;
@@ -331,7 +332,7 @@ class ConvergenceTest {
 
         private void assertSniRoutes(Proxy proxy, ServiceKey key) {
             Image.Service service = rig.dataplane.services.get(key);
-            assertThat(service.flags().contains(Image.ServiceFlag.SNI))
+            assertThat(service.options().has(ServiceOptions.Flag.SNI))
                     .isEqualTo(
                             key.protocol() == Protocol.TCP && !proxy.sniRoutes().isEmpty());
             for (SniRoute route : proxy.sniRoutes()) {
@@ -373,8 +374,8 @@ class ConvergenceTest {
                 case RouteKey bySource -> bySource.source();
                 case Image.SniKey byName -> byName.name();
             };
-            Image.ServiceFlag flag = route instanceof RouteKey ? Image.ServiceFlag.ROUTES : Image.ServiceFlag.SNI;
-            if (route.proxy() == service.proxy() && service.flags().contains(flag)) {
+            ServiceOptions.Flag flag = route instanceof RouteKey ? ServiceOptions.Flag.ROUTES : ServiceOptions.Flag.SNI;
+            if (route.proxy() == service.proxy() && service.options().has(flag)) {
                 assertThat(allowed.getOrDefault(List.of(place(key), match), Set.of()))
                         .as("route %s of listener %s", match, key)
                         .containsAll(rig.dataplane.reachable(to.group()));

@@ -89,7 +89,10 @@ final class WriteText {
     }
 
     private static String flags(Image.Service service) {
-        return service.flags().stream().sorted().map(flag -> " " + flag).collect(Collectors.joining());
+        return service.options().flags().stream()
+                .sorted()
+                .map(flag -> " " + flag)
+                .collect(Collectors.joining());
     }
 
     private static String ports(int bits) {
