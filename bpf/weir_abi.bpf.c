@@ -4,15 +4,19 @@
  * The programs' own BTF is not enough. clang writes there only what a map, a variable or a function that is not inlined names:
  * no enum, and not struct event.
  */
-#include "hello_maps.h"
+#include "abi/hello_maps.h"
 
 /* Every struct and enum of abi.h, each under its own name. The hash that names the directory of pins is taken in this order. */
 struct abi {
 	struct flow_key flow_key;
 	struct hop hop;
+	struct client_hop client_hop;
 	struct flow flow;
 	struct flow_addresses flow_addresses;
-	struct entry entry;
+	struct packet packet;
+	struct flow_home flow_home;
+	struct flow_entry flow_entry;
+	struct end_rewrite end_rewrite;
 	struct rewrite rewrite;
 	struct flow_bucket flow_bucket;
 	struct service_key service_key;
@@ -29,6 +33,7 @@ struct abi {
 	struct connection_key connection_key;
 	struct connection_counts connection_counts;
 	struct flow_totals flow_totals;
+	struct direct_connection direct_connection;
 	struct fragment_key fragment_key;
 	struct fragment fragment;
 	struct link link;
@@ -58,12 +63,13 @@ struct abi {
 	enum direction direction;
 	enum flow_state flow_state;
 	enum flow_flag flow_flag;
+	enum flow_mode flow_mode;
 	enum reason reason;
 	enum service_flag service_flag;
 	enum port_bit port_bit;
 	enum link_flag link_flag;
 	enum settings_flag settings_flag;
-	enum rest rest;
+	enum expiry_pause expiry_pause;
 	enum event_type event_type;
 	enum order_work order_work;
 	enum order_result order_result;

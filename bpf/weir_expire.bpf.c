@@ -5,7 +5,8 @@
  */
 #include <asm-generic/errno-base.h>
 #include <linux/pkt_cls.h>
-#include "confirm.h"
+#include "flow/capacity.h"
+#include "flow/record.h"
 
 #define SLICE 128 /* buckets at once, of 30 flows each */
 #define ROUND_NS 5000000000LL /* every flow is passed once in this time, while the table is not huge */
@@ -19,16 +20,16 @@
  */
 static __always_inline bool is_filling(const struct expiry *expiry, __u8 protocol, const struct settings *settings)
 {
-	__s64 flows = expiry->flows, half = settings->crowded / 3 * 2;
+	__s64 flows = expiry->flows, half = settings->high_watermark / 3 * 2;
 
 	return protocol == IPPROTO_UDP ? flows >= half :
-					 flows - expiry->datagrams >= half || flows >= settings->crowded;
+					 flows - expiry->datagrams >= half || flows >= settings->high_watermark;
 }
 
 /* Whether the RST of a client is believed, to make room. Datagrams do not count: whoever forges both would end connections. */
-static __always_inline bool is_crowded(const struct expiry *expiry, const struct settings *settings)
+static __always_inline bool is_above_high_watermark(const struct expiry *expiry, const struct settings *settings)
 {
-	return expiry->flows - expiry->datagrams >= settings->crowded;
+	return expiry->flows - expiry->datagrams >= settings->high_watermark;
 }
 
 /*
@@ -36,14 +37,14 @@ static __always_inline bool is_crowded(const struct expiry *expiry, const struct
  * flow stays for as long as RFC 5382 and RFC 4787 ask: a target may work on its answer for longer than the timeout. A client's RST
  * may be forged. So it only takes away what is more than the timeout; and that as well once connections crowd the table.
  */
-static __always_inline __u32 memory_of(__u64 word, __u8 protocol, const struct settings *settings,
-				       const struct expiry *expiry)
+static __always_inline __u32 retention_of(__u64 word, __u8 protocol, const struct settings *settings,
+					  const struct expiry *expiry)
 {
 	__u32 granted = flow_timeout(settings, state_of(word), protocol);
-	__u32 memory = protocol == IPPROTO_UDP ? settings->udp_memory : settings->tcp_memory;
+	__u32 memory = protocol == IPPROTO_UDP ? settings->udp_retention : settings->tcp_retention;
 
 	if (flags_of(word) & FLOW_RESET)
-		return is_crowded(expiry, settings) ? settings->closing_timeout : granted;
+		return is_above_high_watermark(expiry, settings) ? settings->closing_timeout : granted;
 	return state_of(word) == FLOW_CLOSING || memory < granted || is_filling(expiry, protocol, settings) ? granted :
 													      memory;
 }
@@ -57,36 +58,38 @@ static __always_inline __u32 presence_of(__u64 word, __u8 protocol, const struct
 }
 
 /* A flow that is half open, and over its time: a handshake that was not completed counts against its target. */
-static __always_inline void half_open_expire(__u32 place, const struct flow *flow, __u64 word, __u32 seen)
+static __always_inline void half_open_expire(__u32 id, const struct flow *flow, __u64 word, __u32 seen)
 {
 	struct target_counters *counters = counters_of(flow->target);
 	bool late = !flow->answered && (state_of(word) == FLOW_SYN_SENT || state_of(word) == FLOW_SYN_RECEIVED);
 
-	if (record_free(place, word, seen) < 0 || !counters)
+	if (record_free(id, word, seen) < 0 || !counters)
 		return;
 	counters->half_open--;
 	counters->handshake_timeouts += late;
 }
 
 /* The end of a flow, or what is left of one that has ended before. */
-static __always_inline void flow_expire(__u32 place, struct flow *flow, struct expiry *expiry,
-					const struct settings *settings, __u32 now)
+static __always_inline void flow_expire(__u32 id, struct flow *flow, __u64 word, struct expiry *expiry)
 {
 	__u8 protocol = flow->protocol;
 
-	flow_finish(place, flow, 0, settings, now);
-	if (state_of(flow_word(flow)) != FLOW_REPLACED || record_free(place, flow_word(flow), flow->seen) < 0)
+	if (state_of(word) != FLOW_REPLACED) {
+		flow_change(id, word, ON_END, 0);
+		word = flow_word(flow);
+	}
+	if (state_of(word) != FLOW_REPLACED || record_free(id, word, flow->seen) < 0)
 		return;
 	expiry->expired++;
 	count_flows(expiry, protocol, -1);
 }
 
 /* Not static: the verifier looks at a global function once, not for each record of a bucket. */
-__noinline int flow_examine(__u32 place, __u32 now)
+__noinline int flow_examine(__u32 id, __u32 now)
 {
 	const struct settings *settings = settings_find();
 	struct expiry *expiry = expiry_find();
-	struct flow *flow = flow_at(place);
+	struct flow *flow = flow_at(id);
 	__u32 seen, idle, presence;
 	__u8 protocol;
 	__u64 word;
@@ -95,25 +98,25 @@ __noinline int flow_examine(__u32 place, __u32 now)
 		return 0;
 	word = flow_word(flow);
 	protocol = flow->protocol;
-	/* After the state, see flow_close(); and once, so that a record which is renewed from now on stays. */
-	seen = *(const volatile __u32 *)after(word, &flow->seen);
+	/* After the state, see note_close(); and once, so that a record which is renewed from now on stays. */
+	seen = *(const volatile __u32 *)load_after(word, &flow->seen);
 	idle = elapsed(seen, now);
 	if (is_in(HALF_OPEN, state_of(word))) {
 		expiry->counting++;
-		if (is_overdue(flow, settings, now))
-			half_open_expire(place, flow, word, seen);
+		if (has_timed_out(flow, settings, now))
+			half_open_expire(id, flow, word, seen);
 	} else if (state_of(word) == FLOW_REPLACED) {
-		if (!was_ended(word) || protocol != IPPROTO_TCP || is_filling(expiry, protocol, settings) ||
-		    idle > settings->tcp_memory)
-			flow_expire(place, flow, expiry, settings, now);
+		if (!was_deleted(word) || protocol != IPPROTO_TCP || is_filling(expiry, protocol, settings) ||
+		    idle > settings->tcp_retention)
+			flow_expire(id, flow, word, expiry);
 	} else if (is_in(CONFIRMED, state_of(word))) {
 		presence = presence_of(word, protocol, settings);
-		if (idle > memory_of(word, protocol, settings, expiry))
-			flow_expire(place, flow, expiry, settings, now);
+		if (idle > retention_of(word, protocol, settings, expiry))
+			flow_expire(id, flow, word, expiry);
 		else if (idle <= presence)
-			flow_wake(place, flow, settings, now); /* a packet came while it fell silent */
+			flow_change(id, word, ON_ACTIVE, 0); /* a packet came while it fell silent */
 		else if (state_of(word) == FLOW_ESTABLISHED)
-			flow_hush(place, flow, settings, now);
+			flow_change(id, word, ON_IDLE, 0);
 	}
 	return 0;
 }
@@ -139,7 +142,7 @@ __noinline int bucket_examine(__u32 number, __u32 now)
 		if (now - flow->created > OLDEST && is_in(CONFIRMED | SHADOWED, flow->state))
 			flow->created = now - OLDEST;
 		if (flow_word(flow) >> 48 != FLOW_ESTABLISHED || elapsed(flow->seen, now) > timeout)
-			flow_examine(place_of(index, way), now);
+			flow_examine(flow_id(index, way), now);
 	}
 	return 0;
 }
@@ -162,7 +165,7 @@ static int slice(void *map, __u32 *key, struct expiry *expiry)
 		return 0;
 	expiry->jiffies = now;
 	expiry->slices++;
-	for (__u32 i = 0; i < SLICE && i < settings->buckets && !is_resting(settings, now); i++) {
+	for (__u32 i = 0; i < SLICE && i < settings->buckets && !is_expiry_paused(settings, now); i++) {
 		bucket_examine(expiry->cursor++, now);
 		if (expiry->cursor >= settings->buckets) {
 			expiry->cursor = 0;

@@ -6,7 +6,7 @@
 #include <linux/bpf.h>
 #include <asm-generic/errno.h>
 #include <bpf/bpf_core_read.h>
-#include "link.h"
+#include "packet/interface.h"
 
 struct net {
 	__u64 net_cookie;
@@ -50,7 +50,7 @@ static __always_inline void lose(__u64 from, __u32 to, int frames, int error)
 	__u64 *counter = bpf_map_lookup_elem(&verdicts, &reason);
 	struct link *link = bpf_map_lookup_elem(&links, &to);
 
-	if (!said || !counter || !is_here(from, said) || !link_is(number_of(from), LINK_OURS))
+	if (!said || !counter || !is_here(from, said) || !interface_has(number_of(from), LINK_OURS))
 		return;
 	*counter += frames;
 	if (is_refusal(error) && link && link->flags & LINK_REDIRECT) {

@@ -1,12 +1,12 @@
-/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+// SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 /*
- * What the node wants done about single flows: peers' that it holds ready here, those that an operator ends, and those that come from an
- * earlier data path. Only the kernel knows which flows there are at this moment, and which packets are under way. One thread of
- * the node runs this program. Meanwhile, packets on other CPUs may confirm a flow, or take over a peer's.
+ * Carries out the node's orders about single flows: it stores the flows of peers as shadows, ends flows for an operator, and adopts those
+ * of an earlier data path. One thread of the node runs this program. Meanwhile, packets on other CPUs may confirm or promote a flow.
  */
-#include <linux/pkt_cls.h>
-#include "peer.h"
+#include "flow/confirm.h"
+#include "flow/shadow.h"
 
+/* A packet may interrupt this program on its CPU, so it has scratch memory of its own. */
 static __always_inline struct scratch *order_scratch_find(void)
 {
 	__u32 zero = 0;
@@ -14,321 +14,319 @@ static __always_inline struct scratch *order_scratch_find(void)
 	return bpf_map_lookup_elem(&order_scratch, &zero);
 }
 
-/* The flow of an order, as if it was told now. */
-static __always_inline void entry_of(struct entry *entry, const struct flow_order *order, __u32 now)
+/* Makes the entry the order's flow, as a shadow that was reported just now. */
+static __always_inline void entry_from_order(struct flow_entry *entry, const struct flow_order *order,
+					     const struct settings *settings)
 {
-	__builtin_memset(entry, 0, sizeof(*entry));
-	__builtin_memcpy(entry->addresses.client, order->client, sizeof(order->client));
-	__builtin_memcpy(entry->addresses.vip, order->vip, sizeof(order->vip));
-	__builtin_memcpy(entry->addresses.target, order->target, sizeof(order->target));
-	entry->flow.client = address_word(order->client);
-	entry->flow.vip = address_word(order->vip);
-	entry->flow.address = address_word(order->target);
-	entry->flow.client_port = order->client_port;
-	entry->flow.vip_port = order->vip_port;
-	entry->flow.port = order->target_port;
-	entry->flow.protocol = order->protocol;
-	entry->flow.family = order->family;
-	entry->flow.state = FLOW_SHADOWED;
-	entry->flow.seen = now;
-	entry->flow.created = now - order->age;
-	entry->flow.owner = order->owner;
-	entry->flow.scales = order->scales;
-	entry->flow.acknowledgment = order->scales ? order->acknowledgment : 0;
-	__builtin_memcpy(entry->flow.proxy, order->proxy, sizeof(order->proxy));
+	struct flow *flow = &entry->flow;
+
+	entry_set_client(entry, order->family, order->protocol, order->client, order->client_port);
+	entry_set_vip(entry, order->vip, order->vip_port);
+	entry_set_target(entry, order->target, order->target_port);
+	entry_locate(entry, settings);
+	flow->state = FLOW_SHADOWED;
+	flow->seen = jiffies();
+	flow->created = flow->seen - order->age;
+	flow->owner = order->owner;
+	flow->mode = order->scales ? MODE_NAT | MODE_SPLICED : MODE_NAT;
+	flow->scales = order->scales;
+	flow->sequence_offset = order->scales ? order->acknowledgment : 0;
+	__builtin_memcpy(flow->proxy, order->proxy, sizeof(order->proxy));
 }
 
-/* Whether both are plain, or spliced alike. An offset never changes, so another one means another connection. */
-static __always_inline bool has_same_splice(const struct flow *flow, const struct entry *entry)
+/* Whether two flows are both plain or spliced alike. An offset never changes, so another one means another connection. */
+static __always_inline bool has_same_splice(const struct flow *one, const struct flow *other)
 {
-	return flow->scales == entry->flow.scales &&
-	       (!flow->scales || flow->acknowledgment == entry->flow.acknowledgment);
+	return one->scales == other->scales && (!one->scales || one->sequence_offset == other->sequence_offset);
 }
 
-/* Whether a record is of an entry's connection, and not of an earlier or later one of the same client's port. */
-static __always_inline bool is_same_connection(const struct flow *flow, const struct flow_addresses *addresses,
-					       const struct entry *entry)
+/* Whether a record is the entry's connection, and not an earlier or later one of the same client's port. */
+static __always_inline bool is_same_connection(__u32 id, const struct flow_entry *entry)
 {
-	return has_end(flow, addresses, entry, BY_TARGET) && has_same_splice(flow, entry);
-}
+	const struct flow_bucket *bucket = bucket_of(id);
 
-#define STANDING (1u << FLOW_ESTABLISHED | 1u << FLOW_SILENT)
+	return bucket && has_key(bucket, way_of(id), entry, DIRECTION_REPLY, ANY_STATE) &&
+	       has_same_splice(&bucket->flows[way_of(id)], &entry->flow);
+}
 
 /*
- * A flow that a peer carries may be this node's own as well. It stays that, if it has had a packet since its peer had the last one,
- * or a moment ago (last-seen is kept at one second's grain). If the two differ in target or offset, they are two connections of the
- * same client's port, and the later one is right. Else the flow is given up, without an end: it has none. One that closes is left to
- * end here. act: not only asked.
+ * Decides between a peer's flow and one of this node's own with the same key. The own one stays (ORDER_KEPT) if its last packet is later
+ * than the peer's, or so recent that flow.seen cannot tell. Of two different connections, the later one is right. A flow that is closing
+ * is left to end here. With give_up, an own flow that loses is given up. That is no end, so it is not reported.
  */
-__noinline int order_give_up(__u32 number, __u32 act, __u32 now)
+__noinline enum order_result resolve_ownership(struct flow_order *order, struct flow_entry *entry, bool give_up)
 {
 	const struct settings *settings = settings_find();
-	struct scratch *new = order_scratch_find();
-	const struct flow_order *order;
-	__u32 index = number, idle;
-	struct flow *flow;
-	int place;
-	__u64 word;
+	const struct flow *flow;
+	__u32 idle;
+	int id;
 
-	order = bpf_map_lookup_elem(&flow_orders, &index);
-	if (!order || !settings || !new)
+	if (!order || !entry || !settings)
 		return ORDER_REFUSED;
-	place = flow_find(&new->entry, BY_VIP, STANDING, now);
-	flow = place < 0 ? NULL : flow_at(place);
+	id = flow_find(entry, DIRECTION_FORWARD, CONFIRMED & ~STATE(FLOW_CLOSING));
+	flow = id < 0 ? NULL : flow_at(id);
 	if (!flow)
 		return ORDER_DONE;
-	word = flow_word(flow);
-	idle = elapsed(flow->seen, now);
-	if (is_same_connection(flow, addresses_at(place), &new->entry) ? idle < order->idle || idle < 2 * settings->hz :
-									 elapsed(flow->created, now) < order->age)
+	idle = elapsed(flow->seen, jiffies());
+	if (is_same_connection(id, entry) ? idle < order->idle || idle < 2 * settings->hz :
+					    elapsed(flow->created, entry->flow.seen) < order->age)
 		return ORDER_KEPT;
-	if (!act)
-		return ORDER_DONE;
-	if (!is_in(STANDING, state_of(word)) || !flow_turn(flow, word, FLOW_REPLACED, 0))
-		return ORDER_KEPT;
-	if (state_of(word) == FLOW_ESTABLISHED)
-		count_connections(low24_of(flow->proxy), flow->target, 0, -1);
-	totals_remove(place);
-	return ORDER_DONE;
+	return !give_up || flow_change(id, flow_word(&entry->flow), ON_MOVED_TO_PEER, 0) ? ORDER_DONE : ORDER_KEPT;
 }
 
 /*
- * Whether the connection that another peer carries for the same port began after this one: who was parted from the others, or
- * claimed what a dead node had left, tells of one that has ended meanwhile.
+ * Whether another peer carries a later connection of the same port. A peer that was cut off, or that has claimed a dead node's flows,
+ * may report one that has ended meanwhile.
  */
-static __always_inline bool is_outdated(const struct entry *standing, const struct flow_order *order, __u32 now)
+static __always_inline bool is_outdated(const struct flow_order *order, const struct flow *shadow, __u32 now)
 {
-	return standing->flow.owner != order->owner && elapsed(standing->flow.created, now) < order->age;
+	return shadow->owner != order->owner && elapsed(shadow->created, now) < order->age;
 }
 
-/* Takes a peer's flow away, unless a packet has just done so. */
-static __always_inline void shadow_drop(struct entry *entry, __u32 now)
+__noinline enum order_result order_put(struct flow_order *order, struct scratch *scratch)
 {
-	entry->flow.state = FLOW_NONE;
-	record_write(entry, SHADOWED, now);
-}
+	const struct shadow_state *state = shadow_state_find();
+	const struct settings *settings = settings_find();
+	struct flow_entry *entry, *known;
+	enum order_result result;
 
-static __always_inline int order_put(const struct flow_order *order, __u32 index, const struct settings *settings,
-				     struct scratch *new, __u32 now)
-{
-	struct shadow_state *state = shadow_state_find();
-	struct entry *standing = &new->shadowed;
-	int result;
-
-	*standing = new->entry;
-	if (!state)
+	if (!order || !scratch || !state || !settings)
 		return ORDER_REFUSED;
-	if (record_read(standing, BY_VIP, SHADOWED, now)) {
-		if (is_same_connection(&standing->flow, &standing->addresses, &new->entry))
-			/* Kept: a packet has just made it this node's own. */
-			return record_write(&new->entry, SHADOWED, now) < 0 ? ORDER_KEPT : ORDER_DONE;
-		if (is_outdated(standing, order, now))
+	entry = &scratch->entry;
+	known = &scratch->shadow;
+	if (record_peek(known, DIRECTION_FORWARD, SHADOWED)) {
+		entry->id = known->id;
+		if (is_same_connection(known->id,
+				       entry)) /* The write fails if a packet has just promoted the shadow. */
+			return record_write(entry, SHADOWED) ? ORDER_DONE : ORDER_KEPT;
+		if (is_outdated(order, &known->flow, entry->flow.seen))
 			return ORDER_OUTDATED;
-		shadow_drop(standing, now);
-	} else if (state->all >= settings->full) {
+		record_remove(known, SHADOWED);
+	} else if (state->all >= settings->max_flows) {
 		return ORDER_REFUSED;
 	}
-	result = order_give_up(index, false, now);
+	result = resolve_ownership(order, entry, false);
 	if (result != ORDER_DONE)
 		return result;
-	if (record_insert(&new->entry, room_find(&new->entry), now) != ENTERED_NEW)
+	if (record_insert(entry) != INSERT_DONE)
 		return ORDER_REFUSED;
 	count_shadow(order->owner, 1);
-	result = order_give_up(index, true, now); /* only now: a packet in between finds one or the other */
+	result = resolve_ownership(order, entry,
+				   true); /* only now, so that a packet in between finds one flow or the other */
 	if (result != ORDER_DONE)
-		shadow_drop(&new->entry, now);
+		record_remove(entry, SHADOWED);
 	return result;
 }
 
-/* The flow of an order becomes another owner's, this node's own (0), or is taken away, if it is that owner's now. */
-static __always_inline int order_take(const struct flow_order *order, const struct settings *settings,
-				      struct scratch *new, __u32 now)
+/* Reads the order's shadow into scratch->shadow, if it still has the order's owner. */
+static __always_inline bool read_owned_shadow(const struct flow_order *order, struct scratch *scratch)
 {
-	struct entry *entry = &new->shadowed;
-	int place, result = CONFIRM_ALREADY;
-
-	*entry = new->entry;
-	if (!order->owner || !record_read(entry, BY_VIP, SHADOWED, now) || entry->flow.owner != order->owner)
-		return ORDER_ABSENT;
-	if (order->work == ORDER_TURN) {
-		if (!order->heir || !is_same_connection(&entry->flow, &entry->addresses, &new->entry))
-			return ORDER_ABSENT;
-		entry->flow.owner = order->heir;
-	} else if (order->work == ORDER_CLAIM) {
-		if (!entry_resolve(entry))
-			return ORDER_UNKNOWN;
-		result = flow_confirm(entry, word_with(flow_word(&entry->flow), FLOW_ESTABLISHED, 0), &place, settings,
-				      now);
-		if (result == CONFIRM_FULL)
-			return ORDER_REFUSED;
-		if (result == CONFIRM_DONE) {
-			if (settings->flags & SETTINGS_EVENTS)
-				event_emit(EVENT_OPENED, &entry->flow,
-					   entry->flow.family == FAMILY_V6 ? &entry->addresses : NULL, FLOW_PROMOTED,
-					   now, 0, NULL);
-			return ORDER_DONE;
-		}
-	}
-	if (order->work != ORDER_TURN)
-		entry->flow.state = FLOW_NONE;
-	if (record_write(entry, SHADOWED, now) < 0)
-		return ORDER_ABSENT;
-	return order->work == ORDER_CLAIM ? ORDER_KEPT : ORDER_DONE;
+	return order->owner && record_peek(&scratch->shadow, DIRECTION_FORWARD, SHADOWED) &&
+	       scratch->shadow.flow.owner == order->owner;
 }
 
-/* An operator ends a flow: its client's next packet is answered by an RST, see was_ended(). */
-static __always_inline int order_end(const struct settings *settings, struct scratch *new, __u32 now)
+static __always_inline enum order_result order_remove(const struct flow_order *order, struct scratch *scratch)
 {
-	int place = flow_find(&new->entry, BY_VIP, CONFIRMED, now);
-	struct flow *flow = place < 0 ? NULL : flow_at(place);
+	return read_owned_shadow(order, scratch) && record_remove(&scratch->shadow, SHADOWED) ? ORDER_DONE :
+												ORDER_ABSENT;
+}
 
-	if (!flow || !flow_finish(place, flow, FLOW_DELETED, settings, now))
+/* Gives a shadow to another peer. */
+__noinline enum order_result order_turn(struct flow_order *order, struct scratch *scratch)
+{
+	if (!order || !scratch || !order->heir || !read_owned_shadow(order, scratch) ||
+	    !is_same_connection(scratch->shadow.id, &scratch->entry))
 		return ORDER_ABSENT;
-	flow->seen = now;
+	scratch->shadow.flow.owner = order->heir;
+	return record_write(&scratch->shadow, SHADOWED) ? ORDER_DONE : ORDER_ABSENT;
+}
+
+/* Makes a dead peer's flow this node's own. If this node has a conflicting flow, the shadow is removed. */
+__noinline enum order_result order_claim(struct flow_order *order, struct scratch *scratch)
+{
+	const struct settings *settings = settings_find();
+	enum confirm_result result;
+	struct flow_entry *shadow;
+
+	if (!order || !scratch || !settings || !read_owned_shadow(order, scratch))
+		return ORDER_ABSENT;
+	shadow = &scratch->shadow;
+	if (!shadow_resolve_target(shadow))
+		return ORDER_UNKNOWN;
+	result = flow_confirm(
+		shadow, flow_next(flow_next(flow_word(&shadow->flow), ON_CONFIRM, 0), ON_REOPENING_ENDED, 0), settings);
+	if (result == CONFIRM_DONE)
+		return ORDER_DONE;
+	if (result == CONFIRM_TABLE_FULL)
+		return ORDER_REFUSED;
+	return record_remove(shadow, SHADOWED) ? ORDER_KEPT : ORDER_ABSENT;
+}
+
+/* Ends a flow for an operator. The client's next packet is answered by an RST, see was_deleted(). */
+static __always_inline enum order_result order_end(struct flow_entry *entry)
+{
+	int id = flow_find(entry, DIRECTION_FORWARD, CONFIRMED);
+	struct flow *flow = id < 0 ? NULL : flow_at(id);
+
+	if (!flow || !flow_change(id, flow_word(&entry->flow), ON_END, FLOW_DELETED))
+		return ORDER_ABSENT;
+	flow->seen = jiffies();
 	return ORDER_DONE;
 }
 
-/* What an earlier data path knows of a flow that stands here already. It has counted and reported an end that came there. */
-static __always_inline void order_merge(const struct flow_order *order, struct flow *flow, __u32 place, __u32 now)
+/* Adds what an earlier data path knows of a flow that is here already. If it has ended there, that was counted and reported there. */
+static __always_inline void merge_earlier(const struct flow_order *order, __u32 id, struct flow *flow,
+					  const struct flow_entry *entry)
 {
-	__u64 word = flow_word(flow);
-	__u8 flags = flags_of(word) | order->flags, state = state_of(word);
+	enum flow_event event = ON_FLAGS;
+	__u32 now = entry->flow.seen;
 
 	if (order->idle < elapsed(flow->seen, now))
 		flow->seen = now - order->idle;
 	if (order->state == FLOW_REPLACED)
-		state = FLOW_REPLACED;
-	else if (state == FLOW_ESTABLISHED &&
-		 (order->state == FLOW_CLOSING || (flags & FLOW_FIN_CLIENT && flags & FLOW_FIN_TARGET)))
-		state = FLOW_CLOSING;
-	if (!flow_turn(flow, word, state, flags) || state != FLOW_REPLACED)
-		return;
-	if (state_of(word) != FLOW_SILENT)
-		count_connections(low24_of(flow->proxy), flow->target, 0, -1);
-	totals_remove(place);
+		event = ON_ENDED_BEFORE;
+	else if (order->state == FLOW_CLOSING || ((flow->flags | order->flags) & BOTH_FINS) == BOTH_FINS)
+		event = ON_CLOSED_BEFORE;
+	flow_change(id, flow_word(&entry->flow), event, order->flags);
 }
 
-/* Whether a flow of an earlier data path stands here already, and has ended since. Two alike that began at once are one. */
-static __always_inline bool has_ended_here(const struct flow_order *order, struct entry *entry,
-					   const struct settings *settings, __u32 now)
+/* Whether a flow of an earlier data path was copied before and has ended here since. It is recognised by its age. */
+static __always_inline bool has_ended_here(const struct flow_order *order, struct flow_entry *entry,
+					   const struct settings *settings)
 {
-	int place = flow_find(entry, BY_VIP, REPLACED, now);
-	const struct flow *flow = place < 0 ? NULL : flow_at(place);
-	__u32 apart = flow ? elapsed(flow->created, now) - order->age : 0;
+	int id = flow_find(entry, DIRECTION_FORWARD, REPLACED);
+	const struct flow *flow = id < 0 ? NULL : flow_at(id);
+	__u32 apart = flow ? elapsed(flow->created, entry->flow.seen) - order->age : 0;
 
-	return flow && has_same_splice(flow, entry) && apart + settings->hz / 16 <= settings->hz / 8;
+	return flow && has_same_splice(flow, &entry->flow) && apart + settings->hz / 16 <= settings->hz / 8;
 }
 
-static __always_inline void adopt_totals(const struct flow_order *order, int place)
+/* Whether this table has the order's flow already, or a later connection of the same port. An earlier connection is ended. */
+__noinline bool is_adopted(struct flow_order *order, struct flow_entry *entry)
 {
-	struct flow_totals counted;
-	__u32 key = place;
+	const struct settings *settings = settings_find();
+	struct flow *flow;
+	__u32 age;
+	int id;
 
-	__builtin_memcpy(&counted, order->packets, sizeof(counted));
-	if (place >= 0 && counted.packets[DIRECTION_FORWARD] + counted.packets[DIRECTION_REPLY])
-		bpf_map_update_elem(&totals, &key, &counted, BPF_ANY);
-}
-
-/* A flow of an earlier data path, in whatever state it was. Of two connections of the same client's port, the later one stays. */
-static __always_inline int order_adopt(const struct flow_order *order, const struct settings *settings,
-				       struct scratch *new, __u32 now)
-{
-	int place = flow_find(&new->entry, BY_VIP, CONFIRMED, now);
-	struct flow *flow = place < 0 ? NULL : flow_at(place);
-	struct entry *entry = &new->entry;
-	const struct target *target;
-	__u32 index = order->index, age;
-
-	if (flow) {
-		age = elapsed(flow->created, now);
-		if (is_in(HALF_OPEN, order->state) || age + settings->hz < order->age)
-			return ORDER_KEPT;
-		if (!has_same_splice(flow, entry)) {
-			/* Of two that began in the same tick, one that has ended is the earlier. */
-			if (age < order->age || (age == order->age && order->state != FLOW_ESTABLISHED))
-				return ORDER_KEPT;
-		} else if (age <= order->age + settings->hz) {
-			order_merge(order, flow, place, now);
-			return ORDER_KEPT;
-		}
-		flow_finish(place, flow, 0, settings, now);
-	} else if (!is_in(HALF_OPEN, order->state) && has_ended_here(order, entry, settings, now)) {
-		return ORDER_KEPT;
+	if (!order || !entry || !settings)
+		return true;
+	id = flow_find(entry, DIRECTION_FORWARD, CONFIRMED);
+	flow = id < 0 ? NULL : flow_at(id);
+	if (!flow)
+		return !is_in(HALF_OPEN, order->state) && has_ended_here(order, entry, settings);
+	age = elapsed(flow->created, entry->flow.seen);
+	if (is_in(HALF_OPEN, order->state) || age + settings->hz < order->age)
+		return true;
+	if (!has_same_splice(flow, &entry->flow)) {
+		/* Of two that began in the same tick, one that has ended is the earlier. */
+		if (age < order->age || (age == order->age && order->state != FLOW_ESTABLISHED))
+			return true;
+	} else if (age <= order->age + settings->hz) {
+		merge_earlier(order, id, flow, entry);
+		return true;
 	}
+	flow_change(id, flow_word(&entry->flow), ON_END, 0);
+	return false;
+}
+
+static __always_inline void count_adopted(const struct flow_order *order, const struct flow_entry *entry)
+{
+	struct flow_totals *known;
+
+	count_flows(expiry_find(), order->protocol, 1);
+	if (order->state == FLOW_ESTABLISHED || order->state == FLOW_CLOSING)
+		count_connections(flow_proxy(&entry->flow), order->index, 0, 1);
+	if (!order->packets[DIRECTION_FORWARD] && !order->packets[DIRECTION_REPLY])
+		return;
+	totals_flush(entry->id, DIRECTION_FORWARD, 0);
+	known = bpf_map_lookup_elem(&totals, &(__u32){ entry->id });
+	for (int direction = 0; direction < 2 && known; direction++) {
+		__sync_fetch_and_add(&known->packets[direction], order->packets[direction]);
+		__sync_fetch_and_add(&known->bytes[direction], order->bytes[direction]);
+	}
+}
+
+/* Adopts a flow of an earlier data path, in whatever state it had. */
+__noinline enum order_result order_adopt(struct flow_order *order, struct flow_entry *entry)
+{
+	const struct target *target;
+	__u32 index;
+
+	if (!order || !entry || is_adopted(order, entry))
+		return ORDER_KEPT;
+	index = order->index;
 	entry->flow.state = order->state;
 	entry->flow.flags = order->flags;
 	entry->flow.answered = order->answered;
 	entry->flow.owner = 0;
-	entry->flow.seen = now - order->idle;
 	entry->flow.target = index;
-	/* Some versions did not note when the target of datagrams was asked for. */
-	entry->flow.acknowledgment = order->protocol == IPPROTO_UDP ? now : order->acknowledgment;
-	if (order->state == FLOW_SYN_SENT || order->state == FLOW_SYN_RECEIVED)
-		entry->flow.created = 0; /* the time of a handshake is on another clock, and lost */
+	/* Some versions did not note when the target of a UDP flow was checked. */
+	entry->flow.acknowledgment = order->protocol == IPPROTO_UDP ? entry->flow.seen : order->acknowledgment;
+	entry->flow.seen -= order->idle;
 	if (is_in(HALF_OPEN, order->state)) {
 		target = bpf_map_lookup_elem(&targets, &index);
 		if (!target || target->family != order->family)
 			return ORDER_UNKNOWN;
-		entry_aim(entry, index, target);
-		return record_insert(entry, room_find(entry), now) == ENTERED_NEW ? ORDER_DONE : ORDER_REFUSED;
+		entry_assign(entry, order->index, target);
 	}
-	if (record_insert(entry, room_find(entry), now) != ENTERED_NEW)
+	if (record_insert(entry) != INSERT_DONE)
 		return ORDER_REFUSED;
-	count_flows(expiry_find(), order->protocol, 1);
-	if (order->state == FLOW_ESTABLISHED || order->state == FLOW_CLOSING)
-		count_connections(low24_of(order->proxy), index, 0, 1);
-	adopt_totals(order, flow_find(entry, BY_VIP, 1u << (order->state & 31), now));
+	if (!is_in(HALF_OPEN, order->state))
+		count_adopted(order, entry);
 	return ORDER_DONE;
 }
 
-/* Not static: the verifier looks at a global function once, not once for each order. 0: the orders end here. */
-__noinline int order_do(__u32 number, __u32 now)
+static __always_inline enum order_result order_dispatch(struct flow_order *order, struct scratch *scratch)
 {
-	const struct settings *settings = settings_find();
-	struct scratch *new = order_scratch_find();
-	__u32 index = number;
-	struct flow_order *order = bpf_map_lookup_elem(&flow_orders, &index);
-	int result;
+	enum order_result result;
 
-	if (!order || !settings || !new)
-		return 0;
-	entry_of(&new->entry, order, now);
 	switch (order->work) {
 	case ORDER_PUT:
-		result = order_put(order, index, settings, new, now);
-		if (result == ORDER_DONE && !entry_resolve(&new->entry))
-			result = ORDER_UNKNOWN;
-		break;
+		result = order_put(order, scratch);
+		return result == ORDER_DONE && !shadow_resolve_target(&scratch->entry) ? ORDER_UNKNOWN : result;
 	case ORDER_REMOVE:
+		return order_remove(order, scratch);
 	case ORDER_CLAIM:
+		return order_claim(order, scratch);
 	case ORDER_TURN:
-		result = order_take(order, settings, new, now);
-		break;
+		return order_turn(order, scratch);
 	case ORDER_END:
-		result = order_end(settings, new, now);
-		break;
+		return order_end(&scratch->entry);
 	case ORDER_ADOPT:
-		result = order_adopt(order, settings, new, now);
-		break;
+		return order_adopt(order, &scratch->entry);
 	default:
-		return 0;
+		return ORDER_REFUSED;
 	}
-	order->result = result;
-	return 1;
+}
+
+/* Returns false at the end of the orders. This is a global function, so that the verifier checks it once and not for each order. */
+__noinline bool order_run(__u32 index)
+{
+	struct flow_order *order = bpf_map_lookup_elem(&flow_orders, &(__u32){ index });
+	const struct settings *settings = settings_find();
+	struct scratch *scratch = order_scratch_find();
+
+	if (!order || !settings || !scratch || order->work == ORDER_NOTHING)
+		return false;
+	entry_from_order(&scratch->entry, order, settings);
+	scratch->shadow = scratch->entry;
+	order->result = order_dispatch(order, scratch);
+	return true;
 }
 
 SEC("tc")
 int weir_order(struct __sk_buff *context)
 {
 	struct shadow_state *state = shadow_state_find();
-	__u32 now = bpf_jiffies64();
 
 	(void)context;
 	if (!state)
 		return 0;
-	state->jiffies = now;
+	state->jiffies = jiffies();
+#pragma clang loop unroll(disable)
 	for (__u32 i = 0; i < FLOW_ORDERS; i++)
-		if (!order_do(i, now))
+		if (!order_run(i))
 			break;
 	return 0;
 }

@@ -1,92 +1,138 @@
-/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+// SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 /*
- * The data path at TC, where packets may be split later (GSO) and have incomplete checksums; the kernel's own checksum
- * functions handle both. Ingress handles all packets that XDP did not send. Egress translates replies that the kernel's stack
- * sends: from local targets, or because only the stack can send them. Packets that are not ours, or that the stack will
- * forward, continue to the next program on the interface (TC_ACT_UNSPEC).
+ * The programs at TC, where packets may be segmented later (GSO) and may have partial checksums. Ingress handles all packets that XDP did
+ * not send. Egress translates the replies that the kernel's stack sends: those of local targets, and those that only the stack can send.
+ * Packets that are not ours, or that the stack will forward, continue to the next program on the interface (TC_ACT_UNSPEC).
  */
-#include "tc.h"
+#include "balance.h"
+#include "hook/tc.h"
+#include "icmp_error.h"
+#include "output/fragment_queue.h"
+#include "output/reject.h"
+#include "select/rejection.h"
 
-#define hook_reject reject
+/* PACKET_OTHERHOST of linux/if_packet.h, which would drag in the C library. */
+#define PACKET_TO_OTHER_HOST 3
 
-#include "pipeline.h"
-#include "wait.h"
-#include "icmp.h"
-
-/* arm64 can jump from a program that has functions since 6.0, which has brought this helper too. */
-static __always_inline int jump_to_hello(hook_context *context, bool egress)
-{
-	struct scratch *new = scratch_find();
-
-	if (new && (bpf_core_type_exists(struct cpuinfo_x86) ||
-		    bpf_core_enum_value_exists(enum bpf_func_id, BPF_FUNC_tcp_raw_gen_syncookie_ipv4))) {
-		new->egress = egress;
-		bpf_tail_call(context, &hello_program, 0);
-	}
-	return refuse(REASON_HELLO_DROPPED);
-}
-
-/* The kernel knows one MAC of an interface; there may be more, as with VRRP. */
-__noinline int is_for_others(hook_context *context)
+/* The kernel knows one MAC of an interface. There may be more, as with VRRP. */
+static __always_inline bool is_for_other_host(hook_context *context)
 {
 	const void *frame;
 
-	if (context->pkt_type != PACKET_TO_OTHERS)
+	if (context->pkt_type != PACKET_TO_OTHER_HOST)
 		return false;
 	frame = packet_at(context, 0, sizeof(__u64));
-	return frame && !is_known_station(station_of(frame, context->ifindex));
+	return frame && !is_local_mac(local_mac_key(frame, context->ifindex));
 }
 
-static __always_inline int balance_parsed(hook_context *context, struct packet *packet, bool egress)
+__noinline enum step tc_parse(hook_context *context, struct scratch *scratch, bool egress)
 {
-	if (packet->key.protocol != IPPROTO_TCP && packet->key.protocol != IPPROTO_UDP)
-		return translate_icmp(context, packet);
+	struct packet *packet;
+	enum reason reason;
+
+	if (!scratch)
+		return STEP_DEFER;
+	poison(scratch);
+	packet = &scratch->packet;
+	tc_begin(context, packet, egress);
+	if (!egress && is_for_other_host(context))
+		return refuse(scratch, REASON_OTHER_STATION);
+	reason = parse(context, packet);
+	if (is_from_nowhere(packet) || (reason && is_buried(context, packet, reason)))
+		return refuse(scratch, REASON_LOOPBACK);
+	if (reason)
+		return refuse(scratch, reason);
+	if (packet->key.protocol != IPPROTO_TCP && !is_udp(packet))
+		return STEP_ICMP;
 	if (packet->flags & PACKET_FIRST_FRAGMENT)
-		fragment_remember(packet, bpf_jiffies64());
+		fragment_remember(packet, jiffies());
 	if (packet->flags & PACKET_LATER_FRAGMENT && fragment_recall(packet))
-		return egress ? refuse(REASON_FRAGMENT_UNKNOWN) : wait_begin(context, packet);
-	return balance(context, packet, egress);
+		return STEP_HOLD_FRAGMENT;
+	return STEP_FIND_CONFIRMED;
 }
 
-static __always_inline int balance_skb(hook_context *context, bool egress)
+static __always_inline enum step hook_parse(hook_context *context, struct scratch *scratch, bool egress)
 {
-	struct packet packet = packet_of(context, egress);
-	int reason, verdict;
-
-	linearize(context);
-	if (!egress && is_for_others(context)) {
-		count_reason(REASON_OTHER_STATION);
-		return TC_ACT_UNSPEC;
-	}
-	reason = parse(context, &packet);
-	if (is_from_nowhere(&packet) || is_buried(context, &packet, reason))
-		return refuse(REASON_LOOPBACK);
-	verdict = reason ? refuse(reason) : balance_parsed(context, &packet, egress);
-	return verdict == HOOK_TO_HELLO ? jump_to_hello(context, egress) : guard_passing(context, &packet, verdict);
+	return tc_parse(context, scratch, egress);
 }
 
-/* What deliver() sent to the loopback interface is translated already. */
+/* Jumps to weir_hello. On arm64, a program with functions can do that since 6.0, which also brought this helper. */
+static __always_inline int hand_over(hook_context *context)
+{
+	if (is_x86() || bpf_core_enum_value_exists(enum bpf_func_id, BPF_FUNC_tcp_raw_gen_syncookie_ipv4))
+		bpf_tail_call(context, &hello_program, 0);
+	return drop(REASON_HELLO_DROPPED);
+}
+
+static __always_inline int hook_divert(hook_context *context, struct scratch *scratch, enum step step, bool egress)
+{
+	if (step == STEP_HAND_OVER)
+		return hand_over(context);
+	if (step == STEP_HOLD_FRAGMENT) {
+		if (!egress && fragment_hold(context, &scratch->packet))
+			return TC_ACT_REDIRECT;
+		step = refuse(scratch, REASON_FRAGMENT_UNKNOWN);
+	}
+	if (step == STEP_ICMP) {
+		step = icmp_find_flow(context, scratch);
+		if (step == STEP_TRANSLATE)
+			step = icmp_translate(context, scratch);
+		if (step == STEP_SEND)
+			return hook_send(context, scratch);
+	}
+	if (step != STEP_REFUSE)
+		return TC_ACT_UNSPEC;
+	if (!egress && is_drop(scratch->reason) && is_rejected(&scratch->packet, scratch->reason))
+		return reject(context, &scratch->packet, scratch->reason);
+	return tc_refuse(context, scratch);
+}
+
+static __always_inline bool hook_proxies_handshakes(void)
+{
+	return false;
+}
+
+static __always_inline bool hook_made_syn(void)
+{
+	return false;
+}
+
+static __always_inline const struct route *hook_route(void)
+{
+	return NULL;
+}
+
 SEC("tc")
 int weir_ingress(struct __sk_buff *context)
 {
-	return context->ifindex == LOOPBACK_INTERFACE && is_sent(context) ? TC_ACT_UNSPEC : balance_skb(context, false);
+	struct scratch *scratch = scratch_find();
+
+	/* What deliver() has sent to the loopback interface is translated already. */
+	if (!scratch || (context->ifindex == LOOPBACK_INTERFACE && is_sent(context)))
+		return TC_ACT_UNSPEC;
+	return balance(context, scratch, false);
 }
 
-/* Where the interface ends by which fragments wait: see wait.h. */
+/* Runs at the far end of the queue in which fragments wait, see output/fragment_queue.h. */
 SEC("tc")
 int weir_wait(struct __sk_buff *context)
 {
-	struct packet packet = { .interface = context->ifindex };
+	struct scratch *scratch = scratch_find();
 
-	linearize(context);
-	return parse(context, &packet) || !(packet.flags & PACKET_LATER_FRAGMENT) ? TC_ACT_SHOT :
-										    wait_on(context, &packet);
+	if (!scratch)
+		return TC_ACT_SHOT;
+	tc_begin(context, &scratch->packet, false);
+	if (parse_any(context, &scratch->packet) || !(scratch->packet.flags & PACKET_LATER_FRAGMENT))
+		return TC_ACT_SHOT;
+	return wait_on(context, &scratch->packet);
 }
 
 SEC("tc")
 int weir_egress(struct __sk_buff *context)
 {
-	return is_sent(context) ? TC_ACT_UNSPEC : balance_skb(context, true);
+	struct scratch *scratch = is_sent(context) ? NULL : scratch_find();
+
+	return scratch ? balance(context, scratch, true) : TC_ACT_UNSPEC;
 }
 
 char weir_license[] SEC("license") = "Dual BSD/GPL";

@@ -17,7 +17,7 @@ compile_bpf() {
     rm -rf "$TARGET/bpf" "$TARGET/bpf-poison" "$TARGET/bench-bpf"
     check_layouts
     compile_bpf_directory "$ROOT/bpf" "$TARGET/bpf"
-    if grep -qs WEIR_POISON "$ROOT"/bpf/*.[ch]; then
+    if grep -qs WEIR_POISON "$ROOT"/bpf/packet/compiler.h; then
         compile_bpf_directory "$ROOT/bpf" "$TARGET/bpf-poison" -DWEIR_POISON
     fi
     compile_bpf_directory "$ROOT/src/bench/bpf" "$TARGET/bench-bpf"
@@ -26,18 +26,18 @@ compile_bpf() {
 
 # What kernel and node share has no byte that is not named.
 check_layouts() {
-    printf '#include <linux/bpf.h>\n#include "abi.h"\n' | bpf_clang -x c -fsyntax-only -Wpadded - ||
-        die "bpf/abi.h and its parts are not as they should be: clang's words are above"
+    printf '#include <linux/bpf.h>\n#include "abi/abi.h"\n' | bpf_clang -x c -fsyntax-only -Wpadded - ||
+        die "the headers in bpf/abi are not as they should be: clang's words are above"
 }
 
-# All sources at once: two of them take nearly all the time.
+# All sources at once: two of them take nearly all the time. A table for a switch would be one more map.
 compile_bpf_directory() {
     local from=$1 to=$2 source compiler sources=() failed=
     shift 2
     mkdir -p "$to"
     for source in "$from"/*.bpf.c; do
         [[ -e $source ]] || continue
-        bpf_clang -O2 -g -mcpu=v3 "$@" -c "$source" -o "$to/$(basename "${source%.c}").o" 2>"$to/${source##*/}.log" &
+        bpf_clang -O2 -g -mcpu=v3 -fno-jump-tables "$@" -c "$source" -o "$to/$(basename "${source%.c}").o" 2>"$to/${source##*/}.log" &
         sources[$!]=$source
     done
     for compiler in "${!sources[@]}"; do

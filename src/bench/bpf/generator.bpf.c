@@ -5,7 +5,7 @@
  */
 #include <linux/if_ether.h>
 #include <linux/ip.h>
-#include "checksum.h"
+#include "packet/checksum.h"
 #include "plan.h"
 
 struct {
@@ -52,7 +52,7 @@ int generate(struct xdp_md *context)
 	if (!plan || !plan_write(plan, context, GENERATED_WORDS, &client) || (void *)(ip + 1) > end)
 		return XDP_DROP;
 	first = bpf_htonl(plan->client);
-	ip->check = checksum_apply(ip->check, checksum_words_delta(&first, &client, 1));
+	ip->check = checksum_apply(ip->check, checksum_address_delta(&first, &client, 1));
 	return bpf_redirect(plan->interface, 0);
 }
 

@@ -3,9 +3,11 @@
  * Works on the data path's own flow table: fills it, makes flows as old as they are under steady traffic, and measures what a lookup
  * alone costs, beside a table with two entries for each flow.
  */
+/* This program calls nothing that needs a hook. */
+#pragma clang diagnostic ignored "-Wundefined-internal"
 #include <stdbool.h>
-#include "fill.h"
-#include "half_open.h"
+#include "flow/record.h"
+#include "output/next_hop.h"
 #include "plan.h"
 
 struct pair_key {
@@ -29,8 +31,9 @@ struct {
 } nat_entries SEC(".maps");
 
 struct walk {
-	struct entry first; /* flow 0 */
-	struct entry entry; /* the one in hand */
+	struct flow_entry first; /* flow 0 */
+	struct flow_entry entry; /* the one in hand */
+	struct hop hop; /* to the clients */
 	__u64 random;
 	__u64 sum; /* so that nothing is optimised away */
 	__u64 missed;
@@ -63,7 +66,7 @@ static __always_inline struct walk *walk_find(void)
 /* Puts the ends of a flow into the entry in hand. */
 static __always_inline void aim(struct walk *walk, __u32 number)
 {
-	struct entry *entry = &walk->entry;
+	struct flow_entry *entry = &walk->entry;
 
 	entry->addresses.client[entry->flow.family == FAMILY_V6 ? 3 : 0] =
 		bpf_htonl(walk->client + (number >> PORT_BITS));
@@ -73,24 +76,27 @@ static __always_inline void aim(struct walk *walk, __u32 number)
 
 static __always_inline void begin(struct walk *walk)
 {
-	struct entry *entry = &walk->entry;
+	struct flow_entry *entry = &walk->entry;
 
 	*entry = walk->first;
 	entry->flow.vip = address_word(entry->addresses.vip);
 	entry->flow.address = address_word(entry->addresses.target);
 }
 
-__noinline int add(__u32 now)
+__noinline int add(void)
 {
+	const struct settings *settings = settings_find();
 	struct walk *walk = walk_find();
 
-	if (!walk)
+	if (!walk || !settings)
 		return 0;
 	aim(walk, walk->next);
 	if (walk->targets)
 		walk->entry.flow.target = walk->next % walk->targets;
 	walk->next++;
-	return record_insert(&walk->entry, room_find(&walk->entry), now) == ENTERED_NEW;
+	entry_locate(&walk->entry, settings);
+	client_hop_store(&walk->entry.flow, flow_word(&walk->entry.flow), (union hop_words *)&walk->hop, settings);
+	return record_insert(&walk->entry) == INSERT_DONE;
 }
 
 SEC("xdp.frags")
@@ -103,38 +109,35 @@ int add_flows(struct xdp_md *context)
 		return XDP_ABORTED;
 	begin(walk);
 	for (int i = 0; i < LOOKUPS; i++)
-		if (!add(bpf_jiffies64()))
+		if (!add())
 			walk->missed++;
 	return XDP_PASS;
 }
 
-/* What flow_soon() does without a packet. */
+/* What flow_find_established() does without a packet. */
 __noinline int look_once(bool really)
 {
 	const struct settings *settings = settings_find();
 	struct walk *walk = walk_find();
 	const struct flow *flow;
-	struct entry *entry;
-	struct ends ends;
-	struct spot spot;
-	bool v6;
+	struct flow_entry *entry;
+	struct established_key key;
+	struct flow_home home;
+	__u32 id;
 
 	if (!walk || !settings)
 		return 0;
 	entry = &walk->entry;
-	v6 = entry->flow.family == FAMILY_V6;
 	aim(walk, random_next(&walk->random) & walk->mask);
-	spot = entry_spot(entry, settings);
-	ends = (struct ends){
-		.first = word_of(entry->flow.client, entry->flow.client_port, FLOW_ESTABLISHED, 0),
-		.other = entry->flow.vip | (__u64)entry->flow.vip_port << 32,
-		.kind = entry->flow.protocol | entry->flow.family << 8,
-	};
+	home = flow_home(settings, entry->flow.family, entry->addresses.client, entry->flow.client_port,
+			 entry->flow.protocol);
+	key.word = word_with(flow_word(&entry->flow), FLOW_ESTABLISHED, 0);
+	key.end = word_at(&entry->flow, offsetof(struct flow, vip));
 	if (!really) {
-		walk->sum += spot.bucket + spot.tag + spot.pair + spot.odd + ends.first;
+		walk->sum += home.bucket + home.tag + home.way + key.word;
 		return 0;
 	}
-	flow = flow_soon(&spot, &ends, BY_VIP, v6);
+	flow = flow_find_established(&home, &key, DIRECTION_FORWARD, entry->flow.family, &id);
 	if (flow)
 		walk->sum += flow->target;
 	else
@@ -236,8 +239,8 @@ static int age(void *map, const void *key, struct flow_bucket *bucket, struct ag
 		if (flow->family != aging->family || flow->state != FLOW_ESTABLISHED)
 			continue;
 		flow->seen = aging->now - bpf_get_prandom_u32() % aging->hz / 2;
-		flow->acknowledgment = flow->seen;
-		flow->asked = flow->seen >> 5;
+		flow->target_checked = flow->seen;
+		flow->hop_checked = flow->seen >> HOP_CHECKED_SHIFT;
 	}
 	return 0;
 }

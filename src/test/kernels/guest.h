@@ -5,7 +5,7 @@
 
 #include <linux/bpf.h>
 #include <stdbool.h>
-#include "abi.h"
+#include "abi/abi.h"
 
 /* Prints the line, with its verdict in front; returns the verdict. */
 bool check(bool fine, const char *what);

@@ -243,7 +243,9 @@ static void write_port(__u32 port, __u64 bit)
 
 static void write_settings(__u32 timeout)
 {
-	struct settings settings = { .generation = 1, .hz = 250, .buckets = BUCKETS, .crowded = 1000, .full = 1000 };
+	struct settings settings = {
+		.generation = 1, .hz = 250, .buckets = BUCKETS, .high_watermark = 1000, .max_flows = 1000
+	};
 	__u32 zero = 0;
 
 	settings.flags = SETTINGS_EVENTS | SETTINGS_TOTALS;
@@ -266,7 +268,7 @@ void configure(int interface)
 	write_port(LISTENER_PORT, PORT_LISTENER_TCP);
 	write_port(TARGET_PORT, PORT_TARGET_TCP);
 	write_element("links", &interface, &link);
-	write_element("stations", &station, &here);
+	write_element("local_macs", &station, &here);
 	write_settings(1000 * 1000);
 }
 

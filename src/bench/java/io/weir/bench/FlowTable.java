@@ -71,6 +71,11 @@ final class FlowTable implements AutoCloseable {
         }
     }
 
+    /** The next hop that added flows have to their clients. */
+    MemorySegment clientHop() {
+        return walk.inner("hop", 0).memory();
+    }
+
     /** Writes what all flows have in common, and the client of flow 0. */
     private MemorySegment describe(Addresses net, int protocol) {
         MemorySegment entry = walk.inner("first", 0).memory().fill((byte) 0);
@@ -96,7 +101,7 @@ final class FlowTable implements AutoCloseable {
      *
      * @param target of all of them, or of the first if there are several
      * @param targets to which they go in turn; 0: to one
-     * @param rest completes the record, as with the way to the client
+     * @param rest completes the record
      */
     void add(
             Addresses net,
@@ -112,7 +117,7 @@ final class FlowTable implements AutoCloseable {
         FlowAbi.Flow.SEEN.set(flow, jiffies);
         FlowAbi.Flow.CREATED.set(flow, jiffies);
         FlowAbi.Flow.ACKNOWLEDGMENT.set(flow, jiffies);
-        FlowAbi.Flow.ASKED.set(flow, jiffies >>> 5);
+
         rest.accept(flow);
         walk.set("next", 0);
         walk.set("targets", targets);

@@ -167,7 +167,7 @@ final class Scale implements Part {
             driver.install(SMALL, small.xdp());
             driver.install(LARGE, program);
             small.installFlows(Addresses.V4, CONNECTIONS, driver.jiffies());
-            table.add(Addresses.V4, WeirTables.TCP, CONNECTIONS, 0, 0, driver.jiffies(), small::writeHop);
+            table.add(Addresses.V4, WeirTables.TCP, CONNECTIONS, 0, 0, driver.jiffies(), flow -> {});
             Row memory = Row.of(
                     "kernel memory of all maps, " + CONNECTIONS + " flows",
                     "MB",

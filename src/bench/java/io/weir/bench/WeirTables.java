@@ -132,19 +132,19 @@ final class WeirTables implements AutoCloseable {
     /** @param splice of each of them */
     void installFlows(Addresses net, int count, long jiffies, Optional<Flow.Splice> splice) {
         try (FlowTable table = new FlowTable(this::map, Optional.empty())) {
+            writeHop(table.clientHop());
             table.add(net, protocol, count, net.v4() ? 0 : 1, 0, jiffies, flow -> {
-                writeHop(flow);
                 splice.ifPresent(given -> {
                     FlowAbi.Flow.ACKNOWLEDGMENT.set(flow, given.offset());
                     FlowAbi.Flow.SCALES.set(flow, given.scales());
+                    FlowAbi.Flow.MODE.set(flow, FlowAbi.MODE_SPLICED);
                 });
             });
         }
     }
 
-    /** Writes the way to the clients into a record. */
-    void writeHop(MemorySegment flow) {
-        MemorySegment hop = FlowAbi.Flow.HOP.slice(flow, 0);
+    /** Writes the next hop to the clients. */
+    private void writeHop(MemorySegment hop) {
         FlowAbi.Hop.INTERFACE.set(hop, wire.clientSide());
         put(FlowAbi.Hop.DESTINATION_MAC.offset(), hop, wire.clientMac());
         put(FlowAbi.Hop.SOURCE_MAC.offset(), hop, wire.clientSideMac());
@@ -189,8 +189,8 @@ final class WeirTables implements AutoCloseable {
         NodeAbi.Settings.CLOSING_TIMEOUT.set(settings, 10L * wire.hz());
         NodeAbi.Settings.BUCKETS.set(settings, sizes.buckets());
         NodeAbi.Settings.TABLE_KEY.set(settings, 0x5eed5eed5eed5eedL);
-        NodeAbi.Settings.CROWDED.set(settings, sizes.crowded());
-        NodeAbi.Settings.FULL.set(settings, sizes.maxConnections());
+        NodeAbi.Settings.HIGH_WATERMARK.set(settings, sizes.highWatermark());
+        NodeAbi.Settings.MAX_FLOWS.set(settings, sizes.maxConnections());
         VipFilter filter = VipFilter.of(Stream.of(Addresses.V4, Addresses.V6)
                 .map(net -> Optional.of(IpAddress.ofBytes(net.vip())))
                 .toList());
@@ -208,8 +208,8 @@ final class WeirTables implements AutoCloseable {
                 .put(mac)
                 .getLong(0);
         long station = NodeAbi.station(interfaceIndex, bits);
-        NodeAbi.Settings.STATIONS.set(settings, NodeAbi.stationSlot(interfaceIndex), station);
-        map(MapShape.STATIONS).update(arena.allocateFrom(ValueLayout.JAVA_LONG, station), number(1));
+        NodeAbi.Settings.LOCAL_MACS.set(settings, NodeAbi.stationSlot(interfaceIndex), station);
+        map(MapShape.LOCAL_MACS).update(arena.allocateFrom(ValueLayout.JAVA_LONG, station), number(1));
     }
 
     private void writeLinks() {

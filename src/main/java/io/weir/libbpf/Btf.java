@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * The types of a compiled object or of a map in the kernel (Documentation/bpf/btf.rst), read without libbpf: no privilege
@@ -163,13 +164,18 @@ public final class Btf {
     }
 
     private Struct describe(BtfType struct) {
-        return new Struct(
-                struct.name(),
-                struct.size(),
-                struct.members().stream().map(this::field).toList());
+        return new Struct(struct.name(), struct.size(), fields(struct, 0).toList());
     }
 
-    private Field field(BtfType.Member member) {
+    /** The members of an anonymous union are fields of the struct around it, as in C. */
+    private Stream<Field> fields(BtfType struct, int start) {
+        return struct.members().stream().flatMap(member -> {
+            int offset = start + (int) (member.value() / 8);
+            return member.name().isEmpty() ? fields(resolve(member.type()), offset) : Stream.of(field(member, offset));
+        });
+    }
+
+    private Field field(BtfType.Member member, int offset) {
         BtfType type = types.get(member.type());
         int count = 1;
         boolean bigEndian = false;
@@ -180,7 +186,7 @@ public final class Btf {
             bigEndian |= BIG_ENDIAN.contains(type.name());
             type = types.get(type.reference());
         }
-        return new Field(member.name(), (int) (member.value() / 8), size(type), count, bigEndian, structName(type));
+        return new Field(member.name(), offset, size(type), count, bigEndian, structName(type));
     }
 
     private int size(BtfType type) {

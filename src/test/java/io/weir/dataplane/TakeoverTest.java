@@ -308,8 +308,9 @@ class TakeoverTest {
     private Sizes limits() {
         try (BpfMap map = BpfMap.open(lab.pins().resolve(AbiCheck.hash()).resolve(MapShape.SETTINGS));
                 MappedArray memory = map.map()) {
-            Sizes sizes = new Sizes(memory.readInt(0, NodeAbi.Settings.FULL.offset()));
-            assertThat(memory.readInt(0, NodeAbi.Settings.CROWDED.offset())).isEqualTo(sizes.crowded());
+            Sizes sizes = new Sizes(memory.readInt(0, NodeAbi.Settings.MAX_FLOWS.offset()));
+            assertThat(memory.readInt(0, NodeAbi.Settings.HIGH_WATERMARK.offset()))
+                    .isEqualTo(sizes.highWatermark());
             return sizes;
         }
     }
@@ -317,7 +318,7 @@ class TakeoverTest {
     private int resting() {
         try (BpfMap map = BpfMap.open(lab.pins().resolve(AbiCheck.hash()).resolve(MapShape.SETTINGS));
                 MappedArray memory = map.map()) {
-            return memory.readInt(0, NodeAbi.Settings.RESTING.offset());
+            return memory.readInt(0, NodeAbi.Settings.EXPIRY_PAUSED_UNTIL.offset());
         }
     }
 
@@ -334,10 +335,10 @@ class TakeoverTest {
                     BpfMap map = BpfMap.open(set.resolve(MapShape.SETTINGS));
                     MappedArray memory = map.map();
                     SettingsTable settings = new SettingsTable(map)) {
-                int until = memory.readInt(0, NodeAbi.Settings.RESTING.offset());
+                int until = memory.readInt(0, NodeAbi.Settings.EXPIRY_PAUSED_UNTIL.offset());
                 assertThat(until == 0
                                 || until - (int) Counters.jiffies(expiry)
-                                        <= (NodeAbi.REST_SECONDS + 1)
+                                        <= (NodeAbi.EXPIRY_PAUSE_SECONDS + 1)
                                                 * settings.jiffies().hz())
                         .as("the rest of " + set)
                         .isTrue();

@@ -50,7 +50,7 @@ public final class DataPathTables implements AutoCloseable {
 
     private static final int WAY_BITS = 5;
 
-    /** Jiffies in the unit of {@code flow.asked}. */
+    /** Jiffies in the unit of {@code flow.hop_checked}. */
     private static final int MOMENT = 32;
 
     private final BpfObjects objects;
@@ -192,14 +192,15 @@ public final class DataPathTables implements AutoCloseable {
         }
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment value = FlowAbi.FlowTotals.LAYOUT.allocate(arena);
-            if (map(MapShape.TOTALS).lookup(Installation.number(record.place(), arena), value)) {
-                for (int direction = 0; direction < 2; direction++) {
-                    long packets = FlowAbi.FlowTotals.PACKETS.get(value, direction);
-                    if (packets > 0) {
-                        totals.put(
-                                direction == FlowAbi.DIRECTION_FORWARD ? record.asked() : record.answered(),
-                                new Tables.Totals(packets, FlowAbi.FlowTotals.BYTES.get(value, direction)));
-                    }
+            map(MapShape.TOTALS).lookup(Installation.number(record.place(), arena), value);
+            for (int direction = 0; direction < 2; direction++) {
+                int recent = (int) (FlowAbi.Flow.RECENT_TOTALS.get(record.flow()) >>> 32 * direction);
+                long packets = FlowAbi.FlowTotals.PACKETS.get(value, direction) + (recent >>> 22);
+                long bytes = FlowAbi.FlowTotals.BYTES.get(value, direction) + (recent & 0x3fffff);
+                if (packets > 0) {
+                    totals.put(
+                            direction == FlowAbi.DIRECTION_FORWARD ? record.asked() : record.answered(),
+                            new Tables.Totals(packets, bytes));
                 }
             }
         }
@@ -256,32 +257,31 @@ public final class DataPathTables implements AutoCloseable {
 
     private static void age(Stored record, long jiffies) {
         MemorySegment flow = record.flow();
-        int state = record.number(FlowAbi.Flow.STATE);
         earlier(FlowAbi.Flow.SEEN, flow, jiffies);
-        if (state != Tables.State.SYN_SENT.ordinal() && state != Tables.State.SYN_RECEIVED.ordinal()) {
-            earlier(FlowAbi.Flow.CREATED, flow, jiffies); // of a handshake this is no time of the same clock
-        }
+        earlier(FlowAbi.Flow.CREATED, flow, jiffies);
         if (record.number(FlowAbi.Flow.PROTOCOL) == Transport.UDP) {
             earlier(FlowAbi.Flow.ACKNOWLEDGMENT, flow, jiffies); // when its target was asked for last
         }
-        earlier(FlowAbi.Flow.ASKED, flow, jiffies / MOMENT);
+        earlier(FlowAbi.Flow.HOP_CHECKED, flow, jiffies / MOMENT);
     }
 
     /** Buckets are written as a whole, and expiry may free records meanwhile. */
     private void whileExpiryRests(Runnable work) {
         try (Arena arena = Arena.ofConfined();
                 MappedArray settings = map(MapShape.SETTINGS).map()) {
-            int before = settings.readInt(0, NodeAbi.Settings.RESTING.offset());
+            int before = settings.readInt(0, NodeAbi.Settings.EXPIRY_PAUSED_UNTIL.offset());
             long slices = NodeAbi.Expiry.SLICES.get(expiry(arena));
             if (slices > 0) {
                 settings.writeInt(
-                        0, NodeAbi.Settings.RESTING.offset(), (int) (now() + NodeAbi.REST_SECONDS * Setup.HZ / 2) | 1);
+                        0,
+                        NodeAbi.Settings.EXPIRY_PAUSED_UNTIL.offset(),
+                        (int) (now() + NodeAbi.EXPIRY_PAUSE_SECONDS * Setup.HZ / 2) | 1);
                 while (NodeAbi.Expiry.SLICES.get(expiry(arena)) < slices + 2) {
                     Thread.onSpinWait();
                 }
             }
             work.run();
-            settings.writeInt(0, NodeAbi.Settings.RESTING.offset(), before);
+            settings.writeInt(0, NodeAbi.Settings.EXPIRY_PAUSED_UNTIL.offset(), before);
         }
     }
 
@@ -291,7 +291,12 @@ public final class DataPathTables implements AutoCloseable {
 
     /** Removes all flows and their data, and sets their number to 0. Other counters stay. */
     public void clear() {
-        List.of(MapShape.TOTALS, MapShape.FRAGMENTS, MapShape.SOURCE_LIMITS, MapShape.INVITATIONS)
+        List.of(
+                        MapShape.TOTALS,
+                        MapShape.FRAGMENTS,
+                        MapShape.SOURCE_LIMITS,
+                        MapShape.INVITATIONS,
+                        MapShape.DIRECT_CONNECTIONS)
                 .forEach(name -> DataPath.deleteAll(map(name)));
         try (Arena arena = Arena.ofConfined()) {
             map(MapShape.SHADOW_STATE)
@@ -355,7 +360,10 @@ public final class DataPathTables implements AutoCloseable {
             MemorySegment index = Installation.number(target, arena);
             counters.lookup(index, value);
             for (int cpu = 0; cpu < Cpus.possible(); cpu++) {
-                earlier(TargetAbi.TargetCounters.ASKED, value.asSlice((long) cpu * counters.cpuStride()), jiffies);
+                earlier(
+                        TargetAbi.TargetCounters.HOP_CHECKED,
+                        value.asSlice((long) cpu * counters.cpuStride()),
+                        jiffies);
             }
             counters.update(index, value);
         }
@@ -422,7 +430,7 @@ public final class DataPathTables implements AutoCloseable {
                 Tables.State.values()[record.number(FlowAbi.Flow.STATE)],
                 record.number(FlowAbi.Flow.TARGET),
                 reply ? 0 : FlowAbi.Flow.proxy(flow),
-                reply ? flags & ~FlowAbi.FLOW_CONTESTED : flags,
+                reply ? flags & ~FlowAbi.FLOW_REOPENING : flags,
                 seconds(now - FlowAbi.Flow.SEEN.get(flow)),
                 seconds(now - FlowAbi.Flow.CREATED.get(flow)));
     }

@@ -163,7 +163,7 @@ class ExpiryTest extends SurroundedTest {
             Packet ack = story.tcp(OTHER_CLIENT, VIP, ACK);
             story.client(ack).counting(Count.HANDSHAKES).confirming(TARGET).sent(story.forwarded(ack));
             assertThat(story.path().tables().flowCount()).isEqualTo(2);
-            story.node(setup -> setup.withCrowded(3));
+            story.node(setup -> setup.withHighWatermark(3));
             await(story, () -> story.path().tables().flowCount() == 1);
             assertThat(story.flow(OTHER_CLIENT, VIP, TCP)).isPresent();
             assertThat(story.path().active(Setup.PROXY, Setup.index(TARGET, family)))
@@ -236,7 +236,7 @@ class ExpiryTest extends SurroundedTest {
         tell(family, story -> {
             story.handshake();
             story.later(Setup.TCP_MEMORY_SECONDS + 1);
-            rest(story, NodeAbi.REST_SECONDS);
+            rest(story, NodeAbi.EXPIRY_PAUSE_SECONDS);
             story.path().objects().startExpiry();
             long slices = slices(story);
             await(story, () -> slices(story) > slices + 2);
@@ -252,7 +252,7 @@ class ExpiryTest extends SurroundedTest {
         tell(family, story -> {
             story.handshake();
             story.later(Setup.TCP_MEMORY_SECONDS + 1);
-            rest(story, NodeAbi.REST_SECONDS + 10);
+            rest(story, NodeAbi.EXPIRY_PAUSE_SECONDS + 10);
             story.path().objects().startExpiry();
             await(story, () -> story.path().tables().flowCount() == 0);
         });
@@ -262,7 +262,7 @@ class ExpiryTest extends SurroundedTest {
     @EnumSource(Family.class)
     void in_a_crowded_table_an_rst_of_the_client_is_believed(Family family) {
         tell(family, story -> {
-            story.node(setup -> setup.withCrowded(2));
+            story.node(setup -> setup.withHighWatermark(2));
             story.handshake();
             story.asks(story.tcp(CLIENT, VIP, RST));
             story.handshake(OTHER_CLIENT, VIP, TARGET);
@@ -277,7 +277,7 @@ class ExpiryTest extends SurroundedTest {
     @EnumSource(Family.class)
     void datagrams_crowd_no_connection_out(Family family) {
         tell(family, story -> {
-            story.node(setup -> setup.withCrowded(3));
+            story.node(setup -> setup.withHighWatermark(3));
             story.exchange();
             story.handshake();
             story.handshake(OTHER_CLIENT, VIP, TARGET);
@@ -433,7 +433,7 @@ class ExpiryTest extends SurroundedTest {
             story.path().objects().startExpiry();
             await(story, () -> story.flow(TARGET, CLIENT, TCP).isEmpty());
             assertThat(story.path().tables().flowCount()).isEqualTo(1);
-            story.node(setup -> setup.withCrowded(1));
+            story.node(setup -> setup.withHighWatermark(1));
             await(story, () -> story.path().tables().flowCount() == 0);
         });
     }
@@ -458,7 +458,7 @@ class ExpiryTest extends SurroundedTest {
         try (MappedArray settings =
                 story.path().objects().map(MapShape.SETTINGS).map()) {
             long until = story.path().tables().now() + (long) seconds * Setup.HZ;
-            settings.writeInt(0, NodeAbi.Settings.RESTING.offset(), (int) until);
+            settings.writeInt(0, NodeAbi.Settings.EXPIRY_PAUSED_UNTIL.offset(), (int) until);
         }
     }
 

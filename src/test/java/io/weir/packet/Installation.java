@@ -95,11 +95,11 @@ final class Installation {
         NodeAbi.Settings.UDP_TIMEOUT.set(settings, Setup.jiffies(Setup.UDP_SECONDS));
         NodeAbi.Settings.SYN_TIMEOUT.set(settings, Setup.jiffies(Setup.SYN_SECONDS));
         NodeAbi.Settings.CLOSING_TIMEOUT.set(settings, Setup.jiffies(Setup.CLOSING_SECONDS));
-        NodeAbi.Settings.TCP_MEMORY.set(settings, Setup.jiffies(Setup.TCP_MEMORY_SECONDS));
-        NodeAbi.Settings.UDP_MEMORY.set(settings, Setup.jiffies(Setup.UDP_MEMORY_SECONDS));
+        NodeAbi.Settings.TCP_RETENTION.set(settings, Setup.jiffies(Setup.TCP_MEMORY_SECONDS));
+        NodeAbi.Settings.UDP_RETENTION.set(settings, Setup.jiffies(Setup.UDP_MEMORY_SECONDS));
         NodeAbi.Settings.BUCKETS.set(settings, setup.buckets());
-        NodeAbi.Settings.CROWDED.set(settings, setup.crowded());
-        NodeAbi.Settings.FULL.set(settings, Math.min(room, setup.full()));
+        NodeAbi.Settings.HIGH_WATERMARK.set(settings, setup.highWatermark());
+        NodeAbi.Settings.MAX_FLOWS.set(settings, Math.min(room, setup.full()));
         NodeAbi.Settings.SEED.set(settings, Integer.toUnsignedLong(setup.seed()));
         Set<Optional<IpAddress>> addresses =
                 setup.listeners().stream().map(Setup.Listener::address).collect(Collectors.toSet());
@@ -146,7 +146,7 @@ final class Installation {
             for (Side side : Side.values()) {
                 MemorySegment station =
                         arena.allocateFrom(ValueLayout.JAVA_LONG, side.mac().station(surroundings.index(at)));
-                map(MapShape.STATIONS).update(station, number(1, arena));
+                map(MapShape.LOCAL_MACS).update(station, number(1, arena));
             }
         }
     }

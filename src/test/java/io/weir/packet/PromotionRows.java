@@ -90,7 +90,7 @@ final class PromotionRows {
                         .counting(Reason.PROMOTED),
                 Row.of("a datagram is promoted where those that are not proven are not confirmed", story -> {
                             carriedByPeer(story, UDP);
-                            story.node(setup -> setup.withCrowded(0));
+                            story.node(setup -> setup.withHighWatermark(0));
                             Packet datagram = story.udp(CLIENT, VIP);
                             story.client(datagram).promoting(TARGET).sent(story.forwarded(datagram));
                         })

@@ -22,7 +22,7 @@ import java.util.Set;
  * @param events whether flows are reported to user space
  * @param totals whether packets and bytes of each flow are kept
  * @param buckets the number of buckets of the flow table that are used
- * @param crowded the number of confirmed flows from which on UDP flows are not confirmed, and the RST of a client is believed
+ * @param highWatermark the number of confirmed flows from which on UDP flows are not confirmed, and the RST of a client is believed
  * @param full the number of confirmed flows from which on no more are
  * @param limits for new connections
  * @param withheld targets that take no new connections, and whether they keep the datagrams of clients they have served; all others
@@ -38,7 +38,7 @@ public record Setup(
         boolean events,
         boolean totals,
         int buckets,
-        int crowded,
+        int highWatermark,
         int full,
         RateLimits limits,
         Map<Integer, Boolean> withheld,
@@ -184,7 +184,7 @@ public record Setup(
                 events,
                 totals,
                 buckets,
-                crowded,
+                highWatermark,
                 full,
                 limits,
                 withheld,
@@ -203,7 +203,7 @@ public record Setup(
                 events,
                 totals,
                 buckets,
-                crowded,
+                highWatermark,
                 full,
                 limits,
                 withheld,
@@ -213,7 +213,19 @@ public record Setup(
 
     public Setup withListeners(List<Listener> others) {
         return new Setup(
-                others, routes, slots, seed, events, totals, buckets, crowded, full, limits, withheld, guards, names);
+                others,
+                routes,
+                slots,
+                seed,
+                events,
+                totals,
+                buckets,
+                highWatermark,
+                full,
+                limits,
+                withheld,
+                guards,
+                names);
     }
 
     public Setup with(SourceRoute route) {
@@ -227,7 +239,7 @@ public record Setup(
                 events,
                 totals,
                 buckets,
-                crowded,
+                highWatermark,
                 full,
                 limits,
                 withheld,
@@ -237,33 +249,91 @@ public record Setup(
 
     public Setup withEvents() {
         return new Setup(
-                listeners, routes, slots, seed, true, totals, buckets, crowded, full, limits, withheld, guards, names);
+                listeners,
+                routes,
+                slots,
+                seed,
+                true,
+                totals,
+                buckets,
+                highWatermark,
+                full,
+                limits,
+                withheld,
+                guards,
+                names);
     }
 
     public Setup withTotals() {
         return new Setup(
-                listeners, routes, slots, seed, events, true, buckets, crowded, full, limits, withheld, guards, names);
+                listeners,
+                routes,
+                slots,
+                seed,
+                events,
+                true,
+                buckets,
+                highWatermark,
+                full,
+                limits,
+                withheld,
+                guards,
+                names);
     }
 
     public Setup withBuckets(int count) {
         return new Setup(
-                listeners, routes, slots, seed, events, totals, count, crowded, full, limits, withheld, guards, names);
+                listeners,
+                routes,
+                slots,
+                seed,
+                events,
+                totals,
+                count,
+                highWatermark,
+                full,
+                limits,
+                withheld,
+                guards,
+                names);
     }
 
-    public Setup withCrowded(int flows) {
+    public Setup withHighWatermark(int flows) {
         return new Setup(
                 listeners, routes, slots, seed, events, totals, buckets, flows, full, limits, withheld, guards, names);
     }
 
     public Setup withFull(int flows) {
         return new Setup(
-                listeners, routes, slots, seed, events, totals, buckets, crowded, flows, limits, withheld, guards,
+                listeners,
+                routes,
+                slots,
+                seed,
+                events,
+                totals,
+                buckets,
+                highWatermark,
+                flows,
+                limits,
+                withheld,
+                guards,
                 names);
     }
 
     public Setup withLimits(RateLimits others) {
         return new Setup(
-                listeners, routes, slots, seed, events, totals, buckets, crowded, full, others, withheld, guards,
+                listeners,
+                routes,
+                slots,
+                seed,
+                events,
+                totals,
+                buckets,
+                highWatermark,
+                full,
+                others,
+                withheld,
+                guards,
                 names);
     }
 
@@ -287,7 +357,7 @@ public record Setup(
                 events,
                 totals,
                 buckets,
-                crowded,
+                highWatermark,
                 full,
                 limits,
                 Map.copyOf(others),
@@ -297,7 +367,18 @@ public record Setup(
 
     public Setup withGuards(Settings.Guards others) {
         return new Setup(
-                listeners, routes, slots, seed, events, totals, buckets, crowded, full, limits, withheld, others,
+                listeners,
+                routes,
+                slots,
+                seed,
+                events,
+                totals,
+                buckets,
+                highWatermark,
+                full,
+                limits,
+                withheld,
+                others,
                 names);
     }
 
@@ -322,7 +403,7 @@ public record Setup(
                 events,
                 totals,
                 buckets,
-                crowded,
+                highWatermark,
                 full,
                 limits,
                 withheld,

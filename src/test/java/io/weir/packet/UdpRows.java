@@ -82,7 +82,7 @@ final class UdpRows {
                         })
                         .everywhere(),
                 Row.of("in a crowded table UDP flows stay half open and are served from there", story -> {
-                            story.node(setup -> setup.withCrowded(1));
+                            story.node(setup -> setup.withHighWatermark(1));
                             story.handshake();
                             Packet datagram = story.udp(CLIENT, VIP);
                             story.asks(datagram);
@@ -103,7 +103,7 @@ final class UdpRows {
                         .everywhere()
                         .counting(Reason.TABLE_FULL),
                 Row.of("datagrams get half of the table, and what they leave is for connections", story -> {
-                            story.node(setup -> setup.withCrowded(3)); // of four flows
+                            story.node(setup -> setup.withHighWatermark(3)); // of four flows
                             confirm(story, 5000);
                             confirm(story, 5001);
                             Packet third = asked(story, 5002);

@@ -12,9 +12,12 @@ public final class FlowAbi {
     public static final int FLOW_FIN_TARGET = 2;
     public static final int FLOW_RESET = 4;
     public static final int FLOW_DELETED = 8;
-    public static final int FLOW_OVER = 16;
+    public static final int FLOW_CLOSED_BY_TARGET = 16;
     public static final int FLOW_PROMOTED = 32;
-    public static final int FLOW_CONTESTED = 64;
+    public static final int FLOW_REOPENING = 64;
+
+    public static final int MODE_NAT = 0;
+    public static final int MODE_SPLICED = 128;
 
     private FlowAbi() {}
 
@@ -47,8 +50,9 @@ public final class FlowAbi {
         public static final Field CREATED = LAYOUT.field("created");
         public static final Field ACKNOWLEDGMENT = LAYOUT.field("acknowledgment");
         public static final Field OWNER = LAYOUT.field("owner");
-        public static final Field HOP = LAYOUT.field("hop");
-        public static final Field ASKED = LAYOUT.field("asked");
+        public static final Field RECENT_TOTALS = LAYOUT.field("recent_totals");
+        public static final Field MODE = LAYOUT.field("mode");
+        public static final Field HOP_CHECKED = LAYOUT.field("hop_checked");
         public static final Field ANSWERED = LAYOUT.field("answered");
         public static final Field SCALES = LAYOUT.field("scales");
         static final Field PROXY = LAYOUT.field("proxy");
@@ -74,7 +78,7 @@ public final class FlowAbi {
     /** A bucket of the flow table. */
     public static final class FlowBucket {
         public static final Layout LAYOUT = Layout.of("flow_bucket");
-        public static final Field SPILLED = LAYOUT.field("spilled");
+        public static final Field OVERFLOWED = LAYOUT.field("overflowed");
         public static final Field FLOWS = LAYOUT.field("flows");
 
         private FlowBucket() {}

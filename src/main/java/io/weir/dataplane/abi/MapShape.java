@@ -9,6 +9,7 @@ public final class MapShape {
     public static final String FLOWS = "flows";
     public static final String TOTALS = "totals";
     public static final String EXPIRY = "expiry_state";
+    public static final String DIRECT_CONNECTIONS = "direct_connections";
     public static final String FRAGMENTS = "fragments";
     public static final String SERVICES = "services";
     public static final String RANGES = "ranges";
@@ -22,13 +23,14 @@ public final class MapShape {
     public static final String TARGET_INDICES = "target_indices";
     public static final String PORTS = "ports";
     public static final String LINKS = "links";
-    public static final String STATIONS = "stations";
+    public static final String LOCAL_MACS = "local_macs";
     public static final String OWN_ADDRESSES = "own_addresses";
     public static final String TARGET_HOSTS = "target_hosts";
     public static final String CLIENT_LINKS = "client_links";
     public static final String INVITATIONS = "invitations";
     public static final String SETTINGS = "settings";
     public static final String VERDICTS = "verdicts";
+    public static final String CLIENT_HOPS = "client_hops";
     public static final String TARGET_COUNTERS = "target_counters";
     public static final String SCRATCH = "scratch";
     public static final String WAITING_LINES = "waiting_lines";

@@ -20,7 +20,7 @@ public final class NodeAbi {
     public static final int LINK_TRANSLATES = 32;
     public static final int LINK_STANDBY = 64;
 
-    public static final int REST_SECONDS = 60;
+    public static final int EXPIRY_PAUSE_SECONDS = 60;
 
     public static final int EVENT_OPENED = 1;
     public static final int EVENT_CLOSED = 2;
@@ -38,7 +38,7 @@ public final class NodeAbi {
 
     /** The slot of an interface in {@code settings.stations}. */
     public static int stationSlot(int interfaceIndex) {
-        return interfaceIndex % Settings.STATIONS.count();
+        return interfaceIndex % Settings.LOCAL_MACS.count();
     }
 
     /** What an interface can do. */
@@ -82,21 +82,21 @@ public final class NodeAbi {
         public static final Field BUCKETS = LAYOUT.field("buckets");
         public static final Field TABLE_KEY = LAYOUT.field("table_key");
         public static final Field SEED = LAYOUT.field("seed");
-        public static final Field CROWDED = LAYOUT.field("crowded");
-        public static final Field TCP_MEMORY = LAYOUT.field("tcp_memory");
-        public static final Field UDP_MEMORY = LAYOUT.field("udp_memory");
-        public static final Field FULL = LAYOUT.field("full");
+        public static final Field HIGH_WATERMARK = LAYOUT.field("high_watermark");
+        public static final Field TCP_RETENTION = LAYOUT.field("tcp_retention");
+        public static final Field UDP_RETENTION = LAYOUT.field("udp_retention");
+        public static final Field MAX_FLOWS = LAYOUT.field("max_flows");
         public static final Field NO_VIPS = LAYOUT.field("no_vips");
         public static final Field SOURCE_RATE = LAYOUT.field("source_rate");
         public static final Field SOURCE_BURST = LAYOUT.field("source_burst");
         public static final Field TARGET_RATE = LAYOUT.field("target_rate");
         public static final Field TARGET_BURST = LAYOUT.field("target_burst");
-        public static final Field RESTING = LAYOUT.field("resting");
-        public static final Field ODD_LINKS = LAYOUT.field("odd_links");
+        public static final Field EXPIRY_PAUSED_UNTIL = LAYOUT.field("expiry_paused_until");
+        public static final Field SPECIAL_INTERFACES = LAYOUT.field("special_interfaces");
         public static final Field RANGES = LAYOUT.field("ranges");
         public static final Field HASH_KEY = LAYOUT.field("hash_key");
         public static final Field NAMESPACE = LAYOUT.field("namespace");
-        public static final Field STATIONS = LAYOUT.field("stations");
+        public static final Field LOCAL_MACS = LAYOUT.field("local_macs");
 
         private Settings() {}
     }

@@ -9,6 +9,7 @@ public final class ServiceAbi {
     public static final int SERVICE_SAME_PORT = 8;
     public static final int SERVICE_REJECT = 16;
     public static final int SERVICE_SNI = 32;
+    public static final int SERVICE_REJECT_UNNAMED = 64;
 
     public static final int PORTS_IN_WORD = 16;
 

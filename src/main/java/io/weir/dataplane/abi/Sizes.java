@@ -57,7 +57,7 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
     }
 
     /** The number of confirmed flows above which only proven ones are added: three quarters of the connections. */
-    public int crowded() {
+    public int highWatermark() {
         return maxConnections - maxConnections / 4;
     }
 

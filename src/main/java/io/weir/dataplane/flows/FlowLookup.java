@@ -52,7 +52,7 @@ public final class FlowLookup {
             if (!record.each(first ^ next, bucket, matches.negate())) {
                 return Optional.of(record);
             }
-            if (FlowAbi.FlowBucket.SPILLED.get(bucket) == 0) {
+            if (FlowAbi.FlowBucket.OVERFLOWED.get(bucket) == 0) {
                 break;
             }
         }

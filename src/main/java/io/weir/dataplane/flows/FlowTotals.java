@@ -12,6 +12,8 @@ import java.util.Optional;
 /** Reads packets and bytes of flows, which are kept by the flows' places in their table. For one thread. */
 public final class FlowTotals {
 
+    private static final int RECENT_BYTES_BITS = 22;
+
     private final BpfMap totals;
     private final MemorySegment key;
     private final MemorySegment counted;
@@ -25,14 +27,34 @@ public final class FlowTotals {
 
     /** Empty if none are kept of this flow. */
     public Optional<Flow.Totals> of(StoredFlow flow) {
+        return of(flow, flow.state().isConfirmed() ? flow.get(FlowAbi.Flow.RECENT_TOTALS) : 0);
+    }
+
+    /** @param recent what the record has counted itself, in the form that {@code flow/totals.h} describes */
+    public Optional<Flow.Totals> of(StoredFlow flow, long recent) {
         key.set(ValueLayout.JAVA_INT, 0, flow.place());
         if (!totals.lookup(key, counted)) {
-            return Optional.empty();
+            if (recent == 0) {
+                return Optional.empty();
+            }
+            counted.fill((byte) 0);
         }
         return Optional.of(new Flow.Totals(
-                FlowAbi.FlowTotals.PACKETS.get(counted, FlowAbi.DIRECTION_FORWARD),
-                FlowAbi.FlowTotals.BYTES.get(counted, FlowAbi.DIRECTION_FORWARD),
-                FlowAbi.FlowTotals.PACKETS.get(counted, FlowAbi.DIRECTION_REPLY),
-                FlowAbi.FlowTotals.BYTES.get(counted, FlowAbi.DIRECTION_REPLY)));
+                packets(recent, FlowAbi.DIRECTION_FORWARD),
+                bytes(recent, FlowAbi.DIRECTION_FORWARD),
+                packets(recent, FlowAbi.DIRECTION_REPLY),
+                bytes(recent, FlowAbi.DIRECTION_REPLY)));
+    }
+
+    private long packets(long recent, int direction) {
+        return FlowAbi.FlowTotals.PACKETS.get(counted, direction) + (half(recent, direction) >>> RECENT_BYTES_BITS);
+    }
+
+    private long bytes(long recent, int direction) {
+        return FlowAbi.FlowTotals.BYTES.get(counted, direction) + half(recent, direction) % (1 << RECENT_BYTES_BITS);
+    }
+
+    private static long half(long recent, int direction) {
+        return Integer.toUnsignedLong((int) (recent >>> Integer.SIZE * direction));
     }
 }

@@ -168,7 +168,7 @@ public final class ShadowTable implements Shadows, AutoCloseable {
     public long capacity() {
         // Not through SettingsTable: mapping and unmapping its memory takes fifty times as long.
         try (Arena arena = Arena.ofConfined()) {
-            return NodeAbi.Settings.FULL.get(objects.map(MapShape.SETTINGS).element(arena));
+            return NodeAbi.Settings.MAX_FLOWS.get(objects.map(MapShape.SETTINGS).element(arena));
         }
     }
 

@@ -45,7 +45,7 @@ public final class HostTables {
 
     public HostTables(Function<String, BpfMap> maps) {
         this.links = maps.apply(MapShape.LINKS);
-        this.stations = maps.apply(MapShape.STATIONS);
+        this.stations = maps.apply(MapShape.LOCAL_MACS);
         this.addresses = maps.apply(MapShape.OWN_ADDRESSES);
         this.settings = maps.apply(MapShape.SETTINGS);
     }
@@ -129,7 +129,7 @@ public final class HostTables {
     /** Interfaces with our XDP program get the first slots. */
     private void writeStations(HostLinks host, Set<String> ours) {
         Map<ByteBuffer, byte[]> wanted = new HashMap<>();
-        long[] slots = new long[NodeAbi.Settings.STATIONS.count()];
+        long[] slots = new long[NodeAbi.Settings.LOCAL_MACS.count()];
         int odd = 0;
         try (Arena arena = Arena.ofConfined()) {
             for (long station : host.stations()) {

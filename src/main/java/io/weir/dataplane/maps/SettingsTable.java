@@ -24,9 +24,9 @@ import java.util.stream.IntStream;
 public final class SettingsTable implements AutoCloseable {
 
     /** How long idle flows are remembered while there is room, as RFC 5382 (REQ-5) and RFC 4787 (REQ-5) ask of a NAT. */
-    private static final Duration TCP_MEMORY = Duration.ofMinutes(124);
+    private static final Duration TCP_RETENTION = Duration.ofMinutes(124);
 
-    private static final Duration UDP_MEMORY = Duration.ofMinutes(2);
+    private static final Duration UDP_RETENTION = Duration.ofMinutes(2);
 
     private final MappedArray memory;
 
@@ -42,11 +42,11 @@ public final class SettingsTable implements AutoCloseable {
     public void begin(Jiffies jiffies, Sizes sizes, int buckets) {
         write(NodeAbi.Settings.HZ, jiffies.hz());
         if (buckets == sizes.buckets() || full() == 0) {
-            writeCrowded(sizes.crowded());
-            write(NodeAbi.Settings.FULL, sizes.maxConnections());
+            writeHighWatermark(sizes.highWatermark());
+            write(NodeAbi.Settings.MAX_FLOWS, sizes.maxConnections());
         }
-        write(NodeAbi.Settings.TCP_MEMORY, jiffies.of(TCP_MEMORY));
-        write(NodeAbi.Settings.UDP_MEMORY, jiffies.of(UDP_MEMORY));
+        write(NodeAbi.Settings.TCP_RETENTION, jiffies.of(TCP_RETENTION));
+        write(NodeAbi.Settings.UDP_RETENTION, jiffies.of(UDP_RETENTION));
         memory.writeLong(0, NodeAbi.Settings.NAMESPACE.offset(), NetworkNamespace.cookie());
         if (places().key() == 0) {
             memory.writeLong(0, NodeAbi.Settings.TABLE_KEY.offset(), new SecureRandom().nextLong() | 1);
@@ -56,16 +56,16 @@ public final class SettingsTable implements AutoCloseable {
 
     /** The number of connections that the table takes. */
     public int full() {
-        return (int) read(NodeAbi.Settings.FULL);
+        return (int) read(NodeAbi.Settings.MAX_FLOWS);
     }
 
-    public int crowded() {
-        return (int) read(NodeAbi.Settings.CROWDED);
+    public int highWatermark() {
+        return (int) read(NodeAbi.Settings.HIGH_WATERMARK);
     }
 
     /** The number of flows from which on the table takes no more unproven ones; two thirds of it push silent ones out. */
-    public void writeCrowded(int flows) {
-        write(NodeAbi.Settings.CROWDED, flows);
+    public void writeHighWatermark(int flows) {
+        write(NodeAbi.Settings.HIGH_WATERMARK, flows);
     }
 
     /** Where flows stand in the table. */
@@ -75,16 +75,18 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * Pauses expiry for {@link NodeAbi#REST_SECONDS}, unless it is resumed earlier. Expiry ignores longer pauses.
+     * Pauses expiry for {@link NodeAbi#EXPIRY_PAUSE_SECONDS}, unless it is resumed earlier. Expiry ignores longer pauses.
      *
      * @param now jiffies
      */
     public void rest(long now, Jiffies jiffies) {
-        write(NodeAbi.Settings.RESTING, now + (long) NodeAbi.REST_SECONDS * jiffies.hz() - 1 | 1); // never 0
+        write(
+                NodeAbi.Settings.EXPIRY_PAUSED_UNTIL,
+                now + (long) NodeAbi.EXPIRY_PAUSE_SECONDS * jiffies.hz() - 1 | 1); // never 0
     }
 
     public void wake() {
-        write(NodeAbi.Settings.RESTING, 0);
+        write(NodeAbi.Settings.EXPIRY_PAUSED_UNTIL, 0);
     }
 
     /** The clock that an earlier process measured, if there was one. */
@@ -181,11 +183,11 @@ public final class SettingsTable implements AutoCloseable {
      * @param slots destination MACs; see {@link io.weir.dataplane.host.HostLinks#stations}
      */
     void writeLinks(int odd, long[] slots) {
-        write(NodeAbi.Settings.ODD_LINKS, odd);
+        write(NodeAbi.Settings.SPECIAL_INTERFACES, odd);
         for (int slot = 0; slot < slots.length; slot++) {
             memory.writeLong(
                     0,
-                    NodeAbi.Settings.STATIONS.offset() + (long) slot * NodeAbi.Settings.STATIONS.width(),
+                    NodeAbi.Settings.LOCAL_MACS.offset() + (long) slot * NodeAbi.Settings.LOCAL_MACS.width(),
                     slots[slot]);
         }
     }

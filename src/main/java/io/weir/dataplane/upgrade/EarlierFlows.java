@@ -2,9 +2,7 @@ package io.weir.dataplane.upgrade;
 
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.host.MapSets;
-import io.weir.libbpf.BpfMap;
 import io.weir.model.Flow;
-import java.util.Map;
 import java.util.function.Consumer;
 
 /** The flows in the maps of an earlier data path. */
@@ -29,13 +27,6 @@ interface EarlierFlows {
 
     /** The flows in these maps, which are found by their names. */
     static EarlierFlows in(MapSets.Opened source) {
-        Map<String, BpfMap> maps = source.maps();
-        if (!maps.containsKey(MapShape.FLOWS)) {
-            return new PairedFlows(maps);
-        }
-        if (!source.isOwnAbi()) {
-            RecordedFlows.requireKnownForm(maps);
-        }
-        return new RecordedFlows(maps);
+        return source.maps().containsKey(MapShape.FLOWS) ? RecordedFlows.in(source) : new PairedFlows(source.maps());
     }
 }

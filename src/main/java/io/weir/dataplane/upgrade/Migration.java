@@ -43,6 +43,7 @@ final class Migration {
             MapShape.FLOWS,
             MapShape.TOTALS,
             MapShape.SCRATCH,
+            MapShape.CLIENT_HOPS,
             MapShape.ANSWERS,
             MapShape.HELLO_PROGRAM,
             MapShape.WAITING_LINES,
@@ -52,7 +53,7 @@ final class Migration {
             MapShape.EVENTS,
             MapShape.EXPIRY,
             MapShape.LINKS,
-            MapShape.STATIONS,
+            MapShape.LOCAL_MACS,
             MapShape.OWN_ADDRESSES,
             MapShape.VERDICTS,
             MapShape.SHADOW_STATE,
@@ -65,7 +66,7 @@ final class Migration {
             Set.of(MapShape.TARGET_COUNTERS, MapShape.CONNECTIONS, MapShape.HELLO_COUNTS, MapShape.EVENTS_LOST);
 
     /** Fields of counters that are not copied: the new data path counts the flows, and asks for the ways to targets again. */
-    private static final Set<String> ANEW = Set.of("active", "half_open", "hop", "asked", "from");
+    private static final Set<String> ANEW = Set.of("active", "half_open", "hop", "hop_checked", "hop_arrival");
 
     private static final int FINS = FlowAbi.FLOW_FIN_CLIENT | FlowAbi.FLOW_FIN_TARGET;
 

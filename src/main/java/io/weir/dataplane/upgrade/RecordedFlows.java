@@ -1,6 +1,5 @@
 package io.weir.dataplane.upgrade;
 
-import io.weir.dataplane.abi.Field;
 import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.Layout;
@@ -9,45 +8,57 @@ import io.weir.dataplane.abi.StoredFlow;
 import io.weir.dataplane.flows.FlowLookup;
 import io.weir.dataplane.flows.FlowTable;
 import io.weir.dataplane.flows.FlowTotals;
+import io.weir.dataplane.host.MapSets;
 import io.weir.engine.DataplaneException;
 import io.weir.libbpf.BpfMap;
 import io.weir.model.Flow;
 import io.weir.model.Protocol;
 import java.lang.foreign.Arena;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
-/** Flows in a table of the present form, which has another size or belongs to another version. */
+/** Flows in a table with one record for each, which has another size or belongs to another version. */
 final class RecordedFlows implements EarlierFlows {
 
-    private final Map<String, BpfMap> maps;
+    /**
+     * The fields of the second release's records, with their sizes. All that is copied from them has the same place today. Before flows
+     * could be spliced, the last byte was padding and always 0.
+     */
+    private static final Pattern SECOND_RELEASE = Pattern.compile(
+            "client:4 client_port:2 state:1 flags:1 vip:4 vip_port:2 protocol:1 family:1 address:4 port:2 target:2 seen:4"
+                    + " created:4 acknowledgment:4 proxy:3 owner:1 hop:20 asked:2 answered:1 (scales|pad):1");
 
-    RecordedFlows(Map<String, BpfMap> maps) {
+    private final Map<String, BpfMap> maps;
+    private final boolean hasRecentTotals;
+
+    private RecordedFlows(Map<String, BpfMap> maps, Layout record) {
         this.maps = maps;
+        this.hasRecentTotals = record.equals(FlowAbi.Flow.LAYOUT);
     }
 
     /** @throws DataplaneException if the records have another form, which is new to this version */
-    static void requireKnownForm(Map<String, BpfMap> maps) {
-        BpfMap table = Objects.requireNonNull(maps.get(MapShape.FLOWS));
-        Layout there = EarlierTypes.named(table, FlowAbi.Flow.LAYOUT.name());
+    static RecordedFlows in(MapSets.Opened source) {
+        BpfMap table = Objects.requireNonNull(source.maps().get(MapShape.FLOWS));
+        Layout there = source.isOwnAbi() ? FlowAbi.Flow.LAYOUT : EarlierTypes.named(table, FlowAbi.Flow.LAYOUT.name());
         if (!isKnown(there) || table.valueSize() != FlowAbi.FlowBucket.LAYOUT.size()) {
             throw new DataplaneException(
                     "the flows under the pin path belong to a later version, whose records this one does not know:"
                             + " start that version, or end all connections (weir detach)",
                     0);
         }
+        return new RecordedFlows(source.maps(), there);
     }
 
-    /** Before flows could be spliced, the byte of the scales was padding and always 0. So those records are read as plain flows. */
     static boolean isKnown(Layout record) {
-        Field scales = FlowAbi.Flow.SCALES;
-        Field padding = new Field("pad", scales.offset(), scales.width(), scales.count(), scales.bigEndian());
-        List<Field> fields = record.fields().stream()
-                .map(field -> field.equals(padding) ? scales : field)
-                .toList();
-        return new Layout(record.name(), record.size(), fields).equals(FlowAbi.Flow.LAYOUT);
+        String fields = record.fields().stream()
+                .map(field -> field.name() + ":" + field.size())
+                .collect(Collectors.joining(" "));
+        return record.equals(FlowAbi.Flow.LAYOUT)
+                || SECOND_RELEASE.matcher(fields).matches();
     }
 
     private BpfMap map(String name) {
@@ -60,7 +71,8 @@ final class RecordedFlows implements EarlierFlows {
             FlowTotals totals = new FlowTotals(map(MapShape.TOTALS), arena);
             FlowTable.walkRecords(map(MapShape.FLOWS), stored -> {
                 if (stored.state() != FlowState.SHADOWED && stored.state() != FlowState.NONE) {
-                    consumer.accept(flow(stored, totals.of(stored).orElse(EarlierFlow.UNCOUNTED)));
+                    Optional<Flow.Totals> counted = hasRecentTotals ? totals.of(stored) : totals.of(stored, 0);
+                    consumer.accept(flow(stored, counted.orElse(EarlierFlow.UNCOUNTED)));
                 }
                 return true;
             });

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 
 class AbiCheckTest {
 
-    private static final Pattern INCLUDE = Pattern.compile("#include \"(\\w+\\.h)\"");
+    private static final Pattern INCLUDE = Pattern.compile("#include \"([\\w/]+\\.h)\"");
     private static final Pattern TYPE = Pattern.compile("^(?:struct|enum) (\\w+) \\{", Pattern.MULTILINE);
 
     private static final List<Class<?>> SUBJECTS =
@@ -50,9 +50,10 @@ class AbiCheckTest {
 
     @Test
     void every_struct_and_enum_of_the_header_is_in_the_object_that_has_the_types() {
-        List<String> types = TYPE.matcher(source("abi.h"))
+        List<String> types = TYPE.matcher(source("abi/abi.h"))
                 .results()
                 .map(type -> type.group(1))
+                .distinct()
                 .toList();
         assertThat(AbiCheck.NAMES)
                 .containsExactlyInAnyOrderElementsOf(types)
@@ -147,8 +148,8 @@ class AbiCheckTest {
     void a_moved_field_another_name_width_or_order_a_new_value_and_another_map_are_all_seen() {
         String source = source("weir_abi.bpf.c")
                         .replace("__u64 handshake_resets;", "__u32 handshake_resets; __u32 more;")
-                        .replace("__u32 resting;", "__u32 sleeping;")
-                        .replace("__be32 identification;", "__u32 identification;")
+                        .replace("__u32 expiry_paused_until;", "__u32 sleeping;")
+                        .replace("__be32 identification;\n", "__u32 identification;\n")
                         .replace("	__u32 group;\n	__u32 flags; /* SERVICE", "	__u32 flags;\n	__u32 group; /* SERVICE")
                         .replace("REASON_VLAN =", "REASON_TAGGED =")
                         .replace("__type(value, struct route);", "__type(value, struct service);")
@@ -173,6 +174,6 @@ class AbiCheckTest {
      */
     @Test
     void the_hash_is_that_of_the_layouts_in_force() {
-        assertThat(AbiCheck.hash()).isEqualTo("d7ceace35dd6");
+        assertThat(AbiCheck.hash()).isEqualTo("f123198c9dbe");
     }
 }

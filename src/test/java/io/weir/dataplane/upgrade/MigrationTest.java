@@ -3,7 +3,6 @@ package io.weir.dataplane.upgrade;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.Abi;
-import io.weir.dataplane.abi.Field;
 import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.Jiffies;
@@ -20,6 +19,7 @@ import io.weir.dataplane.maps.BpfObjects;
 import io.weir.dataplane.maps.SettingsTable;
 import io.weir.libbpf.BpfMap;
 import io.weir.libbpf.BpfObject;
+import io.weir.libbpf.Btf;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
@@ -32,6 +32,7 @@ import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 @KernelTest
@@ -66,16 +67,31 @@ class MigrationTest {
     }
 
     @Test
-    void records_that_end_in_padding_are_known_and_those_that_end_in_something_new_are_not() {
-        assertThat(RecordedFlows.isKnown(endingIn("scales"))).isTrue();
-        assertThat(RecordedFlows.isKnown(endingIn("pad"))).isTrue();
-        assertThat(RecordedFlows.isKnown(endingIn("colour"))).isFalse();
+    void records_of_today_and_of_the_second_release_are_known_and_those_with_something_new_are_not() {
+        assertThat(RecordedFlows.isKnown(FlowAbi.Flow.LAYOUT)).isTrue();
+        assertThat(RecordedFlows.isKnown(releasedRecord("scales"))).isTrue();
+        assertThat(RecordedFlows.isKnown(releasedRecord("pad"))).isTrue();
+        assertThat(RecordedFlows.isKnown(releasedRecord("colour"))).isFalse();
     }
 
-    private static Layout endingIn(String name) {
-        List<Field> fields = new ArrayList<>(FlowAbi.Flow.LAYOUT.fields());
-        fields.set(fields.size() - 1, new Field(name, 63, 1, 1, false));
-        return new Layout("flow", 64, fields);
+    @Test
+    void all_that_is_copied_from_a_record_of_the_second_release_has_the_same_place_today() {
+        assertThat(releasedRecord("scales").fields())
+                .filteredOn(field -> !Set.of("hop", "asked").contains(field.name()))
+                .isSubsetOf(FlowAbi.Flow.LAYOUT.fields());
+    }
+
+    private static Layout releasedRecord(String lastByte) {
+        return Layout.of(Btf.ofObject(Clang.object("""
+                #include <linux/types.h>
+                struct flow {
+                    __be32 client; __be16 client_port; __u8 state, flags; __be32 vip; __be16 vip_port; __u8 protocol, family;
+                    __be32 address; __be16 port; __u16 target; __u32 seen, created, acknowledgment; __u8 proxy[3], owner;
+                    struct hop { __u32 words[5]; } hop; __u16 asked; __u8 answered, %s;
+                } record;
+                """.formatted(lastByte)))
+                .struct("flow")
+                .orElseThrow());
     }
 
     @Test

@@ -31,13 +31,13 @@ class StructCopyTest {
             MemorySegment before = arena.allocate(16, 8);
             before.set(ValueLayout.JAVA_INT, 4, 16_383);
             before.set(ValueLayout.JAVA_INT, 8, 0x654321);
-            before.set(ValueLayout.JAVA_BYTE, 12, (byte) FlowAbi.FLOW_OVER);
+            before.set(ValueLayout.JAVA_BYTE, 12, (byte) FlowAbi.FLOW_CLOSED_BY_TARGET);
             MemorySegment after = FlowAbi.Flow.LAYOUT.allocate(arena);
             StructCopy.of(BEFORE.struct("flow").orElseThrow(), FlowAbi.Flow.LAYOUT, Set.of())
                     .copy(before, 16, after, after.byteSize(), 1);
             assertThat(FlowAbi.Flow.TARGET.getInt(after)).isEqualTo(16_383);
             assertThat(FlowAbi.Flow.proxy(after)).isEqualTo(0x654321);
-            assertThat(FlowAbi.Flow.FLAGS.getInt(after)).isEqualTo(FlowAbi.FLOW_OVER);
+            assertThat(FlowAbi.Flow.FLAGS.getInt(after)).isEqualTo(FlowAbi.FLOW_CLOSED_BY_TARGET);
             assertThat(FlowAbi.Flow.CREATED.get(after)).isZero();
         }
     }

@@ -108,7 +108,8 @@ final class Histories {
         }
         // Routes with the same prefix are merged into one.
         setup = distinctRoutes(setup);
-        setup = setup.withBuckets(small ? 1 : 256).withCrowded(chance(20) ? random.nextInt(8) : Integer.MAX_VALUE);
+        setup = setup.withBuckets(small ? 1 : 256)
+                .withHighWatermark(chance(20) ? random.nextInt(8) : Integer.MAX_VALUE);
         setup = setup.withLimits(new RateLimits(limit(), limit()));
         if (chance(20)) {
             setup = setup.withGuards(
@@ -150,7 +151,7 @@ final class Histories {
                 setup.events(),
                 setup.totals(),
                 setup.buckets(),
-                setup.crowded(),
+                setup.highWatermark(),
                 setup.full(),
                 setup.limits(),
                 setup.withheld(),

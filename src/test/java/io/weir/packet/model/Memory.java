@@ -183,7 +183,7 @@ final class Memory {
         if (flowCount >= full(setup)
                 || (datagrams
                         && !shadowed
-                        && (flowCount >= setup.crowded() || datagramCount >= setup.crowded() / 3 * 2))) {
+                        && (flowCount >= setup.highWatermark() || datagramCount >= setup.highWatermark() / 3 * 2))) {
             return Confirmation.FULL;
         }
         if (isTaken(flow)) {

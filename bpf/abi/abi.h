@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * Every struct that the data path and the node share. The node reads their layouts from the BTF of weir_abi.bpf.c, so a new
+ * struct or enum must be named there. Maps are pinned in a directory that is named by the hash of these layouts: a map with
+ * another layout is never adopted, its contents are copied.
+ *
+ * Rules:
+ * - Types have a fixed width and padding is explicit. There are no bitfields, and nothing is packed.
+ * - A field has one meaning. Where two share their bytes, an anonymous union names both.
+ * - Fields in network order have the type __be16 or __be32. The node swaps the bytes of these and of no others.
+ * - An address is four words. IPv4 uses the first, and the others are zero.
+ * - A time is the low 32 bits of jiffies. A difference of two is right up to 24 days at 1000 Hz, and all timeouts are shorter.
+ * - The numbers of states, directions and flags never change, because flows are copied from one version to the next.
+ * - Comments stand in columns, so the formatter is switched off in the parts.
+ */
+#ifndef WEIR_ABI_ABI_H
+#define WEIR_ABI_ABI_H
+
+#include "abi/base.h"
+#include "abi/flow.h"
+#include "abi/hello.h"
+#include "abi/node.h"
+#include "abi/order.h"
+#include "abi/reason.h"
+#include "abi/scratch.h"
+#include "abi/service.h"
+#include "abi/target.h"
+
+#endif

@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/* The flow table: a flow's record, the buckets, and what is kept beside them. abi.h has the rules. */
+#ifndef WEIR_ABI_FLOW_H
+#define WEIR_ABI_FLOW_H
+
+#include "abi/base.h"
+
+/* clang-format off */
+
+enum direction {
+	DIRECTION_FORWARD = 0, /* from the client to the target */
+	DIRECTION_REPLY = 1,   /* from the target to the client */
+};
+
+/* flow/state.h has the transitions. */
+enum flow_state {
+	FLOW_NONE = 0,		 /* the record is free */
+	FLOW_SYN_SENT = 1,	 /* half open: the client's SYN was seen */
+	FLOW_SYN_RECEIVED = 2,	 /* half open: the target's SYN-ACK was seen */
+	FLOW_PICKED_UP = 3,	 /* half open: the first packet that this node saw was no SYN */
+	FLOW_UDP_NEW = 4,	 /* half open: only the client has sent datagrams */
+	FLOW_ESTABLISHED = 5,	 /* confirmed */
+	FLOW_CLOSING = 6,	 /* confirmed, and closed by both ends or reset by the target */
+	FLOW_REPLACED = 7,	 /* ended; expiry frees the record */
+	FLOW_UDP_ANSWERED = 8,	 /* half open: the target has sent a datagram */
+	FLOW_PICKED_UP_FIN = 9,	 /* half open: picked up, and the client has sent its FIN */
+	FLOW_SHADOWED = 10,	 /* a peer carries the flow */
+	FLOW_SILENT = 11,	 /* confirmed, but idle for longer than its timeout: not counted, and kept while there is room */
+	FLOW_GUEST = 12,	 /* would be confirmed if the table were not full; evicted after the half-open flows */
+	FLOW_GUEST_CLOSING = 13, /* a guest whose target has sent its FIN */
+};
+
+/* Bits of flow.flags. */
+enum flow_flag {
+	FLOW_FIN_CLIENT = 1,
+	FLOW_FIN_TARGET = 2,
+	FLOW_RESET = 4,		    /* either end has sent an RST */
+	FLOW_DELETED = 8,	    /* an operator has ended the flow */
+	FLOW_CLOSED_BY_TARGET = 16, /* the target has sent an RST, or has acknowledged the client's FIN after its own */
+	FLOW_PROMOTED = 32,	    /* only in EVENT_OPENED: a peer carried the flow until now */
+	FLOW_REOPENING = 64,	    /* a new connection of the client's port has its own record, and is not proven yet */
+};
+
+/* How a flow is forwarded, see mode/mode.h. A flow keeps the mode that it began with. */
+enum flow_mode {
+	MODE_NAT = 0,
+	MODE_SPLICED = 128, /* a bit on top of the others: the client made its handshake with this host */
+};
+
+/* The addresses, ports and protocol of a packet. */
+struct flow_key {
+	__be32 source[4];
+	__be32 destination[4];
+	__be16 source_port;
+	__be16 destination_port;
+	__u8 protocol;
+	__u8 pad[3];
+};
+WEIR_ASSERT_SIZE(struct flow_key, 40);
+
+/*
+ * The record of a flow, for both directions. It fills one cache line. For IPv6 each address here is the XOR of its four words,
+ * and the next line has the whole addresses. The first eight bytes are read and changed as one word, see flow/table.h.
+ */
+struct flow {
+	__be32 client;
+	__be16 client_port;
+	__u8 state;	/* enum flow_state */
+	__u8 flags;	/* enum flow_flag */
+	__be32 vip;
+	__be16 vip_port;
+	__u8 protocol;
+	__u8 family;
+	__be32 address; /* of the target */
+	__be16 port;	/* of the target */
+	__u16 target;	/* the index in targets and target_counters */
+	__u32 seen;	/* the last packet, written once a second; for a shadow, the peer's last report */
+	__u32 created;	/* when the flow was confirmed; before that, when it began */
+	union {
+		__u32 acknowledgment;  /* TCP, in host order: the number that completes the handshake, later that of the client's FIN */
+		__u32 sequence_offset; /* MODE_SPLICED, see mode/splice.h */
+		__u32 target_checked;  /* UDP: when it was last checked that the target still serves */
+	};
+	__u8 proxy[3];	  /* low byte first */
+	__u8 owner;	  /* the number of the peer that carries the flow; 0: this node */
+	__u64 client_hop; /* names the next hop to the client in client_hops, see output/next_hop.h */
+	union {
+		__u64 recent_totals; /* confirmed: packets and bytes that are not in the map totals yet, see flow/totals.h */
+		__u32 syn_time;	     /* FLOW_SYN_SENT: when the SYN passed, in microseconds; 0: not measured */
+		__u32 handshake;     /* FLOW_SYN_RECEIVED: microseconds from the SYN to the SYN-ACK; 0: not measured */
+	};
+	__be16 source_port; /* reserved for a mode that translates the source; 0 */
+	__u8 source;	    /* reserved for the number of that mode's source address; 0 */
+	__u8 mode;	    /* enum flow_mode */
+	__u16 hop_checked;  /* when client_hop was looked up, in units of 32 jiffies */
+	__u8 answered;	    /* half open: ANSWERED_UNPROVEN, ANSWERED_DIRECT */
+	__u8 scales;	    /* MODE_SPLICED: never 0, see mode/splice.h; else 0 */
+};
+WEIR_ASSERT_SIZE(struct flow, 64);
+
+/* Bits of flow.answered, for packets with the target's address that did not advance the handshake. */
+#define ANSWERED_UNPROVEN 1 /* one arrived by another interface than that of the route to the target */
+#define ANSWERED_DIRECT 2   /* one belonged to a direct connection between the client's port and the target */
+
+/* The cache line behind the record of an IPv6 flow. */
+struct flow_addresses {
+	__u64 none; /* always 0, so that this line looks like a free record */
+	__be32 client[4];
+	__be32 vip[4];
+	__be32 target[4];
+	__u64 pad;
+};
+WEIR_ASSERT_SIZE(struct flow_addresses, 64);
+
+#define FLOW_WAYS 30
+
+/*
+ * The table is set-associative: a bucket has 30 ways, each for one record. An IPv6 flow takes an even way and the next one. The
+ * tags stand in front of the records, nearly always in the same page, which saves a TLB miss.
+ */
+struct flow_bucket {
+	__u16 tag[FLOW_WAYS];	    /* bits of the hash of the client's address and port; 0: the way is free */
+	__u16 lru_clock;	    /* the highest lru_stamp so far */
+	__u8 inserts;		    /* counts the records that were put here */
+	__u8 overflowed;	    /* not 0: some flows found no way here, and are in the next bucket */
+	__u16 lru_stamp[FLOW_WAYS]; /* the lowest is evicted first, see flow/eviction.h */
+	struct bpf_spin_lock lock;
+	struct flow flows[FLOW_WAYS];
+	__u64 pad[8]; /* with an even number of lines, the tags of all buckets would compete for the same cache sets */
+};
+WEIR_ASSERT_SIZE(struct flow_bucket, 2112);
+
+/* Packets and bytes of a flow, by enum direction. */
+struct flow_totals {
+	__u64 packets[2];
+	__u64 bytes[2];
+};
+WEIR_ASSERT_SIZE(struct flow_totals, 32);
+
+/* A TCP connection that a client has with a target itself, see flow/direct.h. */
+struct direct_connection {
+	__u32 seen;
+	__u32 syn_acknowledgment; /* the number that acknowledges the client's SYN */
+	__u32 is_closing;	  /* the client has sent its FIN */
+};
+WEIR_ASSERT_SIZE(struct direct_connection, 12);
+
+/* The first fragment leaves its ports for the rest. */
+struct fragment_key {
+	__be32 source[4];
+	__be32 destination[4];
+	__be32 identification;
+	__u8 protocol;
+	__u8 family;
+	__u8 pad[2];
+};
+WEIR_ASSERT_SIZE(struct fragment_key, 40);
+
+struct fragment {
+	__be16 source_port;
+	__be16 destination_port;
+	__u32 seen;
+};
+WEIR_ASSERT_SIZE(struct fragment, 8);
+
+/* clang-format on */
+
+#endif

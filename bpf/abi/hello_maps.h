@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * The maps of weir_hello alone. They are made when the first SNI route comes, so that other hosts do not pay their 80 MB.
+ * Writer: data path.
+ */
+#ifndef WEIR_ABI_HELLO_MAPS_H
+#define WEIR_ABI_HELLO_MAPS_H
+
+#include "abi/maps.h"
+
+#define HELLO_SETS 256
+
+struct {
+	__uint(type, BPF_MAP_TYPE_ARRAY);
+	__uint(max_entries, HELLO_SETS);
+	__type(key, __u32);
+	__type(value, struct hello_set);
+} hello_sets SEC(".maps");
+
+/* By set and way. */
+struct {
+	__uint(type, BPF_MAP_TYPE_ARRAY);
+	__uint(max_entries, (HELLO_SETS * HELLO_WAYS));
+	__type(key, __u32);
+	__type(value, struct hello);
+} hellos SEC(".maps");
+
+/* By a flow's place, see route_mark.h. The node sets the size. */
+struct {
+	__uint(type, BPF_MAP_TYPE_ARRAY);
+	__uint(max_entries, WEIR_CONNECTIONS);
+	__type(key, __u32);
+	__type(value, __u64);
+} route_marks SEC(".maps");
+
+/* By proxy * 2 + (IPv6 ? 1 : 0), all around: two that share one offer the lesser size. */
+struct {
+	__uint(type, BPF_MAP_TYPE_ARRAY);
+	__uint(max_entries, WEIR_GROUPS);
+	__type(key, __u32);
+	__type(value, struct least_mss);
+} least_mss SEC(".maps");
+
+struct {
+	__uint(type, BPF_MAP_TYPE_PERCPU_ARRAY);
+	__uint(max_entries, 1);
+	__type(key, __u32);
+	__type(value, struct hello_scratch);
+} hello_scratch SEC(".maps");
+
+static __always_inline struct hello_scratch *hello_scratch_find(void)
+{
+	__u32 zero = 0;
+
+	return bpf_map_lookup_elem(&hello_scratch, &zero);
+}
+
+static __always_inline struct hello_state *hello_state_find(void)
+{
+	__u32 zero = 0;
+
+	return bpf_map_lookup_elem(&hello_state, &zero);
+}
+
+#endif

@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/* What the pipeline knows about the packet in hand. It is kept in a per-CPU map, because the stack has only 512 bytes. */
+#ifndef WEIR_ABI_SCRATCH_H
+#define WEIR_ABI_SCRATCH_H
+
+#include "abi/flow.h"
+#include "abi/service.h"
+#include "abi/target.h"
+
+/* clang-format off */
+
+/*
+ * A parsed packet. It has offsets and no pointers, so that the verifier continues with one state and not with one for each path
+ * through the headers.
+ */
+struct packet {
+	struct flow_key key;
+	__be32 identification; /* of a fragment */
+	__u32 bytes;	       /* of the IP packet, by its own header */
+	__u32 interface;       /* by which it arrived; at egress, by which it leaves */
+	__u16 network;	       /* offset of the IP header */
+	__u16 transport;       /* offset of the transport header */
+	__u8 family;
+	__u8 flags;	       /* enum packet_flag */
+	__u8 tcp_flags;
+	__u8 ttl;	       /* or hop limit */
+	__u8 egress;	       /* the kernel has routed the packet, so only replies are translated */
+	__u8 pad;
+	__u16 segment;	       /* with PACKET_GSO: IP bytes of each segment; before parsing, without headers */
+};
+WEIR_ASSERT_SIZE(struct packet, 64);
+
+/* Where the flows of a client's address and port belong. */
+struct flow_home {
+	__u32 bucket;
+	__u16 tag;
+	__u16 way; /* the one that is tried first */
+};
+WEIR_ASSERT_SIZE(struct flow_home, 8);
+
+/* A flow outside the table: the key of a lookup, and then the copy of the record that was found. */
+struct flow_entry {
+	struct flow flow;
+	struct flow_addresses addresses; /* of either family */
+	struct flow_home home;
+	__s32 id;	 /* where the record probably is; lookups try it first */
+	__u16 states;	 /* a bit for each enum flow_state in which the table may have a record of this client's port */
+	__u16 direction; /* of the packet that the key was made from */
+};
+WEIR_ASSERT_SIZE(struct flow_entry, 144);
+
+/* What becomes of the source or of the destination of a packet. A delta is a one's complement sum, see packet/checksum.h. */
+struct end_rewrite {
+	__be32 address[4];
+	__be16 port;
+	__u16 changes; /* 0: this end stays as it is, and the deltas are 0 */
+	__u32 address_delta;
+	__u32 port_delta;
+	__u32 pad;
+};
+WEIR_ASSERT_SIZE(struct end_rewrite, 32);
+
+/* What becomes of a flow's packets in one direction. */
+struct rewrite {
+	struct end_rewrite source;
+	struct end_rewrite destination;
+	struct hop hop;
+	__u32 sequence_offset; /* as in struct flow, like the following */
+	__u16 target;
+	__u8 scales;
+	__u8 mode;
+	__u32 direction;       /* enum direction */
+	__u32 pad;
+};
+WEIR_ASSERT_SIZE(struct rewrite, 104);
+
+/* The packet that an ICMP error quotes. */
+struct quote {
+	struct flow_key key; /* reversed: the key that an answer to the quoted packet would have */
+	__u16 network;	     /* offsets of its headers */
+	__u16 transport;
+	__u32 pad;
+};
+WEIR_ASSERT_SIZE(struct quote, 48);
+
+struct scratch {
+	struct packet packet;
+	struct flow_entry entry;
+	struct rewrite rewrite;
+	__u64 word;   /* the first word of the confirmed flow's record, as the lookup found it */
+	__s32 id;     /* of the confirmed flow that the packet belongs to; NO_FLOW: there is none */
+	__u16 reason; /* enum reason: why the packet is refused, or why it cannot be sent directly */
+	__u8 may_be_request;	  /* by its destination, the packet may be a client's */
+	__u8 may_be_reply;	  /* by its source port, it may be a target's */
+	struct service service;	  /* the listener that opens a flow */
+	struct flow_entry shadow; /* a peer's flow, while entry is needed for a second lookup */
+	struct quote quote;
+};
+WEIR_ASSERT_SIZE(struct scratch, 536);
+
+/* clang-format on */
+
+#endif

@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * Targets: where they are, the way there, and what was counted of them.
+ * A part of abi.h, which has the rules.
+ */
+#ifndef WEIR_ABI_TARGET_H
+#define WEIR_ABI_TARGET_H
+
+#include "abi/base.h"
+
+/* clang-format off */
+
+/* hop.interface is the number of an interface. With one of these bits, only TC can send there. */
+#define HOP_BY_TC 0x40000000u	     /* the interface takes no XDP frames */
+#define HOP_NO_NEIGHBOUR 0x80000000u /* the MAC is not known: the kernel resolves it, and the next packet looks again */
+#define HOP_NUMBER 0x3fffffffu
+
+/* Values of hop.interface that are no interface. */
+#define HOP_UNRESOLVED 0u     /* not looked up yet, or the lookup failed */
+#define HOP_LINK 0xfffffffeu  /* a link-local target, which is reached by the interface of its zone */
+#define HOP_STACK 0xffffffffu /* the kernel's stack must take the packet: the target is local, or the route has a tunnel */
+
+/* A result of bpf_fib_lookup. It is cached, because the lookup costs more than all the rest of a packet. */
+struct hop {
+	__u32 interface;
+	__u8 destination_mac[6];
+	__u8 source_mac[6];
+	__u16 mtu;	  /* of the path, in IP bytes; 0: not known */
+	__u16 reason;	  /* with HOP_STACK: an enum reason */
+	__u32 generation; /* settings.generation at the time of the lookup */
+};
+WEIR_ASSERT_SIZE(struct hop, 24);
+
+/* A next hop that clients share, see output/next_hop.h. */
+struct client_hop {
+	struct hop hop;
+	__u64 pad;
+};
+WEIR_ASSERT_SIZE(struct client_hop, 32);
+
+struct target {
+	__be32 address[4];
+	__be16 port; /* 0: the one that the client asked for */
+	__u8 family;
+	__u8 pad;
+	__u32 interface; /* of a link-local target's zone, else 0 */
+	__u32 pad2[2];
+};
+WEIR_ASSERT_SIZE(struct target, 32);
+
+struct target_key {
+	__be32 address[4];
+	__be16 port;
+	__u8 family;
+	__u8 pad;
+};
+WEIR_ASSERT_SIZE(struct target_key, 20);
+
+/*
+ * Per CPU, in two lines: what each packet touches, and the rest. Sums over CPUs are exact; active and half_open may be negative on
+ * one CPU.
+ */
+struct target_counters {
+	__u64 packets[2]; /* by enum direction */
+	__u64 bytes[2];
+	struct hop hop;	  /* to the target; its flows share it, and it is looked up once a second */
+	__u32 hop_checked; /* when it was looked up */
+	__u32 hop_arrival; /* the interface by which the packet arrived for which it was looked up */
+	__u64 connections;	  /* confirmed flows */
+	__s64 active;		  /* confirmed - ended */
+	__s64 half_open;	  /* not confirmed, or guests */
+	__u64 syns;		  /* new TCP connections sent there, without retransmissions */
+	__u64 handshakes;	  /* completed */
+	__u64 handshake_resets;	  /* answered by RST */
+	__u64 handshake_timeouts; /* not completed in time */
+	__u64 early_resets;	  /* RST by the target within a second of the handshake */
+};
+WEIR_ASSERT_SIZE(struct target_counters, 128);
+
+/* Whose new connections are counted together: an IPv4 address, an IPv6 /64. */
+struct source_key {
+	__be32 prefix[2];
+	__u32 family;
+};
+WEIR_ASSERT_SIZE(struct source_key, 12);
+
+struct connection_key {
+	__u32 proxy;
+	__u32 target;
+};
+WEIR_ASSERT_SIZE(struct connection_key, 8);
+
+/* Per CPU, of a proxy at a target. Sums over CPUs are exact; active may be negative on one CPU. */
+struct connection_counts {
+	__u64 opened; /* confirmed flows */
+	__s64 active; /* confirmed - ended */
+};
+WEIR_ASSERT_SIZE(struct connection_counts, 16);
+
+/* clang-format on */
+
+#endif

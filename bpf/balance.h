@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * The pipeline, for both directions, both families and all hooks. A request is a client's packet, and a reply is a target's.
+ *
+ * Each step works on the per-CPU scratch memory and returns the step that comes next, so a packet skips those that it does not need.
+ * The steps are called from here and not from each other, which gives each of them the whole stack.
+ */
+#ifndef WEIR_BALANCE_H
+#define WEIR_BALANCE_H
+
+#include "confirmed.h"
+#include "open_flow.h"
+#include "unconfirmed.h"
+
+/* Returns the verdict. egress is a constant, so the kernel verifies no steps for requests there. */
+static __always_inline int balance(hook_context *context, struct scratch *scratch, bool egress)
+{
+	enum step step = hook_parse(context, scratch, egress);
+
+	/* A packet of a confirmed flow gets that flow's target, whatever the configuration says now. */
+	if (step == STEP_FIND_CONFIRMED)
+		step = find_confirmed(context, scratch);
+	if (step == STEP_TRACK_CONFIRMED_REQUEST && !egress)
+		step = track_confirmed_request(context, scratch);
+	if (step == STEP_TRACK_CONFIRMED_REPLY)
+		step = track_confirmed_reply(context, scratch);
+
+	/* Any other packet may belong to a half-open flow or to a peer's flow, or it opens one. */
+	if (step == STEP_FIND_UNCONFIRMED_REPLY)
+		step = find_unconfirmed_reply(context, scratch);
+	if (step == STEP_FIND_UNCONFIRMED_REQUEST && !egress)
+		step = find_unconfirmed_request(context, scratch);
+	if (step == STEP_OPEN_FLOW && !egress)
+		step = open_flow(context, scratch);
+	if (step == STEP_RESELECT && !egress)
+		step = reselect_target(context, scratch);
+
+	/* It advances the handshake, and may complete it. */
+	if (step == STEP_TRACK_UNCONFIRMED_REQUEST && !egress)
+		step = track_unconfirmed_request(context, scratch);
+	if (step == STEP_TRACK_UNCONFIRMED_REPLY)
+		step = track_unconfirmed_reply(context, scratch);
+	if (step == STEP_CONFIRM)
+		step = confirm_flow(context, scratch);
+
+	if (step == STEP_TRANSLATE)
+		step = hook_translate(context, scratch);
+	return step == STEP_SEND ? hook_send(context, scratch) : hook_divert(context, scratch, step, egress);
+}
+
+#endif

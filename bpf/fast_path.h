@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * Fast path for established flows, at XDP. It takes packets that change nothing but their flow's time and counters, and whose next hop
+ * is cached. It does what balance() would do, but in registers: each function here is inlined for one family and one direction.
+ */
+#ifndef WEIR_FAST_PATH_H
+#define WEIR_FAST_PATH_H
+
+#include "hook/xdp.h"
+#include "output/next_hop.h"
+
+/* In place of a verdict: balance() must handle the packet, which is unchanged. */
+#define SLOW_PATH -1
+
+/* The record of an established flow without flags, found by a packet's key. */
+struct established {
+	struct flow *flow;
+	__u64 word;
+	__u32 id;
+};
+
+static __always_inline bool find_established(struct established *found, const struct packet *packet,
+					     enum direction direction, const struct settings *settings)
+{
+	struct established_key key;
+	struct flow_entry entry;
+	const struct flow *wanted = &entry.flow;
+	const struct flow_addresses *addresses;
+	const bool forward = direction == DIRECTION_FORWARD;
+
+	mode_key(&entry, packet->family, &packet->key, direction, settings);
+	key.word = word_with(wanted->client | (__u64)wanted->client_port << 32, FLOW_ESTABLISHED, 0);
+	key.end =
+		(forward ? wanted->vip | (__u64)wanted->vip_port << 32 : wanted->address | (__u64)wanted->port << 32) |
+		(__u64)wanted->protocol << 48 | (__u64)wanted->family << 56;
+	found->word = key.word;
+	found->flow = flow_find_established(&entry.home, &key, direction, packet->family, &found->id);
+	if (!found->flow || packet->family == FAMILY_V4)
+		return found->flow;
+	addresses = (const void *)(found->flow + 1); /* the first cache line holds only their XOR */
+	return same_address(addresses->client, entry.addresses.client) &&
+	       (forward ? same_address(addresses->vip, entry.addresses.vip) :
+			  same_address(addresses->target, entry.addresses.target));
+}
+
+static __always_inline int forward_established(hook_context *context, const struct packet *packet,
+					       enum direction direction, const struct settings *settings)
+{
+	struct target_counters *counters;
+	struct established found;
+	union hop_words to_client;
+	struct rewrite rewrite;
+	const struct hop *hop;
+	__u32 mode_delta = 0;
+	struct flow *flow;
+
+	if (packet->tcp_flags & TCP_SYN_FIN_RST || !find_established(&found, packet, direction, settings))
+		return SLOW_PATH;
+	flow = found.flow;
+	counters = counters_of(flow->target);
+	if (!counters)
+		return SLOW_PATH;
+	if (direction == DIRECTION_FORWARD) {
+		hop = &counters->hop;
+		if (!target_hop_is_fresh(counters, settings) ||
+		    (is_udp(packet) && jiffies() - flow->target_checked >= settings->hz))
+			return SLOW_PATH;
+	} else {
+		hop = &to_client.hop;
+		if (!client_hop_read(&to_client, flow, found.word, settings))
+			return SLOW_PATH;
+	}
+	if (must_defer_to_tc(packet, hop))
+		return SLOW_PATH;
+	mode_rewrite(&rewrite, flow, (const void *)(flow + 1), packet->family, direction);
+	if (!flow_is_unchanged(flow, found.word, rewrite_digest(&rewrite)) ||
+	    !mode_translate_fast(context, packet, &rewrite, &mode_delta))
+		return SLOW_PATH;
+	if (!rewrite_packet(context, packet, &rewrite, hop, mode_delta)) {
+		count_reason(REASON_REWRITE_FAILED);
+		return XDP_DROP;
+	}
+	if (elapsed(flow->seen, jiffies()) >= settings->hz)
+		flow->seen = jiffies();
+	counters->packets[direction]++;
+	counters->bytes[direction] += packet->bytes;
+	if (settings->flags & SETTINGS_TOTALS)
+		totals_count(found.id, flow, direction, packet->bytes);
+	return xdp_send(packet, hop);
+}
+
+/*
+ * Whether the checksum is only that of the pseudo header, because the sender left the rest to a card. One finished packet in 65,536
+ * looks the same, and is left to TC needlessly.
+ */
+static __always_inline bool has_partial_checksum(hook_context *context, const struct packet *packet)
+{
+	const __sum16 *check = checksum_of(context, packet);
+
+	return check && *check == checksum_pseudo(&packet->key, packet->bytes - (packet->transport - packet->network));
+}
+
+/* Returns a verdict or SLOW_PATH. Packets that XDP cannot handle, and those that are not ours, are passed to TC at once. */
+static __always_inline int fast_path(hook_context *context, enum family family, bool may_be_partial,
+				     const struct settings *settings)
+{
+	struct packet packet = { .interface = context->ingress_ifindex };
+	bool is_request;
+
+	if (!parse_plain_family(context, &packet, family))
+		return XDP_PASS;
+	is_request = may_be_request(settings, &packet.key);
+	if ((!is_request && !from_target_port(&packet.key)) ||
+	    (may_be_partial && has_partial_checksum(context, &packet)))
+		return XDP_PASS;
+	return is_request ? forward_established(context, &packet, DIRECTION_FORWARD, settings) :
+			    forward_established(context, &packet, DIRECTION_REPLY, settings);
+}
+
+#endif

@@ -1,0 +1,221 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * Confirms a half-open flow or promotes a shadow, in place. Other records of the same client's port may conflict with it: earlier
+ * flows to the same VIP, and flows to the same target through another VIP.
+ */
+#ifndef WEIR_FLOW_CONFIRM_H
+#define WEIR_FLOW_CONFIRM_H
+
+#include "flow/capacity.h"
+#include "flow/record.h"
+
+/* If there are several conflicts, the highest result wins. */
+enum confirm_result {
+	CONFIRM_DONE,
+	CONFIRM_AFTER_CLEANUP, /* another record must be removed first */
+	CONFIRM_ALREADY,       /* another CPU was faster */
+	CONFIRM_REPLY_TAKEN, /* the target serves this client's port for another VIP, so its replies would be ambiguous */
+	CONFIRM_TABLE_FULL,
+};
+
+/* Frees a half-open flow or a shadow that has the key of a flow that is about to be confirmed. */
+__noinline int remove_duplicate(__u32 id, __u64 word)
+{
+	const struct flow *flow = flow_at(id);
+	__u32 target;
+	int owner;
+
+	if (!flow)
+		return 0;
+	target = flow->target;
+	owner = record_free(id, word, flow->seen);
+	if (owner >= 0 && state_of(word) == FLOW_SHADOWED)
+		count_shadow(owner, -1);
+	else if (owner >= 0)
+		count_half_open(target, -1);
+	return 0;
+}
+
+static __always_inline void remove_obsolete(__u32 id, __u64 word)
+{
+	if (is_in(HALF_OPEN | SHADOWED, state_of(word)))
+		remove_duplicate(id, word);
+	else /* A target that accepts the new flow has forgotten a confirmed one. */
+		flow_change(id, word, state_of(word) == FLOW_REPLACED ? ON_FORGET : ON_END, 0);
+}
+
+struct conflicts {
+	enum confirm_result result;
+	__u32 unevictable; /* records with the tag of the entry's client */
+	__u64 obsolete_word; /* with CONFIRM_AFTER_CLEANUP: the first word and the id of a record that must go */
+	__u64 obsolete;
+};
+
+/* What the record in a way, with this first word, means for a flow that is about to be confirmed. */
+static __always_inline enum confirm_result conflict_with(const struct flow_bucket *bucket, __u64 way, __u64 word,
+							 const struct flow_entry *entry)
+{
+	const __u32 obsolete = REPLACED | (entry->flow.state == FLOW_SHADOWED ? HALF_OPEN : SHADOWED);
+	const __u8 state = state_of(word);
+
+	if (!same_client(word, flow_word(&entry->flow)))
+		return CONFIRM_DONE;
+	if (has_key(bucket, way, entry, DIRECTION_FORWARD, ANY_STATE)) {
+		if (is_in(CONFIRMED, state))
+			return CONFIRM_ALREADY;
+		return is_in(obsolete, state) ? CONFIRM_AFTER_CLEANUP : CONFIRM_DONE;
+	}
+	if (!is_in(CONFIRMED, state) || !has_key(bucket, way, entry, DIRECTION_REPLY, ANY_STATE))
+		return CONFIRM_DONE;
+	return state == FLOW_ESTABLISHED ? CONFIRM_REPLY_TAKEN : CONFIRM_AFTER_CLEANUP;
+}
+
+/* Adds one record to the conflicts. */
+__noinline int check_conflict(struct flow_entry *entry, __u32 id, struct conflicts *conflicts)
+{
+	const struct flow_bucket *bucket = bucket_of(id);
+	enum confirm_result result;
+	__u64 way = way_of(id), word;
+
+	if (!entry || !bucket || !conflicts)
+		return 0;
+	word = flow_word(&bucket->flows[way]);
+	result = conflict_with(bucket, way, word, entry);
+	conflicts->unevictable += !is_evictable(bucket, way);
+	if (result > conflicts->result) {
+		conflicts->result = result;
+		conflicts->obsolete = id;
+		conflicts->obsolete_word = word;
+	}
+	return 0;
+}
+
+/* Adds the conflicts in one bucket, and returns whether that has overflowed into the next. */
+__noinline bool check_bucket_conflicts(struct flow_entry *entry, __u32 index, struct conflicts *conflicts)
+{
+	const struct flow_bucket *bucket = bucket_find(index);
+	__u64 ways;
+
+	if (!entry || !bucket || !conflicts)
+		return false;
+	ways = tagged_ways(bucket, entry->home.tag);
+#pragma clang loop unroll(disable)
+	for (int i = 0; i < FLOW_WAYS && ways; i++, ways &= ways - 1)
+		check_conflict(entry, flow_id(index, first_way(ways)), conflicts);
+	return bucket->overflowed;
+}
+
+/*
+ * A client's port may talk to every port of a range, and all these flows share a few buckets. UDP can be forged, so only this many
+ * flows of one port are confirmed. Otherwise a few hundred would take the room of other clients.
+ */
+#define UDP_FLOWS_OF_PORT 16
+
+__noinline int check_conflicts(struct flow_entry *entry, struct conflicts *conflicts)
+{
+	if (!entry || !conflicts)
+		return 0;
+	*conflicts = (struct conflicts){};
+#pragma clang loop unroll(disable)
+	for (int i = 0; i < BUCKETS_TRIED; i++)
+		if (!check_bucket_conflicts(entry, entry->home.bucket ^ i, conflicts))
+			break;
+	if (conflicts->result <= CONFIRM_AFTER_CLEANUP && entry->flow.protocol == IPPROTO_UDP &&
+	    entry->flow.state != FLOW_SHADOWED && conflicts->unevictable >= UDP_FLOWS_OF_PORT)
+		conflicts->result = CONFIRM_TABLE_FULL;
+	return 0;
+}
+
+/* Removes obsolete records, unless another conflict keeps the entry's flow from being confirmed. */
+static __always_inline enum confirm_result resolve_conflicts(struct flow_entry *entry)
+{
+	struct conflicts conflicts = {};
+
+#pragma clang loop unroll(disable)
+	for (int i = 0; i < FLOW_WAYS; i++) {
+		check_conflicts(entry, &conflicts);
+		if (conflicts.result != CONFIRM_AFTER_CLEANUP)
+			return conflicts.result;
+		remove_obsolete(conflicts.obsolete, conflicts.obsolete_word);
+	}
+	return CONFIRM_DONE;
+}
+
+/* Whether the entry's flow can be confirmed. If so, obsolete records are gone afterwards. */
+static __always_inline enum confirm_result make_way(struct flow_entry *entry, const struct settings *settings)
+{
+	const struct expiry *expiry = expiry_find();
+
+	/* A shadow is not forged: its peer has confirmed it. */
+	if (is_full(expiry, settings) || (entry->flow.protocol == IPPROTO_UDP && entry->flow.state != FLOW_SHADOWED &&
+					  is_full_for_udp(expiry, settings)))
+		return CONFIRM_TABLE_FULL;
+	if (entry->states == HALF_OPEN) /* entry_survey() saw no record but this one */
+		return CONFIRM_DONE;
+	return resolve_conflicts(entry);
+}
+
+/* Confirms the entry's flow, whose first word becomes this one. Then entry->id is that of its record. */
+static __always_inline enum confirm_result flow_confirm(struct flow_entry *entry, __u64 word,
+							const struct settings *settings)
+{
+	struct flow *flow = &entry->flow;
+	const bool is_shadow = flow->state == FLOW_SHADOWED;
+	const __u32 handshake = flow->state == FLOW_SYN_RECEIVED ? flow->handshake : 0;
+	enum confirm_result result = make_way(entry, settings);
+
+	if (result != CONFIRM_DONE)
+		return result;
+	flow->state = state_of(word);
+	flow->flags = flags_of(word);
+	flow->answered = 0;
+	flow->owner = 0;
+	flow->recent_totals = 0;
+	flow->seen = jiffies();
+	if (flow->protocol == IPPROTO_UDP)
+		flow->target_checked = flow->seen;
+	if (!is_shadow)
+		flow->created = flow->seen;
+	if (!record_write(entry, is_shadow ? SHADOWED : HALF_OPEN))
+		return CONFIRM_ALREADY;
+	count_flows(expiry_find(), flow->protocol, 1);
+	count_connections(flow_proxy(flow), flow->target, !is_shadow, 1);
+	if (settings->flags & SETTINGS_EVENTS)
+		report_flow(entry->id, EVENT_OPENED, is_shadow ? FLOW_PROMOTED : 0, handshake);
+	return CONFIRM_DONE;
+}
+
+/*
+ * The same for a packet, with the counters. Without room, a half-open flow becomes a guest and a shadow stays the peer's. After
+ * CONFIRM_REPLY_TAKEN the flow stays half open, and a later packet can confirm it once the other flow has ended.
+ */
+__noinline enum confirm_result confirm_by_packet(struct flow_entry *entry, __u64 word)
+{
+	const struct settings *settings = settings_find();
+	struct target_counters *counters;
+	enum confirm_result result;
+	__u8 state;
+
+	if (!entry || !settings)
+		return CONFIRM_TABLE_FULL;
+	state = entry->flow.state;
+	result = flow_confirm(entry, word, settings);
+	if (result == CONFIRM_REPLY_TAKEN || result == CONFIRM_ALREADY)
+		return result;
+	counters = counters_of(entry->flow.target);
+	if (counters && state == FLOW_SYN_RECEIVED)
+		counters->handshakes++;
+	if (result == CONFIRM_TABLE_FULL) {
+		count_reason(REASON_TABLE_FULL);
+		if (state != FLOW_SHADOWED && state != FLOW_GUEST)
+			half_open_change(entry, ON_TABLE_FULL);
+		return result;
+	}
+	if (state == FLOW_SHADOWED)
+		count_reason(REASON_PROMOTED);
+	if (settings->flags & SETTINGS_TOTALS) /* reserves the memory, so that a lack of it shows at the flow's start */
+		totals_flush(entry->id, DIRECTION_FORWARD, 0);
+	return result;
+}
+
+#endif

@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * Direct connections are those that a client has with a target's own address, through this host. If the client uses the same port for
+ * a VIP, the target's packets look alike for both. So TC notes the clients' packets of direct connections as they pass.
+ *
+ * The notes decide two cases. A target that answers a SYN with a bare ACK still has a connection of that port, most often in TIME-WAIT.
+ * The client must see the ACK and reset it (RFC 9293 section 3.5.1), unless that would kill a direct connection. And a SYN-ACK that
+ * answers a direct SYN must not be translated by a flow that is left over.
+ */
+#ifndef WEIR_FLOW_DIRECT_H
+#define WEIR_FLOW_DIRECT_H
+
+#include "flow/entry.h"
+#include "flow/lookup.h"
+#include "flow/state.h"
+#include "select/listener.h"
+
+static __always_inline bool is_to_target(const struct packet *packet)
+{
+	struct target_key key = { .port = packet->key.destination_port, .family = packet->family };
+
+	__builtin_memcpy(key.address, packet->key.destination, sizeof(key.address));
+	if (bpf_map_lookup_elem(&target_indices, &key))
+		return true;
+	key.port = 0;
+	return may_be_in_range(packet->key.destination_port) && bpf_map_lookup_elem(&target_indices, &key);
+}
+
+/* Ends the flow that a direct SYN collides with, if its target has closed it. */
+static __always_inline void end_closed_flow(struct flow_entry *entry, const struct packet *packet,
+					    const struct settings *settings)
+{
+	const struct flow_key *key = &packet->key;
+	const struct flow *flow;
+	int id;
+
+	entry_set_client(entry, packet->family, key->protocol, key->source, key->source_port);
+	entry_set_target(entry, key->destination, key->destination_port);
+	entry_locate(entry, settings);
+	id = flow_find(entry, DIRECTION_REPLY, CONFIRMED);
+	flow = id < 0 ? NULL : flow_at(id);
+	if (flow && flow->flags & FLOW_CLOSED_BY_TARGET)
+		flow_change(id, flow_word(&entry->flow), ON_END, 0);
+}
+
+/* Notes a TCP packet that passes untranslated, if it is for a target. */
+__noinline int direct_note(hook_context *context, struct scratch *scratch)
+{
+	const struct settings *settings = settings_find();
+	const struct tcphdr *tcp = scratch ? tcp_header(context, &scratch->packet) : NULL;
+	struct flow_key key = { .protocol = IPPROTO_TCP };
+	struct direct_connection first = {}, *known;
+	const struct packet *packet;
+
+	if (!settings || !tcp)
+		return 0;
+	packet = &scratch->packet;
+	first.seen = jiffies();
+	first.syn_acknowledgment = bpf_ntohl(tcp->seq) + 1;
+	first.is_closing = packet->tcp_flags & TCP_FIN;
+	if (!is_to_target(packet))
+		return 0;
+	key_reverse(&key, &packet->key);
+	known = bpf_map_lookup_elem(&direct_connections, &key);
+	if (packet->tcp_flags & TCP_RST) {
+		bpf_map_delete_elem(&direct_connections, &key);
+	} else if (!known || is_syn(packet)) {
+		bpf_map_update_elem(&direct_connections, &key, &first, BPF_ANY);
+	} else if (first.is_closing || elapsed(known->seen, first.seen) >= settings->hz) {
+		known->seen = first.seen;
+		known->is_closing |= first.is_closing;
+	}
+	if (is_syn(packet))
+		end_closed_flow(&scratch->entry, packet, settings);
+	return 0;
+}
+
+/* Whether a target's TCP packet, which also has the key of a flow, belongs to a direct connection. */
+__noinline bool is_direct_reply(hook_context *context, struct packet *packet)
+{
+	const struct settings *settings = settings_find();
+	const struct tcphdr *tcp = packet ? tcp_header(context, packet) : NULL;
+	const struct direct_connection *known;
+	struct flow_key key;
+
+	if (!settings || !tcp)
+		return false;
+	/* A SYN is answered without data. */
+	if (!(packet->tcp_flags & TCP_SYN) && tcp_payload_length(packet, tcp))
+		return true;
+	key = packet->key;
+	known = bpf_map_lookup_elem(&direct_connections, &key);
+	if (!known ||
+	    elapsed(known->seen, jiffies()) > (known->is_closing ? settings->closing_timeout : settings->tcp_retention))
+		return false;
+	return !(packet->tcp_flags & TCP_SYN) || bpf_ntohl(tcp->ack_seq) == known->syn_acknowledgment;
+}
+
+#endif

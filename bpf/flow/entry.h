@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/* Makes the key of a lookup. A struct flow_entry is first that key, and then the copy of the record. */
+#ifndef WEIR_FLOW_ENTRY_H
+#define WEIR_FLOW_ENTRY_H
+
+#include "flow/table.h"
+
+/* Finds the bucket of an entry whose client is set. Lookups then know nothing in advance. */
+static __always_inline void entry_locate(struct flow_entry *entry, const struct settings *settings)
+{
+	entry->home = flow_home(settings, entry->flow.family, entry->addresses.client, entry->flow.client_port,
+				entry->flow.protocol);
+	entry->id = NO_FLOW;
+	entry->states = ANY_STATE;
+}
+
+/*
+ * Reads the bucket's tags once, so that the lookups of a new connection's packets need not. A SYN finds no record of its client,
+ * and the rest of the handshake finds one, which is half open. In all other cases each lookup searches for itself.
+ */
+static __always_inline void entry_survey(struct flow_entry *entry)
+{
+	const struct flow_bucket *bucket = bucket_find(entry->home.bucket);
+	__u64 way = way_of(entry->home.way), ways;
+
+	if (!bucket)
+		return;
+	/* The lock and the home way will be needed, and their cache misses can overlap with that of the tags. */
+	(void)READ_ONCE(bucket->lru_stamp[0]);
+	(void)READ_ONCE(bucket->flows[way].client);
+	if (entry->flow.family == FAMILY_V6)
+		(void)READ_ONCE(addresses_in(bucket, way)->none);
+	ways = tagged_ways(bucket, entry->home.tag);
+	if (bucket->overflowed || ways & (ways - 1))
+		return;
+	if (!ways) {
+		entry->states = 0;
+		return;
+	}
+	way = first_way(ways);
+	entry->id = flow_id(entry->home.bucket, way);
+	if (is_in(HALF_OPEN, bucket->flows[way].state))
+		entry->states = HALF_OPEN;
+}
+
+/* Begins an entry with its client. */
+static __always_inline void entry_set_client(struct flow_entry *entry, __u8 family, __u8 protocol,
+					     const __be32 *address, __be16 port)
+{
+	__builtin_memset(&entry->flow, 0, sizeof(entry->flow));
+	__builtin_memset(&entry->addresses, 0, sizeof(entry->addresses));
+	__builtin_memcpy(entry->addresses.client, address, sizeof(entry->addresses.client));
+	entry->flow.client = address_word(address);
+	entry->flow.client_port = port;
+	entry->flow.protocol = protocol;
+	entry->flow.family = family;
+}
+
+static __always_inline void entry_set_vip(struct flow_entry *entry, const __be32 *address, __be16 port)
+{
+	__builtin_memcpy(entry->addresses.vip, address, sizeof(entry->addresses.vip));
+	entry->flow.vip = address_word(address);
+	entry->flow.vip_port = port;
+}
+
+static __always_inline void entry_set_target(struct flow_entry *entry, const __be32 *address, __be16 port)
+{
+	__builtin_memcpy(entry->addresses.target, address, sizeof(entry->addresses.target));
+	entry->flow.address = address_word(address);
+	entry->flow.port = port;
+}
+
+/* Assigns a flow to a target: to that target's port, or to the one that the client asked for if it has none. */
+static __always_inline void entry_assign(struct flow_entry *entry, __u32 index, const struct target *target)
+{
+	entry_set_target(entry, target->address, target->port ? target->port : entry->flow.vip_port);
+	entry->flow.target = index;
+}
+
+/* Copies the record in a way to an entry with the same client. */
+static __always_inline void entry_load(struct flow_entry *entry, const struct flow_bucket *bucket, __u64 way)
+{
+	entry->flow = bucket->flows[way];
+	if (entry->flow.family == FAMILY_V6) {
+		entry->addresses = *addresses_in(bucket, way);
+	} else {
+		entry->addresses.vip[0] = entry->flow.vip;
+		entry->addresses.target[0] = entry->flow.address;
+	}
+}
+
+#endif

@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/* Tells the node that a flow has opened or closed. If the ring buffer is full, the event is counted as lost. */
+#ifndef WEIR_FLOW_EVENT_H
+#define WEIR_FLOW_EVENT_H
+
+#include "flow/table.h"
+#include "flow/totals.h"
+
+static __always_inline void count_lost_event(void)
+{
+	__u32 zero = 0;
+	__u64 *lost = bpf_map_lookup_elem(&events_lost, &zero);
+
+	if (lost)
+		(*lost)++;
+}
+
+static __always_inline void event_describe(struct event *event, const struct flow *flow,
+					   const struct flow_addresses *addresses)
+{
+	if (flow->family == FAMILY_V6) {
+		__builtin_memcpy(event->client, addresses->client, sizeof(event->client));
+		__builtin_memcpy(event->vip, addresses->vip, sizeof(event->vip));
+	} else {
+		event->client[0] = flow->client;
+		event->vip[0] = flow->vip;
+	}
+	event->client_port = flow->client_port;
+	event->vip_port = flow->vip_port;
+	event->target = flow->target;
+	event->proxy = flow_proxy(flow);
+	event->duration = elapsed(flow->created, flow->seen);
+	event->idle = elapsed(flow->seen, jiffies());
+	event->protocol = flow->protocol;
+	event->family = flow->family;
+	event->flags = flow->flags;
+	event->scales = flow->scales;
+	event->offset = flow->mode & MODE_SPLICED ? flow->sequence_offset : 0;
+}
+
+static __always_inline void event_add_totals(struct event *event, __u32 id, const struct flow *flow)
+{
+	const struct flow_totals *known = bpf_map_lookup_elem(&totals, &id);
+
+	if (known) {
+		__builtin_memcpy(event->packets, known->packets, sizeof(event->packets));
+		__builtin_memcpy(event->bytes, known->bytes, sizeof(event->bytes));
+	}
+	totals_add_recent(event->packets, event->bytes, flow->recent_totals);
+}
+
+static __always_inline bool wants_events(void)
+{
+	const struct settings *settings = settings_find();
+
+	return settings && settings->flags & SETTINGS_EVENTS;
+}
+
+/* Reports the flow with this id. flags are added to the flow's own. */
+__noinline int report_flow(__u32 id, enum event_type type, __u32 flags, __u32 handshake)
+{
+	const struct flow_bucket *bucket = bucket_of(id);
+	struct event *event;
+
+	if (!bucket)
+		return 0;
+	event = bpf_ringbuf_reserve(&events, sizeof(*event), 0);
+	if (!event) {
+		count_lost_event();
+		return 0;
+	}
+	__builtin_memset(event, 0, sizeof(*event));
+	event_describe(event, &bucket->flows[way_of(id)], addresses_in(bucket, id));
+	if (type == EVENT_CLOSED)
+		event_add_totals(event, id, &bucket->flows[way_of(id)]);
+	event->time = bpf_ktime_get_ns();
+	event->type = type;
+	event->flags |= flags;
+	event->handshake = handshake;
+	/* A wakeup would cost 765 ns, and the event itself costs 38. The node polls. */
+	bpf_ringbuf_submit(event, BPF_RB_NO_WAKEUP);
+	return 0;
+}
+
+#endif

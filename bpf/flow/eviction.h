@@ -1,0 +1,149 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * Chooses the way for a new record. A free way is taken first, then that of the half-open flow that was least recently used, then
+ * that of a guest. Confirmed flows and shadows are never evicted. The choice takes no lock, and is checked again under the lock.
+ */
+#ifndef WEIR_FLOW_EVICTION_H
+#define WEIR_FLOW_EVICTION_H
+
+#include "flow/table.h"
+
+/* Values of flow_bucket.lru_stamp, which is 0 for a free way. */
+#define LRU_MAX 0x7ffe
+#define LRU_GUEST 0x8000 /* a bit that puts guests behind all half-open flows */
+#define LRU_NEVER 0xffff
+
+/* Marks the record in a way as just used. Needs the bucket's lock. */
+static __always_inline void lru_touch(struct flow_bucket *bucket, __u64 way, __u8 state)
+{
+	__u16 stamp = bucket->lru_clock < LRU_MAX ? bucket->lru_clock + 1 : LRU_MAX;
+	__u64 pair = pair_of(way);
+
+	bucket->lru_clock = stamp;
+	if (is_in(GUESTS, state))
+		stamp |= LRU_GUEST;
+	else if (!is_in(HALF_OPEN, state))
+		stamp = LRU_NEVER;
+	bucket->lru_stamp[way] = stamp;
+	if (bucket->tag[pair + 1] == TAG_SECOND)
+		bucket->lru_stamp[pair + 1] = stamp;
+}
+
+static __always_inline bool is_evictable(const struct flow_bucket *bucket, __u64 way)
+{
+	return bucket->lru_stamp[way] != LRU_NEVER;
+}
+
+/* Lowers all stamps before the clock runs out, and keeps their order. Needs the bucket's lock. */
+static __always_inline void lru_rescale(struct flow_bucket *bucket)
+{
+	if (bucket->lru_clock < LRU_MAX - 0x100)
+		return;
+	bucket->lru_clock -= LRU_MAX / 2;
+#pragma clang loop unroll(disable)
+	for (int way = 0; way < FLOW_WAYS; way++) {
+		__u16 stamp = bucket->lru_stamp[way] & ~LRU_GUEST, guest = bucket->lru_stamp[way] & LRU_GUEST;
+
+		if (stamp && bucket->lru_stamp[way] != LRU_NEVER)
+			bucket->lru_stamp[way] = guest | (stamp > LRU_MAX / 2 ? stamp - LRU_MAX / 2 : 1);
+	}
+}
+
+/* The way with the lowest stamp, or for IPv6 the even way of the best pair; -1 if nothing can be evicted. */
+static __always_inline int lru_victim(const struct flow_bucket *bucket, bool needs_pair)
+{
+	const volatile __u16 *stamp = bucket->lru_stamp;
+	__u32 best = LRU_NEVER << WAY_BITS;
+
+#pragma unroll
+	for (int way = 0; way < FLOW_WAYS; way += 2) {
+		__u32 even = stamp[way] << WAY_BITS | way, odd = stamp[way + 1] << WAY_BITS | (way + 1);
+		__u32 lower = branchless_min(even, odd);
+
+		best = branchless_min(best, needs_pair ? even + odd - lower : lower);
+	}
+	if (best >> WAY_BITS == LRU_NEVER)
+		return -1;
+	return needs_pair ? pair_of(best) : way_of(best);
+}
+
+/* The way for a new record: the home way or the other one of its pair, where the fast path looks first, or else the victim's. */
+static __always_inline int bucket_choose_way(const struct flow_bucket *bucket, const struct flow_entry *entry)
+{
+	__u64 way = way_of(entry->home.way), other = way_of(way ^ 1);
+
+	if (entry->flow.family == FAMILY_V6)
+		return bucket->tag[way] | bucket->tag[other] ? lru_victim(bucket, true) : (int)way;
+	if (!bucket->tag[way])
+		return way;
+	return bucket->tag[other] ? lru_victim(bucket, false) : (int)other;
+}
+
+/* Where a new record can be put, as long as its bucket has had no other insert. */
+struct vacancy {
+	__u32 id;
+	__u32 inserts;
+};
+
+/* Looks for a vacancy in one bucket, and marks the bucket as overflowed if it has none. */
+__noinline bool bucket_find_vacancy(struct flow_entry *entry, __u32 index, struct vacancy *vacancy)
+{
+	struct flow_bucket *bucket = bucket_find(index);
+	__u32 inserts;
+	int way;
+
+	if (!entry || !bucket || !vacancy)
+		return false;
+	inserts = READ_ONCE(bucket->inserts); /* before the ways, see bucket_put() */
+	way = bucket_choose_way(load_after(inserts, bucket), entry);
+	if (way < 0) {
+		bucket->overflowed = 1;
+		return false;
+	}
+	*vacancy = (struct vacancy){ .id = flow_id(index, way), .inserts = inserts };
+	return true;
+}
+
+static __always_inline void way_clear(struct flow_bucket *bucket, __u64 way)
+{
+	/* The exchange is a barrier: readers see the record as free before anything else in it changes. */
+	__sync_lock_test_and_set((__u64 *)&bucket->flows[way], 0);
+	bucket->tag[way] = 0;
+	bucket->lru_stamp[way] = 0;
+}
+
+/* Frees the record in a way, for IPv6 with both its lines. Needs the bucket's lock. */
+static __always_inline void bucket_free(struct flow_bucket *bucket, __u64 way)
+{
+	__u64 pair = pair_of(way);
+
+	if (bucket->tag[pair + 1] == TAG_SECOND) {
+		way_clear(bucket, pair);
+		way_clear(bucket, pair + 1);
+	} else {
+		way_clear(bucket, way);
+	}
+}
+
+/*
+ * Puts a record into a free way. Needs the bucket's lock. The first word is written after the rest of the record. The insert is
+ * counted last: a CPU that saw the new count and the way still free would overwrite this record.
+ */
+static __always_inline void bucket_put(struct flow_bucket *bucket, __u64 way, const struct flow_entry *entry)
+{
+	struct flow *flow = &bucket->flows[way];
+
+	__builtin_memcpy((__u64 *)flow + 1, (const __u64 *)&entry->flow + 1, sizeof(*flow) - sizeof(__u64));
+	bucket->tag[way] = entry->home.tag;
+	if (entry->flow.family == FAMILY_V6) {
+		__u64 second = pair_of(way) + 1;
+
+		*(struct flow_addresses *)&bucket->flows[second] = entry->addresses;
+		bucket->tag[second] = TAG_SECOND;
+	}
+	lru_touch(bucket, way, entry->flow.state);
+	__sync_lock_test_and_set((__u64 *)flow, flow_word(&entry->flow));
+	bucket->inserts++;
+}
+
+#endif

@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/* Sequence numbers and times by which a mode can follow a flow that it sees in both directions. */
+#ifndef WEIR_FLOW_HANDSHAKE_H
+#define WEIR_FLOW_HANDSHAKE_H
+
+#include "flow/record.h"
+
+/* Jiffies are too coarse for a handshake. The result is never 0. */
+static __always_inline __u32 microseconds(void)
+{
+	return (__u32)(bpf_ktime_get_ns() / 1000) | 1;
+}
+
+/* Moves the entry to FLOW_SYN_RECEIVED, and measures how long the target took. */
+static __always_inline void entry_accept(struct flow_entry *entry)
+{
+	if (entry->flow.state == FLOW_SYN_SENT && entry->flow.syn_time)
+		entry->flow.handshake = microseconds() - entry->flow.syn_time;
+	entry_apply(entry, ON_SYN_ACK, 0);
+}
+
+/*
+ * Whether a client's packet acknowledges the target's SYN-ACK, which proves that the client's address is its own. A forged ACK
+ * passes with a chance of one in 65,536. The window is for data sent with the SYN-ACK (TCP Fast Open).
+ */
+static __always_inline bool acknowledges_syn_ack(hook_context *context, const struct packet *packet,
+						 const struct flow *flow)
+{
+	const struct tcphdr *tcp = tcp_header(context, packet);
+
+	return tcp && (packet->tcp_flags & (TCP_ACK | TCP_SYN | TCP_RST)) == TCP_ACK &&
+	       bpf_ntohl(tcp->ack_seq) - flow->acknowledgment < 65536;
+}
+
+/* Remembers the number that will acknowledge the client's FIN, if this packet has one. */
+static __always_inline void note_client_fin(hook_context *context, const struct packet *packet, struct flow *flow)
+{
+	const struct tcphdr *tcp = tcp_header(context, packet);
+
+	if (tcp && packet->tcp_flags & TCP_FIN)
+		flow->acknowledgment = bpf_ntohl(tcp->seq) + tcp_payload_length(packet, tcp) + 1;
+}
+
+/* Whether a target's packet acknowledges the client's FIN. Flows from the first release have only three bytes of the number. */
+static __always_inline bool acknowledges_client_fin(hook_context *context, const struct packet *packet,
+						    const struct flow *flow)
+{
+	const struct tcphdr *tcp = tcp_header(context, packet);
+
+	return tcp && packet->tcp_flags & TCP_ACK && flow->flags & FLOW_FIN_CLIENT &&
+	       !((flow->acknowledgment ^ bpf_ntohl(tcp->ack_seq)) & 0xffffff);
+}
+
+/* Whether a UDP flow began at least a second ago. */
+static __always_inline bool has_lasted(const struct flow *flow, const struct settings *settings)
+{
+	return elapsed(flow->created, jiffies()) >= settings->hz;
+}
+
+#endif

@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/* Finds records in the flow table, without a lock. */
+#ifndef WEIR_FLOW_LOOKUP_H
+#define WEIR_FLOW_LOOKUP_H
+
+#include "flow/table.h"
+
+static __always_inline __u32 half_open_timeout(const struct settings *settings, const struct flow *flow)
+{
+	if (flow->protocol == IPPROTO_UDP)
+		return settings->udp_timeout;
+	return flow->state == FLOW_GUEST || flow->answered & ANSWERED_UNPROVEN ? settings->established_timeout :
+										 settings->syn_timeout;
+}
+
+/* Whether a half-open flow has timed out. Lookups ignore it from then on, although expiry has not freed it yet. */
+static __always_inline bool has_timed_out(const struct flow *flow, const struct settings *settings, __u32 now)
+{
+	return is_in(HALF_OPEN, flow->state) && elapsed(flow->seen, now) > half_open_timeout(settings, flow);
+}
+
+/* Whether the record in a way has the entry's client, and its VIP (DIRECTION_FORWARD) or its target (DIRECTION_REPLY). */
+static __always_inline bool has_key(const struct flow_bucket *bucket, __u64 way, const struct flow_entry *entry,
+				    enum direction direction, __u32 states)
+{
+	const bool reply = direction == DIRECTION_REPLY;
+	const __u32 end = reply ? offsetof(struct flow, address) : offsetof(struct flow, vip);
+	const __u32 whole = reply ? offsetof(struct flow_addresses, target) : offsetof(struct flow_addresses, vip);
+	const __u32 client = offsetof(struct flow_addresses, client);
+	__u64 word = flow_word(&bucket->flows[way]);
+	const struct flow *flow = load_after(word, &bucket->flows[way]);
+	const struct flow_addresses *addresses;
+	/* There is one sum of differences and no branch for each field, because the verifier would follow each of them. */
+	__u64 difference = (word ^ flow_word(&entry->flow)) << 16;
+
+	difference |= (word_at(flow, end) ^ word_at(&entry->flow, end)) << 16;
+	difference |=
+		(word_at(flow, offsetof(struct flow, vip)) ^ word_at(&entry->flow, offsetof(struct flow, vip))) >> 48;
+	difference |= ~(states >> (state_of(word) & 31)) & 1;
+	if (entry->flow.family == FAMILY_V6) {
+		addresses = load_after(word, addresses_in(bucket, way));
+		for (int i = 0; i < 16; i += 8) {
+			difference |= word_at(addresses, whole + i) ^ word_at(&entry->addresses, whole + i);
+			difference |= word_at(addresses, client + i) ^ word_at(&entry->addresses, client + i);
+		}
+	}
+	barrier_var(difference);
+	return !difference;
+}
+
+/* Whether the record with this id is one that flow_find() wants. The verifier checks this once, and not for each way. */
+__noinline bool record_matches(struct flow_entry *entry, __u32 id, enum direction direction, __u32 states)
+{
+	const struct settings *settings = settings_find();
+	const struct flow_bucket *bucket = bucket_of(id);
+
+	return entry && settings && bucket && has_key(bucket, way_of(id), entry, direction, states) &&
+	       !has_timed_out(&bucket->flows[way_of(id)], settings, jiffies());
+}
+
+/* Searches the home bucket and those that it has overflowed into. */
+__noinline int flow_search(struct flow_entry *entry, enum direction direction, __u32 states)
+{
+	if (!entry)
+		return NO_FLOW;
+#pragma clang loop unroll(disable)
+	for (int i = 0; i < BUCKETS_TRIED; i++) {
+		__u32 index = entry->home.bucket ^ i;
+		const struct flow_bucket *bucket = bucket_find(index);
+		__u64 ways = bucket ? tagged_ways(bucket, entry->home.tag) : 0;
+
+#pragma clang loop unroll(disable)
+		for (int j = 0; j < FLOW_WAYS && ways; j++, ways &= ways - 1) {
+			__u32 id = flow_id(index, first_way(ways));
+
+			if (record_matches(entry, id, direction, states))
+				return id;
+		}
+		if (!bucket || !bucket->overflowed)
+			break;
+	}
+	entry->states = ANY_STATE; /* another CPU may have changed what entry_survey() saw */
+	return NO_FLOW;
+}
+
+/*
+ * The id of the flow in one of these states that has the entry's key for this direction; NO_FLOW if there is none. The key is the
+ * client with the VIP for DIRECTION_FORWARD, and the client with the target for DIRECTION_REPLY.
+ */
+static __always_inline int flow_find(struct flow_entry *entry, enum direction direction, __u32 states)
+{
+	return entry->states & states ? flow_search(entry, direction, states) : NO_FLOW;
+}
+
+/* Whether the table has no record of the entry's client, in any state. */
+static __always_inline bool is_unknown_client(const struct flow_entry *entry)
+{
+	const struct flow_bucket *bucket = bucket_find(entry->home.bucket);
+
+	return bucket && !bucket->overflowed && !tagged_ways(bucket, entry->home.tag);
+}
+
+/* The words that the record of an established flow must have. */
+struct established_key {
+	__u64 word; /* the first one */
+	__u64 end; /* address and port of the VIP or the target, then protocol and family */
+};
+
+/* Returns the record if it has this key. Loads through the result happen after that of its first word. */
+static __always_inline struct flow *match_established(struct flow *flow, const struct established_key *key,
+						      enum direction direction)
+{
+	__u64 word = flow_word(flow), end;
+
+	flow = load_after(word, flow);
+	if (word != key->word)
+		return NULL;
+	end = word_at(flow, offsetof(struct flow, vip));
+	if (direction == DIRECTION_REPLY)
+		end = end >> 48 << 48 | client_of(word_at(flow, offsetof(struct flow, address)));
+	return end == key->end ? flow : NULL;
+}
+
+/*
+ * The lookup of the fast path. It tries the home way, for IPv4 the other way of the pair, and then two ways with the right tag.
+ * NULL means that the general lookup must decide. For IPv6 the caller must still compare the whole addresses.
+ */
+static __always_inline struct flow *flow_find_established(const struct flow_home *home,
+							  const struct established_key *key, enum direction direction,
+							  enum family family, __u32 *id)
+{
+	struct flow_bucket *bucket = bucket_find(home->bucket);
+	__u64 way = family == FAMILY_V6 ? pair_of(home->way) : way_of(home->way), ways;
+	struct flow *flow;
+
+	if (!bucket)
+		return NULL;
+	if (family == FAMILY_V6) /* starts to fetch the line of the addresses */
+		(void)READ_ONCE(bucket->flows[way + 1].client);
+	flow = match_established(&bucket->flows[way], key, direction);
+	if (!flow && same_client(flow_word(&bucket->flows[way]), key->word))
+		return NULL; /* most often it is this flow, in its handshake */
+	if (!flow && family == FAMILY_V4) {
+		way = way_of(way ^ 1);
+		flow = match_established(&bucket->flows[way], key, direction);
+	}
+	ways = flow ? 0 : tagged_ways(bucket, home->tag);
+	for (int i = 0; i < 2 && ways && !flow; i++, ways &= ways - 1) {
+		way = family == FAMILY_V6 ? pair_of(first_way(ways)) : first_way(ways);
+		flow = match_established(&bucket->flows[way], key, direction);
+	}
+	*id = flow_id(home->bucket, way);
+	return flow;
+}
+
+#endif

@@ -1,0 +1,261 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * Inserts, reads, writes and frees records under their bucket's lock. Half-open flows and shadows are always handled this way, on a
+ * copy in a struct flow_entry. A record is searched without the lock and compared again with it, so the lock is held briefly.
+ */
+#ifndef WEIR_FLOW_RECORD_H
+#define WEIR_FLOW_RECORD_H
+
+#include "flow/entry.h"
+#include "flow/eviction.h"
+#include "flow/lookup.h"
+#include "flow/state.h"
+
+/* Copies the record at entry->id if it has the entry's key. With refresh, a half-open flow counts as just used. */
+__noinline bool record_copy(struct flow_entry *entry, enum direction direction, __u32 states, bool refresh)
+{
+	const struct settings *settings = settings_find();
+	struct flow_bucket *bucket = entry && entry->id >= 0 ? bucket_of(entry->id) : NULL;
+	__u32 now = jiffies();
+	struct flow *flow;
+	bool found;
+	__u64 way;
+
+	if (!bucket || !settings)
+		return false;
+	way = way_of(entry->id);
+	flow = &bucket->flows[way];
+	bpf_spin_lock(&bucket->lock);
+	found = has_key(bucket, way, entry, direction, states) && !has_timed_out(flow, settings, now);
+	if (found && refresh && is_in(HALF_OPEN, flow->state)) {
+		flow->seen = now;
+		lru_touch(bucket, way, flow->state);
+	}
+	if (found)
+		entry_load(entry, bucket, way);
+	bpf_spin_unlock(&bucket->lock);
+	return found;
+}
+
+static __always_inline bool record_fetch(struct flow_entry *entry, enum direction direction, __u32 states, bool refresh)
+{
+	if (!(entry->states & states))
+		return false;
+	if (entry->id >= 0 && record_copy(entry, direction, states, refresh))
+		return true;
+	entry->id = flow_search(entry, direction, states);
+	return entry->id >= 0 && record_copy(entry, direction, states, refresh);
+}
+
+/* Finds a record as flow_find() does and copies it to the entry, for a packet of that flow. */
+static __always_inline bool record_read(struct flow_entry *entry, enum direction direction, __u32 states)
+{
+	return record_fetch(entry, direction, states, true);
+}
+
+/* The same without extending the flow's life. */
+static __always_inline bool record_peek(struct flow_entry *entry, enum direction direction, __u32 states)
+{
+	return record_fetch(entry, direction, states, false);
+}
+
+/* Writes the entry over a record with the same ends. Needs the bucket's lock. */
+static __always_inline void record_overwrite(struct flow_bucket *bucket, __u64 way, const struct flow_entry *entry)
+{
+	const __u32 first = offsetof(struct flow, seen);
+	struct flow *flow = &bucket->flows[way];
+
+	/* Another CPU may have seen the SYN-ACK since the entry was read, and that must not be undone. */
+	if (entry->flow.state == FLOW_SYN_SENT && flow->state == FLOW_SYN_RECEIVED)
+		return;
+	flow->target = entry->flow.target;
+	__builtin_memcpy((__u64 *)((void *)flow + first), (const __u64 *)((const void *)&entry->flow + first),
+			 sizeof(*flow) - first);
+	lru_touch(bucket, way, entry->flow.state);
+	__sync_lock_test_and_set((__u64 *)flow, flow_word(&entry->flow));
+}
+
+/* Writes the entry to the record at entry->id, if that is still the same flow and in one of these states. */
+__noinline bool record_store(struct flow_entry *entry, __u32 states)
+{
+	struct flow_bucket *bucket = entry && entry->id >= 0 ? bucket_of(entry->id) : NULL;
+	__u8 state, owner;
+	__u32 target;
+	__u64 way;
+	bool same;
+
+	if (!bucket)
+		return false;
+	way = way_of(entry->id);
+	bpf_spin_lock(&bucket->lock);
+	state = bucket->flows[way].state;
+	target = bucket->flows[way].target;
+	owner = bucket->flows[way].owner;
+	/* Another CPU may have given the flow another target since the entry was read. Then only a removal still applies. */
+	same = has_key(bucket, way, entry, DIRECTION_FORWARD, states) &&
+	       (entry->flow.state == FLOW_NONE || has_key(bucket, way, entry, DIRECTION_REPLY, states));
+	if (same && entry->flow.state == FLOW_NONE)
+		bucket_free(bucket, way);
+	else if (same)
+		record_overwrite(bucket, way, entry);
+	bpf_spin_unlock(&bucket->lock);
+	if (!same)
+		return false;
+	if (is_in(HALF_OPEN, state) && !is_in(HALF_OPEN, entry->flow.state))
+		count_half_open(target, -1);
+	if (state == FLOW_SHADOWED)
+		count_shadow(owner, -1);
+	if (entry->flow.state == FLOW_SHADOWED)
+		count_shadow(entry->flow.owner, 1);
+	return true;
+}
+
+/* Writes an entry back to its record, which is in one of these states. FLOW_NONE frees it. False if the record is gone. */
+static __always_inline bool record_write(struct flow_entry *entry, __u32 states)
+{
+	if (record_store(entry, states))
+		return true;
+	entry->id = flow_search(entry, DIRECTION_FORWARD, states);
+	return record_store(entry, states);
+}
+
+/* Applies an event to a half-open flow that was read into the entry. */
+static __always_inline void half_open_change(struct flow_entry *entry, enum flow_event event)
+{
+	entry_apply(entry, event, 0);
+	record_write(entry, HALF_OPEN);
+}
+
+/* Frees the half-open flow or the shadow with the entry's client and VIP. False if there is none. */
+static __always_inline bool record_remove(struct flow_entry *entry, __u32 states)
+{
+	entry_apply(entry, ON_REMOVE, 0);
+	return record_write(entry, states);
+}
+
+/* Frees a record if it still has this first word and has had no packet since. Returns its owner, or -1 if it stays. */
+static __always_inline int record_free(__u32 id, __u64 word, __u32 seen)
+{
+	struct flow_bucket *bucket = bucket_of(id);
+	__u64 way = way_of(id);
+	int owner = -1;
+
+	if (!bucket)
+		return -1;
+	bpf_spin_lock(&bucket->lock);
+	if (flow_word(&bucket->flows[way]) == word && bucket->flows[way].seen == seen) {
+		owner = bucket->flows[way].owner;
+		bucket_free(bucket, way);
+	}
+	bpf_spin_unlock(&bucket->lock);
+	return owner;
+}
+
+/* An evicted flow, to be counted after the lock is released. */
+struct victim {
+	bool exists;
+	bool had_timed_out;
+	__u16 target;
+};
+
+static __always_inline struct victim evict(struct flow_bucket *bucket, __u64 way, const struct settings *settings,
+					   __u32 now)
+{
+	__u64 first = pair_of(way);
+	struct victim victim = {};
+
+	if (bucket->tag[first + 1] != TAG_SECOND)
+		first = way;
+	if (!bucket->tag[first])
+		return victim;
+	victim.exists = true;
+	victim.had_timed_out = has_timed_out(&bucket->flows[first], settings, now);
+	victim.target = bucket->flows[first].target;
+	bucket_free(bucket, first);
+	return victim;
+}
+
+static __always_inline void count_victim(struct victim victim)
+{
+	if (!victim.exists)
+		return;
+	count_half_open(victim.target, -1);
+	if (!victim.had_timed_out)
+		count_reason(REASON_HALF_OPEN_EVICTED);
+}
+
+/* Puts the entry into a vacancy. False if another CPU has used its bucket since it was found. */
+__noinline bool record_put(struct flow_entry *entry, __u32 id, __u32 inserts)
+{
+	const struct settings *settings = settings_find();
+	struct flow_bucket *bucket = bucket_of(id);
+	struct victim first = {}, second = {};
+	__u64 way = way_of(id);
+	__u32 now = jiffies();
+	bool is_vacant, v6;
+
+	if (!entry || !bucket || !settings)
+		return false;
+	v6 = entry->flow.family == FAMILY_V6;
+	bpf_spin_lock(&bucket->lock);
+	is_vacant = bucket->inserts == inserts && is_evictable(bucket, way) &&
+		    (!v6 || is_evictable(bucket, pair_of(way) + 1));
+	if (is_vacant) {
+		lru_rescale(bucket);
+		first = evict(bucket, way, settings, now);
+		if (v6)
+			second = evict(bucket, pair_of(way) + 1, settings, now);
+		bucket_put(bucket, way, entry);
+	}
+	bpf_spin_unlock(&bucket->lock);
+	if (!is_vacant)
+		return false;
+	count_victim(first);
+	count_victim(second);
+	if (is_in(HALF_OPEN, entry->flow.state))
+		count_half_open(entry->flow.target, 1);
+	entry->id = id;
+	return true;
+}
+
+enum insert_result {
+	INSERT_DONE,
+	INSERT_EXISTS, /* the flow is half open already, and the entry now has its record */
+	INSERT_REPLY_TAKEN, /* the target has another half-open flow of the same client's port */
+	INSERT_NO_ROOM,
+};
+
+static __always_inline bool vacancy_find(struct flow_entry *entry, struct vacancy *vacancy)
+{
+#pragma clang loop unroll(disable)
+	for (int i = 0; i < BUCKETS_TRIED; i++)
+		if (bucket_find_vacancy(entry, entry->home.bucket ^ i, vacancy))
+			return true;
+	return false;
+}
+
+#define INSERT_TRIES 16 /* each one that fails has lost against another CPU's insert into the same bucket */
+
+/* Inserts the entry into the table. Duplicates are looked for after the vacancy, so that record_put() notices a later one. */
+__noinline enum insert_result record_insert(struct flow_entry *entry)
+{
+	struct vacancy vacancy = {};
+
+	if (!entry)
+		return INSERT_NO_ROOM;
+	entry->states = ANY_STATE;
+#pragma clang loop unroll(disable)
+	for (int i = 0; i < INSERT_TRIES && vacancy_find(entry, &vacancy); i++) {
+		if (is_in(HALF_OPEN, entry->flow.state) && !is_unknown_client(entry)) {
+			if (record_read(entry, DIRECTION_FORWARD, HALF_OPEN))
+				return INSERT_EXISTS;
+			if (flow_find(entry, DIRECTION_REPLY, HALF_OPEN) >= 0)
+				return INSERT_REPLY_TAKEN;
+		}
+		if (record_put(entry, vacancy.id, vacancy.inserts))
+			return INSERT_DONE;
+	}
+	return INSERT_NO_ROOM;
+}
+
+#endif

@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * Shadows are the flows that peers carry. A packet of one arrives here if its owner is dead or the route has changed. The indices of
+ * targets differ from node to node and change, so a shadow's target is looked up by its address.
+ */
+#ifndef WEIR_FLOW_SHADOW_H
+#define WEIR_FLOW_SHADOW_H
+
+#include "flow/record.h"
+#include "select/listener.h"
+
+/* Whether the flow's listener passes the port that the client asked for on to some of its targets. */
+static __always_inline bool listener_keeps_port(const struct flow_entry *entry)
+{
+	struct range_key key = { .prefix_length = RANGE_BITS + 16 };
+	const struct service *service;
+
+	key.listener.port = entry->flow.vip_port;
+	key.listener.protocol = entry->flow.protocol;
+	key.listener.family = entry->flow.family;
+	__builtin_memcpy(key.listener.address, entry->addresses.vip, sizeof(key.listener.address));
+	service = bpf_map_lookup_elem(&services, &key.listener);
+	if (!service)
+		service = bpf_map_lookup_elem(&ranges, &key);
+	return service && service->flags & SERVICE_SAME_PORT;
+}
+
+/*
+ * Gives a shadow this node's index of its target, and returns false if this node has no such target. A target without a port of
+ * its own uses the VIP's. If another target has that very port at the same address, the listener decides between them.
+ */
+__noinline bool shadow_resolve_target(struct flow_entry *entry)
+{
+	const __u32 *index, *portless;
+	struct target_key key = {};
+
+	if (!entry)
+		return false;
+	key.port = entry->flow.port;
+	key.family = entry->flow.family;
+	__builtin_memcpy(key.address, entry->addresses.target, sizeof(key.address));
+	index = bpf_map_lookup_elem(&target_indices, &key);
+	if (key.port == entry->flow.vip_port && may_be_in_range(key.port)) {
+		key.port = 0;
+		portless = bpf_map_lookup_elem(&target_indices, &key);
+		if (portless && (!index || listener_keeps_port(entry)))
+			index = portless;
+	}
+	if (!index)
+		return false;
+	entry->flow.target = *index;
+	return true;
+}
+
+/* Whether the table may have a shadow of the entry's client. A node without peers never searches. */
+static __always_inline bool may_have_shadow(const struct flow_entry *entry)
+{
+	const struct shadow_state *state = entry->states & SHADOWED ? shadow_state_find() : NULL;
+
+	return state && READ_ONCE(state->all) > 0;
+}
+
+/* Reads the shadow with the entry's key, if there is one whose target this node has. */
+static __always_inline bool shadow_read(struct flow_entry *entry, enum direction direction)
+{
+	return may_have_shadow(entry) && record_peek(entry, direction, SHADOWED) && shadow_resolve_target(entry);
+}
+
+#endif

@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * The states of a flow. flow_next() is the only function that derives one state from another. A flow begins as SYN_SENT, PICKED_UP or
+ * UDP_NEW by a packet, or as SHADOWED by a peer's report.
+ *
+ *   from                     event                                                         to
+ *   half open, but no GUEST  ON_SYN_ACK         the target accepts                         SYN_RECEIVED
+ *   UDP_NEW                  ON_UDP_REPLY       the target answers                         UDP_ANSWERED
+ *   PICKED_UP                ON_EARLY_FIN       the client closes before any reply         PICKED_UP_FIN
+ *   half open, SHADOWED      ON_CONFIRM         the mode says so, see mode/mode.h          ESTABLISHED
+ *   half open                ON_TABLE_FULL      the same without room                      GUEST
+ *   GUEST                    ON_GUEST_FIN       the target closes                          GUEST_CLOSING
+ *   half open, SHADOWED      ON_REMOVE          an RST, another target, a peer's report    NONE
+ *   ESTABLISHED              ON_TARGET_RST                                                 CLOSING
+ *   ESTABLISHED              ON_CLOSE           the target's FIN, the client's FIN or RST  CLOSING, once both were seen
+ *   CLOSING                  ON_DATA_AFTER_RST  a second later, unless both sent a FIN     ESTABLISHED
+ *   CLOSING                  ON_RESTART         the same target gets a new connection      ESTABLISHED
+ *   ESTABLISHED              ON_IDLE            the timeout has passed                     SILENT
+ *   SILENT                   ON_ACTIVE          a packet                                   ESTABLISHED
+ *   confirmed                ON_END             expiry, a new connection, an operator      REPLACED
+ *   confirmed                ON_CLOSED_BEFORE   an earlier data path saw it close          CLOSING
+ *   confirmed                ON_ENDED_BEFORE    an earlier data path reported its end      REPLACED, without an event
+ *   ESTABLISHED, SILENT      ON_MOVED_TO_PEER   a peer has its later packets               REPLACED, without an event
+ *   REPLACED                 ON_FORGET          its client's port has a new flow           REPLACED, and found by expiry alone
+ *
+ * Half-open flows also end by timeout or eviction, and expiry frees the records of ended ones.
+ *
+ * Sequence numbers are not tracked, because that would cost a write for each packet. So a client's FIN or RST may be forged, and must
+ * not move a connection to another target. An RST of the client alone only sets a flag. CLOSING only shortens the timeout. A SYN
+ * replaces a flow at once only with FLOW_CLOSED_BY_TARGET, which needs a packet that came from the target's side.
+ */
+#ifndef WEIR_FLOW_STATE_H
+#define WEIR_FLOW_STATE_H
+
+#include "abi/counters.h"
+#include "flow/event.h"
+#include "flow/totals.h"
+
+enum flow_event {
+	ON_FLAGS, /* only adds flags */
+	ON_REOPENING_ENDED,
+	ON_SYN_ACK,
+	ON_UDP_REPLY,
+	ON_EARLY_FIN,
+	ON_CONFIRM,
+	ON_TABLE_FULL,
+	ON_GUEST_FIN,
+	ON_REMOVE,
+	ON_TARGET_RST,
+	ON_CLOSE,
+	ON_DATA_AFTER_RST,
+	ON_RESTART,
+	ON_IDLE,
+	ON_ACTIVE,
+	ON_END,
+	ON_CLOSED_BEFORE,
+	ON_ENDED_BEFORE,
+	ON_MOVED_TO_PEER,
+	ON_FORGET,
+};
+
+#define BOTH_FINS (FLOW_FIN_CLIENT | FLOW_FIN_TARGET)
+
+static __always_inline __u64 transition(__u64 word, __u32 from, __u8 to, __u8 flags)
+{
+	return is_in(from, state_of(word)) ? word_with(word, to, flags) : word;
+}
+
+/* The first word of a record after an event, with these flags added. An event that the state does not allow changes nothing. */
+static __always_inline __u64 flow_next(__u64 word, enum flow_event event, __u8 added)
+{
+	__u8 state = state_of(word), flags = flags_of(word) | added;
+	__u8 closed = state == FLOW_ESTABLISHED ? FLOW_CLOSING : state;
+	__u8 reopened = state == FLOW_CLOSING ? FLOW_ESTABLISHED : state;
+
+	switch (event) {
+	case ON_FLAGS:
+		return transition(word, CONFIRMED | GUESTS | SHADOWED, state, flags);
+	case ON_REOPENING_ENDED:
+		return transition(word, CONFIRMED, state, flags & ~FLOW_REOPENING);
+	case ON_SYN_ACK:
+		return transition(word, HALF_OPEN & ~STATE(FLOW_GUEST), FLOW_SYN_RECEIVED, flags);
+	case ON_UDP_REPLY:
+		return transition(word, STATE(FLOW_UDP_NEW), FLOW_UDP_ANSWERED, flags);
+	case ON_EARLY_FIN:
+		return transition(word, PICKED_UP, FLOW_PICKED_UP_FIN, FLOW_FIN_CLIENT);
+	case ON_CONFIRM:
+		return transition(word, HALF_OPEN | SHADOWED, FLOW_ESTABLISHED, flags);
+	case ON_TABLE_FULL:
+		return transition(word, HALF_OPEN, FLOW_GUEST, flags);
+	case ON_GUEST_FIN:
+		return transition(word, STATE(FLOW_GUEST), FLOW_GUEST_CLOSING, flags);
+	case ON_REMOVE:
+		return transition(word, HALF_OPEN | SHADOWED, FLOW_NONE, 0);
+	case ON_TARGET_RST:
+		return transition(word, CONFIRMED, closed, flags | FLOW_RESET | FLOW_CLOSED_BY_TARGET);
+	case ON_CLOSE:
+		return transition(word, CONFIRMED,
+				  flags & FLOW_FIN_TARGET && flags & (FLOW_FIN_CLIENT | FLOW_RESET) ? closed : state,
+				  flags);
+	case ON_DATA_AFTER_RST:
+		if (!(flags & FLOW_RESET) || (flags & BOTH_FINS) == BOTH_FINS)
+			return word;
+		return transition(word, CONFIRMED, reopened, flags & ~(FLOW_RESET | FLOW_CLOSED_BY_TARGET));
+	case ON_RESTART:
+		return transition(word, CONFIRMED, reopened, 0);
+	case ON_IDLE:
+		return transition(word, STATE(FLOW_ESTABLISHED), FLOW_SILENT, flags);
+	case ON_ACTIVE:
+		return transition(word, STATE(FLOW_SILENT), FLOW_ESTABLISHED, flags);
+	case ON_CLOSED_BEFORE:
+		return transition(word, CONFIRMED, closed, flags);
+	case ON_END:
+	case ON_ENDED_BEFORE:
+		return transition(word, CONFIRMED, FLOW_REPLACED, flags);
+	case ON_MOVED_TO_PEER:
+		return transition(word, CONFIRMED & ~STATE(FLOW_CLOSING), FLOW_REPLACED, 0);
+	case ON_FORGET:
+		return state == FLOW_REPLACED ? word_with(0, FLOW_REPLACED, 0) : word;
+	}
+	return word;
+}
+
+/* Applies an event to the copy of a record. record_write() stores it. */
+static __always_inline void entry_apply(struct flow_entry *entry, enum flow_event event, __u8 added)
+{
+	__u64 word = flow_next(flow_word(&entry->flow), event, added);
+
+	entry->flow.state = state_of(word);
+	entry->flow.flags = flags_of(word);
+}
+
+/*
+ * Counts and reports a change of a confirmed flow's state. A silent flow does not count as active. Nothing marks the end of a UDP
+ * flow, so it is reported as closed when it falls silent, and as a new one if it goes on.
+ */
+static __always_inline void account_change(__u32 id, struct flow *flow, __u8 from, __u8 to, bool is_reported)
+{
+	const __u32 active = STATE(FLOW_ESTABLISHED) | STATE(FLOW_CLOSING);
+	const __u32 open = flow->protocol == IPPROTO_UDP ? active : CONFIRMED;
+	bool opens = !is_in(open, from) && is_in(open, to), ends = is_in(open, from) && !is_in(open, to);
+
+	if (is_in(active, from) != is_in(active, to))
+		count_connections(flow_proxy(flow), flow->target, opens, is_in(active, to) ? 1 : -1);
+	if (opens)
+		flow->created = jiffies();
+	if (is_reported && (opens || ends) && wants_events())
+		report_flow(id, opens ? EVENT_OPENED : EVENT_CLOSED, 0, 0);
+	if (ends || to == FLOW_REPLACED)
+		totals_clear(id, flow);
+}
+
+#define CHANGE_TRIES 4 /* each one that fails has lost against a packet of the same flow on another CPU */
+
+/*
+ * Applies an event to a confirmed flow. word is the first word that the caller's lookup matched: if the record has become another
+ * client's since, it stays as it is. Of several CPUs that end a flow, only one counts the end. Returns the state that the flow had
+ * before, or FLOW_NONE if nothing changed.
+ */
+__noinline enum flow_state flow_change(__u32 id, __u64 word, enum flow_event event, __u32 added)
+{
+	struct flow *flow = flow_at(id);
+	__u64 current, next;
+
+	if (!flow)
+		return FLOW_NONE;
+#pragma clang loop unroll(disable)
+	for (int i = 0;; i++) {
+		barrier_var(event); /* or the compiler prepares all cases before the loop, on the stack */
+		barrier_var(added);
+		current = flow_word(flow);
+		next = flow_next(current, event, added);
+		if (i == CHANGE_TRIES || next == current || !same_client(current, word) ||
+		    !is_in(CONFIRMED | REPLACED, state_of(current)))
+			return FLOW_NONE;
+		if (event == ON_ACTIVE) /* before the state, or expiry could make it silent again */
+			flow->seen = jiffies();
+		if (__sync_val_compare_and_swap((__u64 *)flow, current, next) == current)
+			break;
+	}
+	if (state_of(next) != state_of(current))
+		account_change(id, flow, state_of(current), state_of(next),
+			       event != ON_ENDED_BEFORE && event != ON_MOVED_TO_PEER);
+	return state_of(current);
+}
+
+/* Whether an operator has ended this TCP flow before its ends did. The record stays, so that the next packet is not picked up. */
+static __always_inline bool was_deleted(__u64 word)
+{
+	return state_of(word) == FLOW_REPLACED &&
+	       (flags_of(word) & (FLOW_DELETED | BOTH_FINS | FLOW_RESET | FLOW_CLOSED_BY_TARGET)) == FLOW_DELETED;
+}
+
+/* How long a confirmed flow may be idle even if the table is short of room. */
+static __always_inline __u32 flow_timeout(const struct settings *settings, __u8 state, __u8 protocol)
+{
+	if (state == FLOW_CLOSING)
+		return settings->closing_timeout;
+	return protocol == IPPROTO_UDP ? settings->udp_timeout : settings->established_timeout;
+}
+
+#endif

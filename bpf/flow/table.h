@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * The layout of the flow table. Packets of both directions carry the client's address and port. Their hash names a bucket, a way in
+ * it and a tag, so most packets read one cache line (two for IPv6) and the others search the bucket's tags. If a bucket is full of
+ * confirmed flows, new ones overflow into the next. A flow's id is its bucket and way, and never changes.
+ *
+ * Concurrency:
+ * - Records are inserted and freed under their bucket's lock. Half-open flows and shadows are also read and changed under it.
+ * - Packets of confirmed flows take no lock. Addresses and ports do not change while a flow is confirmed, but the record may be
+ *   freed and reused. So a reader loads the first word before and after the rest, see flow_is_unchanged().
+ * - The state and flags of a confirmed flow change by compare-and-swap, see flow_change().
+ * - Any CPU may write the other fields of a confirmed flow. Each is a single word, and concurrent writers agree on its value.
+ */
+#ifndef WEIR_FLOW_TABLE_H
+#define WEIR_FLOW_TABLE_H
+
+#include "flow/word.h"
+#include "packet/hash.h"
+
+#define WAY_BITS 5
+#define BUCKETS_TRIED 16 /* the number of buckets is a multiple of it */
+#define NO_FLOW -1
+
+/* The tag of a way that holds the addresses of the IPv6 flow before it. */
+#define TAG_SECOND 1
+
+/* The node computes the same bucket, in FlowPlaces. */
+static __always_inline struct flow_home flow_home(const struct settings *settings, __u8 family, const __be32 *client,
+						  __be16 port, __u8 protocol)
+{
+	__u64 hash = hash_mix(settings->table_key, (__u64)client[0] << 32 | (__u32)port << 8 | protocol);
+	__u32 way;
+
+	if (family == FAMILY_V6) {
+		hash = hash_mix(hash, (__u64)client[1] << 32 | client[2]);
+		hash = hash_mix(hash, client[3]);
+	}
+	hash *= 0x94d049bb133111ebULL;
+	way = (hash & 0xffff) * FLOW_WAYS >> 16;
+	return (struct flow_home){
+		.bucket = (hash >> 32) * settings->buckets >> 32,
+		.tag = hash >> 16 | 2,
+		.way = family == FAMILY_V6 ? way & ~1 : way,
+	};
+}
+
+static __always_inline __u32 flow_id(__u32 bucket, __u32 way)
+{
+	return bucket << WAY_BITS | way;
+}
+
+static __always_inline struct flow_bucket *bucket_find(__u32 index)
+{
+	return bpf_map_lookup_elem(&flows, &index);
+}
+
+static __always_inline struct flow_bucket *bucket_of(__u32 id)
+{
+	return bucket_find(id >> WAY_BITS);
+}
+
+/* The way of an id, bounded for the verifier. */
+static __always_inline __u64 way_of(__u32 id)
+{
+	return at_most(id & ((1 << WAY_BITS) - 1), FLOW_WAYS - 1);
+}
+
+/* The even way of the pair that a way or an id belongs to, bounded for the verifier. */
+static __always_inline __u64 pair_of(__u32 way)
+{
+	return at_most(way & ((1 << WAY_BITS) - 2), FLOW_WAYS - 2);
+}
+
+static __always_inline struct flow *flow_at(__u32 id)
+{
+	struct flow_bucket *bucket = bucket_of(id);
+
+	return bucket ? &bucket->flows[way_of(id)] : NULL;
+}
+
+/* The addresses of the IPv6 flow in a way. For IPv4 this line is another flow's, and must not be used. */
+static __always_inline const struct flow_addresses *addresses_in(const struct flow_bucket *bucket, __u32 way)
+{
+	return (const void *)&bucket->flows[pair_of(way) + 1];
+}
+
+/*
+ * The set of ways with this tag, to be read with first_way(). Four tags are compared at a time, and way 4 i + j has bit 16 j + i. A way
+ * just above a match may be a false positive.
+ */
+static __always_inline __u64 tagged_ways(const struct flow_bucket *bucket, __u16 tag)
+{
+	const volatile __u64 *four = (const void *)bucket->tag;
+	const __u64 each = 0x0001000100010001ULL;
+	__u64 ways = 0;
+
+#pragma unroll
+	for (int i = 0; i < 8; i++) {
+		__u64 differences = four[i] ^ tag * each;
+
+		ways = ways >> 1 | ((differences - each) & ~differences & each << 15);
+	}
+	return ways >> 8 & 0x007f007f00ff00ffULL; /* the last two halves are no tags */
+}
+
+/* One way of such a set, which is not empty. "ways &= ways - 1" removes it. */
+static __always_inline __u64 first_way(__u64 ways)
+{
+	__u64 below = (ways & -ways) - 1;
+	__u32 bit;
+
+	barrier_var(below); /* or the compiler uses a lookup table, which would be one more map */
+	below -= below >> 1 & 0x5555555555555555ULL;
+	below = (below & 0x3333333333333333ULL) + (below >> 2 & 0x3333333333333333ULL);
+	bit = ((below + (below >> 4)) & 0x0f0f0f0f0f0f0f0fULL) * 0x0101010101010101ULL >> 56;
+	return way_of((bit & 7) * 4 + (bit >> 4));
+}
+
+#endif

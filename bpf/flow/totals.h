@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * Packets and bytes of each flow, with SETTINGS_TOTALS. A packet adds itself to one word of its flow's record, whose cache line it
+ * has read anyway. Before that word can overflow, it is moved to the hash map "totals". Readers add both.
+ *
+ * The word has one half for each direction, the forward one in the low bits. A half has 10 bits of packets above 22 bits of bytes.
+ * It is moved when the top bit of either is set, which leaves room for 32 CPUs that add 64 KiB each at that moment.
+ */
+#ifndef WEIR_FLOW_TOTALS_H
+#define WEIR_FLOW_TOTALS_H
+
+#include "abi/counters.h"
+#include "flow/table.h"
+
+#define RECENT_BYTES_BITS 22
+#define RECENT_HALF_FULL 0x8020000080200000ULL
+#define RECENT_PACKET_MAX 0x10000 /* bytes; BIG TCP has larger packets */
+
+static __always_inline void totals_add_recent(__u64 *packets, __u64 *bytes, __u64 recent)
+{
+	for (int direction = 0; direction < 2; direction++, recent >>= 32) {
+		__sync_fetch_and_add(&packets[direction], (__u32)recent >> RECENT_BYTES_BITS);
+		__sync_fetch_and_add(&bytes[direction], recent & ((1 << RECENT_BYTES_BITS) - 1));
+	}
+}
+
+/* A flow's element of the map, which is made if there is none. NULL if there is no memory. */
+static __always_inline struct flow_totals *totals_reserve(__u32 id)
+{
+	struct flow_totals *known = bpf_map_lookup_elem(&totals, &id);
+	const struct flow_totals zero = {};
+
+	if (known)
+		return known;
+	bpf_map_update_elem(&totals, &id, &zero, BPF_NOEXIST); /* another CPU may be first */
+	known = bpf_map_lookup_elem(&totals, &id);
+	if (!known)
+		count_reason(REASON_NO_MEMORY);
+	return known;
+}
+
+/* Moves the record's word to the map, and adds bytes that were too many for the word. */
+__noinline int totals_flush(__u32 id, enum direction direction, __u32 more_bytes)
+{
+	struct flow *flow = flow_at(id);
+	__u64 recent = flow ? __sync_lock_test_and_set(&flow->recent_totals, 0) : 0;
+	struct flow_totals *known = totals_reserve(id);
+
+	if (known) {
+		totals_add_recent(known->packets, known->bytes, recent);
+		__sync_fetch_and_add(&known->bytes[direction & 1], more_bytes);
+	}
+	return 0;
+}
+
+/* Counts a packet of a confirmed flow. */
+static __always_inline void totals_count(__u32 id, struct flow *flow, enum direction direction, __u32 bytes)
+{
+	__u32 fitting = min_u32(bytes, RECENT_PACKET_MAX);
+	__u64 packet = (__u64)(1 << RECENT_BYTES_BITS | fitting) << (direction == DIRECTION_REPLY ? 32 : 0);
+
+	if (__sync_fetch_and_add(&flow->recent_totals, packet) & RECENT_HALF_FULL || bytes > fitting)
+		totals_flush(id, direction, bytes - fitting);
+}
+
+static __always_inline void totals_clear(__u32 id, struct flow *flow)
+{
+	flow->recent_totals = 0;
+	bpf_map_delete_elem(&totals, &id);
+}
+
+/* Counts the packet in hand for its target, and for its flow if that is confirmed. */
+static __always_inline void count_packet(const struct scratch *scratch, const struct settings *settings)
+{
+	struct target_counters *counters = counters_of(scratch->rewrite.target);
+	enum direction direction = scratch->rewrite.direction & 1;
+	struct flow *flow = settings->flags & SETTINGS_TOTALS && scratch->id >= 0 ? flow_at(scratch->id) : NULL;
+
+	if (counters) {
+		counters->packets[direction]++;
+		counters->bytes[direction] += scratch->packet.bytes;
+	}
+	if (flow)
+		totals_count(scratch->id, flow, direction, scratch->packet.bytes);
+}
+
+#endif

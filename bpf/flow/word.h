@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * The first eight bytes of a record are one word: the client's address and port, the state and the flags. One load tells whose
+ * record it is, and one compare-and-swap changes the state unless the record has become another flow's.
+ */
+#ifndef WEIR_FLOW_WORD_H
+#define WEIR_FLOW_WORD_H
+
+#include "packet/packet.h"
+
+_Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "records are compared by words");
+
+/* Sets of states. */
+#define STATE(state) (1u << (state))
+#define CONFIRMED (STATE(FLOW_ESTABLISHED) | STATE(FLOW_CLOSING) | STATE(FLOW_SILENT))
+#define IN_HANDSHAKE (STATE(FLOW_SYN_SENT) | STATE(FLOW_SYN_RECEIVED))
+#define PICKED_UP (STATE(FLOW_PICKED_UP) | STATE(FLOW_PICKED_UP_FIN))
+#define GUESTS (STATE(FLOW_GUEST) | STATE(FLOW_GUEST_CLOSING))
+#define HALF_OPEN (IN_HANDSHAKE | PICKED_UP | STATE(FLOW_UDP_NEW) | STATE(FLOW_UDP_ANSWERED) | GUESTS)
+#define SHADOWED STATE(FLOW_SHADOWED)
+#define REPLACED STATE(FLOW_REPLACED)
+#define ANY_STATE 0xffff
+
+static __always_inline bool is_in(__u32 states, __u8 state)
+{
+	return states >> (state & 31) & 1;
+}
+
+static __always_inline __u64 word_at(const void *record, __u32 offset)
+{
+	return *(const volatile __u64 *)(record + offset);
+}
+
+static __always_inline __u64 flow_word(const struct flow *flow)
+{
+	return word_at(flow, 0);
+}
+
+/* The client's address and port alone. */
+static __always_inline __u64 client_of(__u64 word)
+{
+	return word << 16 >> 16;
+}
+
+static __always_inline __u8 state_of(__u64 word)
+{
+	return word >> 48;
+}
+
+static __always_inline __u8 flags_of(__u64 word)
+{
+	return word >> 56;
+}
+
+static __always_inline __u64 word_with(__u64 word, __u8 state, __u8 flags)
+{
+	return client_of(word) | (__u64)state << 48 | (__u64)flags << 56;
+}
+
+static __always_inline bool same_client(__u64 word, __u64 other)
+{
+	return !client_of(word ^ other);
+}
+
+/*
+ * Whether a record that was read without a lock still belongs to the client of this word, so that what was read belongs together.
+ * The digest must depend on all that was read: the word is loaded after it.
+ */
+static __always_inline bool flow_is_unchanged(const struct flow *flow, __u64 word, __u64 digest)
+{
+	return same_client(flow_word(load_after(digest, flow)), word);
+}
+
+static __always_inline __u32 flow_proxy(const struct flow *flow)
+{
+	return flow->proxy[0] | (__u32)flow->proxy[1] << 8 | (__u32)flow->proxy[2] << 16;
+}
+
+static __always_inline void flow_set_proxy(struct flow *flow, __u32 proxy)
+{
+	flow->proxy[0] = proxy;
+	flow->proxy[1] = proxy >> 8;
+	flow->proxy[2] = proxy >> 16;
+}
+
+#endif

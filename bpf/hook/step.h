@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/* The result of each step of balance(): it names what happens to the packet next. */
+#ifndef WEIR_HOOK_STEP_H
+#define WEIR_HOOK_STEP_H
+
+#include "abi/maps.h"
+
+enum step {
+	/* The packet goes on in the pipeline, whose steps follow in this order. */
+	STEP_FIND_CONFIRMED,
+	STEP_TRACK_CONFIRMED_REQUEST,
+	STEP_TRACK_CONFIRMED_REPLY,
+	STEP_FIND_UNCONFIRMED_REPLY,
+	STEP_FIND_UNCONFIRMED_REQUEST,
+	STEP_OPEN_FLOW,
+	STEP_RESELECT, /* the flow's target cannot serve it; without another one, scratch->reason applies */
+	STEP_TRACK_UNCONFIRMED_REQUEST,
+	STEP_TRACK_UNCONFIRMED_REPLY,
+	STEP_CONFIRM,
+	STEP_TRANSLATE,
+	STEP_SEND,
+
+	/* The packet leaves the pipeline, and hook_divert() gives the verdict. */
+	STEP_REFUSE,     /* it is dropped, rejected or left to the kernel, as scratch->reason says */
+	STEP_DEFER,     /* XDP leaves it to TC, unchanged */
+	STEP_HAND_OVER,     /* it belongs to the program that proxies handshakes */
+	STEP_ICMP,     /* it is neither TCP nor UDP, and may be an ICMP error about a flow */
+	STEP_HOLD_FRAGMENT, /* it is a fragment that has overtaken the first one */
+};
+
+static __always_inline enum step refuse(struct scratch *scratch, enum reason reason)
+{
+	scratch->reason = reason;
+	return STEP_REFUSE;
+}
+
+/* Whether packets that are refused for this reason are dropped. The others are left to the kernel. */
+static __always_inline int is_drop(enum reason reason)
+{
+	return (reason >= REASON_NO_TARGET && reason <= REASON_PROTECTED) ||
+	       (reason >= REASON_NO_ROOM && reason <= REASON_TARGET_SILENT);
+}
+
+#endif

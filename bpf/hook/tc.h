@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/* The TC hook, as far as its programs share it. */
+#ifndef WEIR_HOOK_TC_H
+#define WEIR_HOOK_TC_H
+
+#include "flow/direct.h"
+#include "mode/mode.h"
+#include "output/guard.h"
+#include "output/send.h"
+
+/* The most that the pipeline reads: Ethernet, two tags, the longest headers, and as much of a quoted packet. */
+#define HEADERS 192
+
+static __always_inline __u32 hook_length(hook_context *context)
+{
+	return context->len;
+}
+
+static __always_inline bool hook_is_egress(const struct packet *packet)
+{
+	return packet->egress;
+}
+
+/* A tag that the card has stripped is stored beside the packet. */
+static __always_inline bool hook_may_miss_tag(const struct packet *packet)
+{
+	(void)packet;
+	return false;
+}
+
+static __always_inline bool must_defer_to_tc(const struct packet *packet, const struct hop *hop)
+{
+	(void)packet;
+	(void)hop;
+	return false;
+}
+
+static __always_inline void hook_update_checksum(hook_context *context, __u32 delta)
+{
+	bpf_csum_update(context, delta);
+}
+
+/* The kernel's helpers are also right for checksums that a card is to finish. */
+__noinline int fix_checksum(hook_context *context, struct packet *packet, __u32 address_delta, __u32 header_delta)
+{
+	const __sum16 *check;
+	__u32 offset;
+	__u64 flags;
+	bool udp, v6;
+
+	if (!packet)
+		return 0;
+	udp = packet->key.protocol == IPPROTO_UDP;
+	v6 = packet->family == FAMILY_V6;
+	offset = packet->transport + checksum_offset(packet->key.protocol);
+	flags = udp ? BPF_F_MARK_MANGLED_0 : 0; /* a sum of 0 is sent as its other form */
+	check = packet_at(context, offset, sizeof(*check));
+	if (!check)
+		return 0;
+	if (udp && !*check) { /* without a checksum it stays without */
+		hook_update_checksum(context, header_delta + (v6 ? address_delta : 0));
+		return 1;
+	}
+	if (bpf_l4_csum_replace(context, offset, 0, address_delta, flags | BPF_F_PSEUDO_HDR) ||
+	    bpf_l4_csum_replace(context, offset, 0, header_delta, flags))
+		return 0;
+	/* The helper takes the packet for IPv4, where the header's own checksum makes up for the address. */
+	if (v6)
+		hook_update_checksum(context, address_delta);
+	return 1;
+}
+
+static __always_inline bool hook_fix_checksum(hook_context *context, const struct packet *packet, __u32 address_delta,
+					      __u32 header_delta)
+{
+	return fix_checksum(context, (struct packet *)packet, address_delta, header_delta);
+}
+
+__noinline enum step tc_translate(hook_context *context, struct scratch *scratch)
+{
+	const struct settings *settings = settings_find();
+	struct packet *packet;
+	enum reason obstacle;
+
+	if (!scratch || !settings)
+		return STEP_DEFER;
+	packet = &scratch->packet;
+	obstacle = obstacle_of(context, packet, &scratch->rewrite);
+	scratch->reason = obstacle;
+	if (obstacle != REASON_REPLY_BY_STACK) /* that one is counted at egress */
+		count_packet(scratch, settings);
+	if (is_drop(obstacle) || is_left_alone(obstacle))
+		return STEP_REFUSE;
+	if ((is_routed(packet, obstacle) && !take_tag_off(context, packet)) ||
+	    !rewrite_packet(context, packet, &scratch->rewrite,
+			    is_routed(packet, obstacle) ? &scratch->rewrite.hop : NULL,
+			    mode_translate(context, packet, &scratch->rewrite)))
+		return refuse(scratch, REASON_REWRITE_FAILED);
+	return STEP_SEND;
+}
+
+static __always_inline enum step hook_translate(hook_context *context, struct scratch *scratch)
+{
+	return tc_translate(context, scratch);
+}
+
+static __always_inline int hook_send(hook_context *context, struct scratch *scratch)
+{
+	return leave(context, &scratch->packet, &scratch->rewrite, scratch->reason);
+}
+
+/* Makes the headers readable in one piece, and fills a packet with what is known of it before it is parsed. */
+static __always_inline void tc_begin(hook_context *context, struct packet *packet, bool egress)
+{
+	__u32 linear = context->data_end - context->data;
+
+	if (linear < HEADERS && linear < context->len)
+		bpf_skb_pull_data(context, min_u32(context->len, HEADERS));
+	*packet = (struct packet){
+		.interface = context->ifindex,
+		/* A tag that the card has stripped still means that the packet belongs to another interface. */
+		.flags = (context->vlan_present ? PACKET_VLAN : 0) | (context->gso_size ? PACKET_GSO : 0),
+		.segment = context->gso_size,
+		.egress = egress,
+	};
+}
+
+static __always_inline bool may_be_direct(const struct scratch *scratch)
+{
+	const struct packet *packet = &scratch->packet;
+
+	return (scratch->reason == REASON_NOT_SERVICE || scratch->reason == REASON_NO_FLOW) && !packet->egress &&
+	       packet->key.protocol == IPPROTO_TCP && !(packet->flags & PACKET_LATER_FRAGMENT) &&
+	       port_bits(packet->key.destination_port) & PORT_TARGET_TCP;
+}
+
+/* The verdict for a refused packet: it is dropped, or goes on untouched to the next program and the kernel. */
+static __always_inline int tc_refuse(hook_context *context, struct scratch *scratch)
+{
+	if (is_drop(scratch->reason))
+		return drop(scratch->reason);
+	if (guard_refuses(context, &scratch->packet))
+		return drop(REASON_PROTECTED);
+	if (may_be_direct(scratch))
+		direct_note(context, scratch);
+	count_reason(scratch->reason);
+	return TC_ACT_UNSPEC;
+}
+
+#endif

@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * The XDP hook. It sends complete TCP and UDP packets whose next hop is known, without a socket buffer. It leaves everything else
+ * unchanged to weir_ingress, which is attached to the same interface: other headers, fragments, ICMP, interfaces that take no XDP
+ * frames, and neighbours whose MAC must be resolved.
+ */
+#ifndef WEIR_HOOK_XDP_H
+#define WEIR_HOOK_XDP_H
+
+#include "mode/mode.h"
+#include "packet/interface.h"
+#include "packet/parse.h"
+#include "select/rejection.h"
+
+/* Kernels before 5.18 have no frames in several buffers. */
+static __always_inline __u32 hook_length(hook_context *context)
+{
+	if (bpf_core_enum_value_exists(enum bpf_func_id, BPF_FUNC_xdp_get_buff_len))
+		return bpf_xdp_get_buff_len(context);
+	return context->data_end - context->data;
+}
+
+static __always_inline bool hook_is_egress(const struct packet *packet)
+{
+	(void)packet;
+	return false;
+}
+
+static __always_inline bool hook_may_miss_tag(const struct packet *packet)
+{
+	return is_special_interface(packet->interface) && interface_has(packet->interface, LINK_UNTAGS);
+}
+
+static __always_inline bool must_defer_to_tc(const struct packet *packet, const struct hop *hop)
+{
+	if (hop->interface == HOP_UNRESOLVED || hop->interface > HOP_NUMBER || packet->ttl <= 1 ||
+	    packet->bytes > hop->mtu)
+		return true;
+	return packet->flags & PACKET_MULTI_BUFFER && !interface_has(hop->interface, LINK_SCATTERED);
+}
+
+static __always_inline __sum16 *checksum_of(hook_context *context, const struct packet *packet)
+{
+	return packet_at(context, packet->transport + checksum_offset(packet->key.protocol), sizeof(__sum16));
+}
+
+static __always_inline bool hook_fix_checksum(hook_context *context, const struct packet *packet, __u32 address_delta,
+					      __u32 header_delta)
+{
+	__sum16 *check = checksum_of(context, packet);
+	__u16 fixed;
+
+	if (!check)
+		return false;
+	if (!*check && is_udp(packet))
+		return true;
+	fixed = checksum_apply(*check, address_delta + header_delta);
+	/* In UDP 0 means "no checksum", so a sum of 0 is sent in its other form (RFC 768). TCP accepts both. */
+	*check = fixed ? fixed : 0xffff;
+	return true;
+}
+
+/* Only socket buffers have a checksum of the whole packet. */
+static __always_inline void hook_update_checksum(hook_context *context, __u32 delta)
+{
+	(void)context;
+	(void)delta;
+}
+
+__noinline enum step xdp_translate(hook_context *context, struct scratch *scratch)
+{
+	const struct settings *settings = settings_find();
+
+	if (!scratch || !settings)
+		return STEP_DEFER;
+	count_packet(scratch, settings);
+	if (!rewrite_packet(context, &scratch->packet, &scratch->rewrite, &scratch->rewrite.hop,
+			    mode_translate(context, &scratch->packet, &scratch->rewrite)))
+		return refuse(scratch, REASON_REWRITE_FAILED);
+	return STEP_SEND;
+}
+
+static __always_inline enum step hook_translate(hook_context *context, struct scratch *scratch)
+{
+	return xdp_translate(context, scratch);
+}
+
+static __always_inline int xdp_send(const struct packet *packet, const struct hop *hop)
+{
+	return hop->interface == packet->interface ? XDP_TX : bpf_redirect(hop->interface, 0);
+}
+
+static __always_inline int hook_send(hook_context *context, struct scratch *scratch)
+{
+	(void)context;
+	return xdp_send(&scratch->packet, &scratch->rewrite.hop);
+}
+
+__noinline enum step xdp_parse(hook_context *context, struct scratch *scratch)
+{
+	if (!scratch)
+		return STEP_DEFER;
+	poison(scratch);
+	scratch->packet = (struct packet){ .interface = context->ingress_ifindex };
+	return parse_plain(context, &scratch->packet) ? STEP_FIND_CONFIRMED : STEP_DEFER;
+}
+
+static __always_inline enum step hook_parse(hook_context *context, struct scratch *scratch, bool egress)
+{
+	(void)egress;
+	return xdp_parse(context, scratch);
+}
+
+/* weir_ingress counts what it does with a packet that is passed on. It also answers rejected clients, which may need more room. */
+static __always_inline int hook_divert(hook_context *context, struct scratch *scratch, enum step step, bool egress)
+{
+	(void)context;
+	(void)egress;
+	if (step != STEP_REFUSE || !is_drop(scratch->reason) || is_rejected(&scratch->packet, scratch->reason))
+		return XDP_PASS;
+	count_reason(scratch->reason);
+	return XDP_DROP;
+}
+
+static __always_inline bool hook_proxies_handshakes(void)
+{
+	return false;
+}
+
+static __always_inline bool hook_made_syn(void)
+{
+	return false;
+}
+
+static __always_inline const struct route *hook_route(void)
+{
+	return NULL;
+}
+
+#endif

@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * Destination NAT. A client's packets get the target's address and port, and the replies get those of the VIP. Both directions pass
+ * here, so a flow is confirmed and closed by what its two ends say to each other.
+ */
+#ifndef WEIR_MODE_NAT_H
+#define WEIR_MODE_NAT_H
+
+#include "flow/handshake.h"
+#include "packet/rewrite.h"
+
+/* A reply goes from the target to the client's own address and port. */
+static __always_inline void nat_reply_key(struct flow_entry *entry, __u8 family, const struct flow_key *key)
+{
+	entry_set_client(entry, family, key->protocol, key->destination, key->destination_port);
+	entry_set_target(entry, key->source, key->source_port);
+}
+
+static __always_inline void nat_rewrite_words(struct rewrite *rewrite, const struct flow *flow, int words,
+					      const __be32 *vip, const __be32 *target, enum direction direction)
+{
+	if (direction == DIRECTION_FORWARD)
+		end_rewrite_set(&rewrite->destination, words, vip, flow->vip_port, target, flow->port);
+	else
+		end_rewrite_set(&rewrite->source, words, target, flow->port, vip, flow->vip_port);
+}
+
+static __always_inline void nat_rewrite(struct rewrite *rewrite, const struct flow *flow,
+					const struct flow_addresses *addresses, __u8 family, enum direction direction)
+{
+	if (family == FAMILY_V6)
+		nat_rewrite_words(rewrite, flow, 4, addresses->vip, addresses->target, direction);
+	else
+		nat_rewrite_words(rewrite, flow, 1, &flow->vip, &flow->address, direction);
+}
+
+/* An ICMP error gets the VIP as its source only if the target itself has sent it. A router on the way keeps its address. */
+static __always_inline void nat_icmp_rewrite(struct rewrite *rewrite, const struct packet *packet,
+					     const struct quote *quote)
+{
+	if (same_address(packet->key.source, quote->key.source))
+		return;
+	rewrite->source.changes = false;
+	rewrite->source.address_delta = 0;
+}
+
+/* Notes the client's FIN in the entry of a connection that was picked up. No later packet would show that the client has closed. */
+static __always_inline bool nat_note_early_fin(hook_context *context, const struct packet *packet,
+					       struct flow_entry *entry)
+{
+	if ((packet->tcp_flags & (TCP_FIN | TCP_RST)) != TCP_FIN || !is_in(PICKED_UP, entry->flow.state))
+		return false;
+	note_client_fin(context, packet, &entry->flow);
+	entry_apply(entry, ON_EARLY_FIN, 0);
+	return true;
+}
+
+/*
+ * Applies a client's packet to its half-open flow, and returns whether it confirms the flow.
+ *
+ * TCP is confirmed by the ACK of the target's SYN-ACK. An RST may be forged: it ends a handshake, which the next SYN begins again, but
+ * not a guest. Nothing proves the address of a UDP client. Its flow is confirmed by a datagram after a reply, or by any datagram a
+ * second after the first. So neither a single query nor a flood of single datagrams confirms a flow.
+ */
+static __always_inline bool nat_request_confirms(hook_context *context, const struct packet *packet,
+						 struct flow_entry *entry, const struct settings *settings)
+{
+	const __u8 state = entry->flow.state;
+
+	if (is_udp(packet))
+		return state != FLOW_UDP_NEW || has_lasted(&entry->flow, settings);
+	if (nat_note_early_fin(context, packet, entry)) {
+		record_write(entry, HALF_OPEN);
+		return false;
+	}
+	if (packet->tcp_flags & TCP_RST) {
+		if (is_in(IN_HANDSHAKE, state))
+			record_remove(entry, HALF_OPEN);
+		return false;
+	}
+	return state == FLOW_GUEST ||
+	       (state == FLOW_SYN_RECEIVED && acknowledges_syn_ack(context, packet, &entry->flow));
+}
+
+/* Whether a target's packet would change its half-open flow. Only then is its origin checked. */
+static __always_inline bool nat_reply_matters(const struct packet *packet, const struct flow *flow,
+					      const struct settings *settings)
+{
+	if (is_udp(packet))
+		return flow->state != FLOW_UDP_ANSWERED || has_lasted(flow, settings);
+	return packet->tcp_flags & (TCP_SYN | TCP_RST) || is_in(PICKED_UP | STATE(FLOW_GUEST), flow->state);
+}
+
+static __always_inline void note_refusal(struct flow_entry *entry)
+{
+	struct target_counters *counters = counters_of(entry->flow.target);
+
+	if (counters && is_in(IN_HANDSHAKE, entry->flow.state))
+		counters->handshake_resets++;
+	record_remove(entry, HALF_OPEN);
+}
+
+static __always_inline void note_syn_ack(hook_context *context, const struct packet *packet, struct flow_entry *entry)
+{
+	const struct tcphdr *tcp = tcp_header(context, packet);
+
+	if (!tcp || entry->flow.state == FLOW_GUEST)
+		return;
+	entry->flow.acknowledgment = bpf_ntohl(tcp->seq) + 1;
+	entry_accept(entry);
+	record_write(entry, HALF_OPEN);
+}
+
+/* Applies such a packet, and returns whether it confirms the flow. A connection that was picked up is confirmed by any reply. */
+static __always_inline bool nat_reply_confirms(hook_context *context, const struct packet *packet,
+					       struct flow_entry *entry, const struct settings *settings)
+{
+	const bool is_guest = entry->flow.state == FLOW_GUEST;
+
+	if (is_udp(packet) && (is_guest || has_lasted(&entry->flow, settings)))
+		return true;
+	if (is_udp(packet))
+		half_open_change(entry, ON_UDP_REPLY);
+	else if (packet->tcp_flags & TCP_RST)
+		note_refusal(entry);
+	else if (packet->tcp_flags & TCP_SYN)
+		note_syn_ack(context, packet, entry);
+	else if (packet->tcp_flags & TCP_FIN && is_guest)
+		half_open_change(entry, ON_GUEST_FIN);
+	else
+		return true;
+	return false;
+}
+
+/* What a FIN or RST does to a confirmed flow. */
+struct closing {
+	enum flow_event event;
+	__u32 flags;
+};
+
+/* acknowledges_fin: this is a target's packet that acknowledges the client's FIN. */
+static __always_inline struct closing nat_closing(__u8 tcp_flags, enum direction direction, bool acknowledges_fin)
+{
+	if (direction == DIRECTION_FORWARD)
+		return (struct closing){ ON_CLOSE, tcp_flags & TCP_RST ? FLOW_RESET : FLOW_FIN_CLIENT };
+	if (tcp_flags & TCP_RST)
+		return (struct closing){ ON_TARGET_RST, 0 };
+	return (struct closing){ ON_CLOSE, FLOW_FIN_TARGET | (acknowledges_fin ? FLOW_CLOSED_BY_TARGET : 0) };
+}
+
+#endif

@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * Spliced flows (MODE_SPLICED). Their client made its handshake with this host before the target was known, see sni/bind.h. So the
+ * two ends disagree about the target's sequence numbers and about the window scales, and the record has the differences:
+ *
+ * - sequence_offset is the sequence number that the client knows, minus the target's own.
+ * - The low four bits of scales are one more than the target's window scale; the client reads windows by SPLICE_SCALE. The high four
+ *   bits are the client's window scale if the target uses none, else 0.
+ *
+ * Peers and later versions read these fields, so their meaning is fixed.
+ */
+#ifndef WEIR_MODE_SPLICE_H
+#define WEIR_MODE_SPLICE_H
+
+#include "flow/word.h"
+#include "packet/checksum.h"
+#include "packet/tcp_options.h"
+
+#define SPLICE_SCALE 8 /* windows of up to 16 MB, in steps of 256 bytes */
+#define SCALES_SAME (SPLICE_SCALE + 1)
+#define SACK_EDGES 8
+
+static __always_inline bool is_spliced(const struct flow *flow)
+{
+	return flow->mode & MODE_SPLICED;
+}
+
+/* The differences are not known before the target's SYN-ACK. */
+static __always_inline void splice_begin(struct flow *flow)
+{
+	flow->mode |= MODE_SPLICED;
+	flow->scales = SCALES_SAME;
+}
+
+/* Whether a spliced flow's target has not yet got all that this host has taken from the client. */
+static __always_inline bool is_binding(const struct flow *flow)
+{
+	return is_spliced(flow) && is_in(IN_HANDSHAKE, flow->state);
+}
+
+/* Whether a packet would advance the handshake of a half-open flow, which for a spliced one only the binding program does. */
+static __always_inline bool splice_ignores(const struct packet *packet, const struct flow *flow,
+					   enum direction direction)
+{
+	if (!is_spliced(flow) || packet->tcp_flags & TCP_RST)
+		return false;
+	return direction == DIRECTION_FORWARD ? flow->state == FLOW_SYN_RECEIVED : packet->tcp_flags & TCP_SYN;
+}
+
+/* Adds to a sequence number; what that does to a checksum, not folded. */
+static __always_inline __u32 sequence_add(__be32 *number, __u32 offset)
+{
+	__u32 before = ~*number, after = bpf_htonl(bpf_ntohl(*number) + offset);
+
+	*number = after;
+	return (before & 0xffff) + (before >> 16) + (after & 0xffff) + (after >> 16);
+}
+
+/* Translates a header without its options. Windows are rounded down: nobody may send more than the other end has room for. */
+static __always_inline __u32 splice_header(struct tcphdr *tcp, const struct rewrite *rewrite, bool forward)
+{
+	__u32 delta = 0, window = bpf_ntohs(tcp->window);
+
+	if (forward) {
+		if (tcp->ack)
+			delta = sequence_add(&tcp->ack_seq, -rewrite->sequence_offset);
+		if (!(rewrite->scales >> 4))
+			return delta;
+		window <<= rewrite->scales >> 4;
+	} else {
+		delta = sequence_add(&tcp->seq, rewrite->sequence_offset);
+		window = window << (rewrite->scales & 15) >> SCALES_SAME;
+	}
+	window = bpf_htons(window > 0xffff ? 0xffff : window);
+	delta += (__u16)~tcp->window + window;
+	tcp->window = window;
+	return delta;
+}
+
+__noinline int splice_edge(hook_context *context, __u32 at, __u32 offset)
+{
+	__be32 *edge = packet_at(context, at_most(at, HEADERS_MAX + 1), sizeof(*edge));
+
+	return edge ? sequence_add(edge, -offset) : 0;
+}
+
+/* The client's SACK blocks name sequence numbers of the target. */
+static __always_inline __u32 splice_blocks(hook_context *context, __u32 transport, __u32 offset)
+{
+	__u32 found = option_find(context, transport, OPTION_SACK), at = found >> 8, delta = 0;
+
+#pragma clang loop unroll(disable)
+	for (__u32 edge = 0; edge < SACK_EDGES && 2 + 4 * (edge + 1) <= (found & 0xff); edge++)
+		delta += splice_edge(context, at + 2 + 4 * edge, offset);
+	/* At an odd place each byte stands in the other half of the checksum's words (RFC 1071 section 2). */
+	return at & 1 ? __builtin_bswap16(checksum_fold(delta)) : delta;
+}
+
+/* Translates what a spliced flow's ends disagree about; the delta of the checksum. */
+__noinline int splice_packet(hook_context *context, struct packet *packet, struct rewrite *rewrite)
+{
+	struct tcphdr *tcp;
+	__u32 delta;
+	bool forward;
+
+	if (!packet || !rewrite || packet->flags & PACKET_LATER_FRAGMENT)
+		return 0;
+	tcp = packet_at(context, packet->transport, sizeof(*tcp));
+	if (!tcp)
+		return 0;
+	forward = rewrite->direction == DIRECTION_FORWARD;
+	delta = splice_header(tcp, rewrite, forward);
+	if (forward && tcp->doff * 4 > sizeof(*tcp))
+		delta += splice_blocks(context, packet->transport, rewrite->sequence_offset);
+	return delta;
+}
+
+/* A target believes an ICMP error only if it quotes a sequence number of its own (RFC 5927 section 4.1). Returns the delta. */
+static __always_inline __u32 splice_quote(hook_context *context, const struct quote *quote,
+					  const struct rewrite *rewrite)
+{
+	if (rewrite->direction != DIRECTION_FORWARD)
+		return 0;
+	return splice_edge(context, quote->transport + offsetof(struct tcphdr, seq), rewrite->sequence_offset);
+}
+
+#endif

@@ -1,0 +1,276 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * The steps of balance() that open a half-open flow for the listener in scratch->service. The flow gets the target that the Maglev
+ * table names, or another one if that cannot serve this client's port.
+ */
+#ifndef WEIR_OPEN_FLOW_H
+#define WEIR_OPEN_FLOW_H
+
+#include "unconfirmed.h"
+
+#define OTHER_SLOTS 128 /* 7 flows in 10 find a target that has 1 % of the slots, and all find one that has 10 % */
+#define OTHER_MEMBERS 16 /* more than the ports that one host has as targets of one group */
+
+#define NO_TARGET -1
+
+/* A target cannot answer a client with its own address, nor one that uses a loopback address of this host. */
+static __always_inline bool can_answer(const struct target *target, const __be32 *client)
+{
+	return !same_address(target->address, client) &&
+	       (!address_is_loopback(target->family, client) || address_is_loopback(target->family, target->address));
+}
+
+static __always_inline const struct target *target_at(__u32 index)
+{
+	return bpf_map_lookup_elem(&targets, &index);
+}
+
+/* This is a global function, so that the verifier checks it once and not for each turn of the loop below. */
+__noinline bool target_can_answer(struct packet *packet, __u32 index)
+{
+	const struct target *target = target_at(index);
+
+	return packet && target && can_answer(target, packet->key.source);
+}
+
+/*
+ * The target for a client that is itself the target it would get. It is the next one in the Maglev table, so all nodes agree. If the
+ * client has nearly all slots, it is the next member of the group.
+ */
+__noinline int select_other_than_client(struct scratch *scratch)
+{
+	const struct settings *settings = settings_find();
+	struct choice choice;
+
+	if (!scratch || !settings || select_slot(&scratch->packet, &scratch->service, settings, &choice))
+		return NO_TARGET;
+#pragma clang loop unroll(disable)
+	for (int i = 1; i <= OTHER_SLOTS + OTHER_MEMBERS; i++) {
+		int index = i <= OTHER_SLOTS ? target_in_turn(choice.slice.offset, choice.slice.size, choice.slot + i) :
+					       member_in_turn(choice.slice.offset, choice.slice.size, i);
+
+		if (index < 0)
+			return NO_TARGET;
+		if (target_can_answer(&scratch->packet, index))
+			return index;
+	}
+	return NO_TARGET;
+}
+
+/* Assigns the flow in scratch->entry to its target, or returns the reason why it has none. */
+static __always_inline enum reason assign_target(struct scratch *scratch, const struct settings *settings)
+{
+	const struct target *target;
+	enum reason reason;
+	__u32 index = 0;
+
+	reason = select_target(&scratch->packet, &scratch->service, settings, &index);
+	if (reason)
+		return reason;
+	target = target_at(index);
+	if (target && !can_answer(target, scratch->packet.key.source)) {
+		index = select_other_than_client(scratch);
+		if (index == (__u32)NO_TARGET)
+			return REASON_OWN_CLIENT;
+		target = target_at(index);
+	}
+	if (!target || target->family != scratch->packet.family)
+		return REASON_NO_TARGET;
+	entry_assign(&scratch->entry, index, target);
+	return REASON_NONE;
+}
+
+/* Makes scratch->entry, which has its target, a new flow that the packet in hand begins. */
+static __always_inline void entry_begin(hook_context *context, struct scratch *scratch, const struct settings *settings)
+{
+	const struct packet *packet = &scratch->packet;
+	struct flow *flow = &scratch->entry.flow;
+
+	flow->state = is_udp(packet) ? FLOW_UDP_NEW : is_syn(packet) ? FLOW_SYN_SENT : FLOW_PICKED_UP;
+	flow->seen = jiffies();
+	flow->created = flow->seen;
+	flow->acknowledgment = 0;
+	flow->answered = 0;
+	flow->syn_time = is_syn(packet) && settings->flags & SETTINGS_EVENTS ? microseconds() : 0;
+	flow_set_proxy(flow, scratch->service.proxy);
+	mode_begin(context, packet, &scratch->entry);
+}
+
+/* Inserts a new flow and counts it. */
+static __always_inline enum insert_result half_open_insert(struct flow_entry *entry)
+{
+	enum insert_result result = record_insert(entry);
+	struct target_counters *counters;
+
+	if (result == INSERT_EXISTS && entry->flow.state == FLOW_SYN_SENT && entry->flow.syn_time) {
+		entry->flow.syn_time =
+			0; /* nobody can tell which of the two SYNs will be answered (Karn's algorithm) */
+		record_write(entry, HALF_OPEN);
+	}
+	if (result != INSERT_DONE)
+		return result;
+	if (is_in(PICKED_UP, entry->flow.state))
+		count_reason(REASON_PICKED_UP);
+	counters = counters_of(entry->flow.target);
+	if (counters && entry->flow.state == FLOW_SYN_SENT)
+		counters->syns++;
+	return INSERT_DONE;
+}
+
+/*
+ * Assigns the entry to a target, and returns whether that target's replies could not reach this flow: it cannot answer the client, or
+ * it serves the client's port for another VIP.
+ */
+static __always_inline bool assign_and_check(struct flow_entry *entry, __u32 index)
+{
+	const struct target *target = target_at(index);
+	const struct flow *other;
+	int id;
+
+	if (!target || target->family != entry->flow.family || !can_answer(target, entry->addresses.client))
+		return true;
+	entry_assign(entry, index, target);
+	id = flow_find(entry, DIRECTION_REPLY, STATE(FLOW_ESTABLISHED));
+	other = id < 0 ? NULL : flow_at(id);
+	return other && !(other->vip == entry->flow.vip && other->vip_port == entry->flow.vip_port);
+}
+
+/* Only a SYN or a datagram can go to another target. A connection that exists cannot move. */
+static __always_inline bool may_move(const struct packet *packet, const struct flow *flow)
+{
+	return !(packet->flags & PACKET_LATER_FRAGMENT) && !is_in(PICKED_UP, flow->state) &&
+	       (flow->state != FLOW_GUEST || is_udp(packet));
+}
+
+/*
+ * Handles a first packet whose flow is half open already. chosen is the target that a new flow would get. The flow keeps its target,
+ * unless that takes no more connections, serves the client's port for another VIP, or has a direct connection with that port. The
+ * direct connection may have ended by now, so without another target the same one is tried again.
+ */
+__noinline enum step repeat_opening(struct scratch *scratch, __u32 chosen)
+{
+	struct flow_entry *entry;
+	struct packet *packet;
+	bool movable, served, taken;
+
+	if (!scratch)
+		return STEP_DEFER;
+	entry = &scratch->entry;
+	packet = &scratch->packet;
+	movable = may_move(packet, &entry->flow);
+	served = entry->flow.target == chosen ||
+		 may_serve(packet, entry->flow.target, is_udp(packet) ? SERVES_DATAGRAMS : SERVES_NEW);
+	taken = movable && assign_and_check(entry, entry->flow.target);
+	if (served && !taken && !(entry->flow.answered & ANSWERED_DIRECT))
+		return STEP_TRACK_UNCONFIRMED_REQUEST;
+	scratch->reason = taken ? REASON_REPLY_TAKEN : served || !is_syn(packet) ? REASON_NONE : REASON_NO_TARGET;
+	if (movable)
+		return STEP_RESELECT;
+	return scratch->reason ? STEP_REFUSE : STEP_TRACK_UNCONFIRMED_REQUEST;
+}
+
+/* The limits apply to new connections, not to one that is picked up or is half open already. */
+static __always_inline enum reason check_limits(struct flow_entry *entry, const struct settings *settings)
+{
+	if (!(settings->flags & (SETTINGS_LIMIT_SOURCES | SETTINGS_LIMIT_TARGETS)) ||
+	    is_in(PICKED_UP, entry->flow.state) || flow_find(entry, DIRECTION_FORWARD, HALF_OPEN) >= 0)
+		return REASON_NONE;
+	return limit_refuses(entry, mode_proxies_handshake(&entry->flow));
+}
+
+/* Datagrams that have a half-open flow keep its target, even if no new flow could begin now. */
+static __always_inline enum step refuse_opening(struct scratch *scratch, enum reason reason)
+{
+	if (!is_syn(&scratch->packet) && record_read(&scratch->entry, DIRECTION_FORWARD, HALF_OPEN))
+		return STEP_TRACK_UNCONFIRMED_REQUEST;
+	return refuse(scratch, reason);
+}
+
+/*
+ * Opens the flow whose key is in scratch->entry. Whether a confirmed flow to another VIP would take its replies is checked only when the
+ * first packet is repeated or the flow is confirmed, which saves each SYN of a flood a lookup.
+ */
+__noinline enum step open_flow(hook_context *context, struct scratch *scratch)
+{
+	const struct settings *settings = settings_find();
+	struct flow_entry *entry;
+	enum reason reason;
+	__u32 chosen;
+
+	if (!scratch || !settings)
+		return STEP_DEFER;
+	entry = &scratch->entry;
+	reason = assign_target(scratch, settings);
+	if (reason)
+		return refuse_opening(scratch, reason);
+	entry_begin(context, scratch, settings);
+	if (!route_request(context, scratch, settings))
+		return STEP_DEFER;
+	reason = check_limits(entry, settings);
+	if (reason)
+		return refuse_opening(scratch, reason);
+	chosen = entry->flow.target;
+	switch (half_open_insert(entry)) {
+	case INSERT_DONE:
+		return STEP_TRANSLATE;
+	case INSERT_EXISTS:
+		return repeat_opening(scratch, chosen);
+	case INSERT_REPLY_TAKEN:
+		scratch->reason = REASON_REPLY_TAKEN;
+		return may_move(&scratch->packet, &entry->flow) ? STEP_RESELECT : STEP_REFUSE;
+	default:
+		return refuse_opening(scratch, REASON_NO_ROOM);
+	}
+}
+
+/* Assigns the entry to a target, and returns whether that can serve it. */
+__noinline bool try_target(struct flow_entry *entry, __u32 index)
+{
+	return entry && !assign_and_check(entry, index) && flow_find(entry, DIRECTION_REPLY, HALF_OPEN) < 0 &&
+	       !limit_refuses_move(entry);
+}
+
+/* Assigns scratch->entry to the first other target, from its own slot on, that has no other flow of the client's port. */
+static __always_inline bool assign_other_target(struct scratch *scratch, const struct settings *settings)
+{
+	int tried = scratch->entry.flow.target;
+	struct choice choice;
+
+	if (select_slot(&scratch->packet, &scratch->service, settings, &choice))
+		return false;
+#pragma clang loop unroll(disable)
+	for (int i = 0; i < OTHER_SLOTS; i++) {
+		int target = target_in_turn(choice.slice.offset, choice.slice.size, choice.slot + i);
+
+		if (target < 0)
+			return false;
+		if (target != tried && try_target(&scratch->entry, target))
+			return true;
+		tried = target;
+	}
+	return false;
+}
+
+/* Opens the flow again with another target. Without one it is refused for scratch->reason, or stays where it is if that is none. */
+__noinline enum step reselect_target(hook_context *context, struct scratch *scratch)
+{
+	const struct settings *settings = settings_find();
+	enum insert_result result;
+
+	if (!scratch || !settings)
+		return STEP_DEFER;
+	if (assign_other_target(scratch, settings)) {
+		record_remove(&scratch->entry, HALF_OPEN);
+		entry_begin(context, scratch, settings);
+		result = half_open_insert(&scratch->entry);
+		if (result == INSERT_DONE || result == INSERT_EXISTS)
+			return STEP_TRACK_UNCONFIRMED_REQUEST;
+	}
+	if (scratch->reason)
+		return STEP_REFUSE;
+	if (record_read(&scratch->entry, DIRECTION_FORWARD, HALF_OPEN))
+		return STEP_TRACK_UNCONFIRMED_REQUEST;
+	return refuse(scratch, REASON_NO_ROOM);
+}
+
+#endif

@@ -1,0 +1,221 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * Finds the next hop in the kernel's routing table, and caches it. A cached hop is looked up again after a second, and when the node
+ * raises settings.generation because links, routes or neighbours have changed.
+ */
+#ifndef WEIR_OUTPUT_NEXT_HOP_H
+#define WEIR_OUTPUT_NEXT_HOP_H
+
+#include "abi/counters.h"
+#include "flow/word.h"
+#include "packet/hash.h"
+#include "packet/interface.h"
+#include "packet/rewrite.h"
+
+#define ADDRESS_FAMILY_INET 2
+#define ADDRESS_FAMILY_INET6 10
+
+static __always_inline void hop_to_stack(struct hop *hop, __u16 reason)
+{
+	hop->interface = HOP_STACK;
+	hop->reason = reason;
+}
+
+/* The kernel has one answer for "nowhere" and for "here". */
+static __always_inline __u16 hop_refusal(long result, const struct bpf_fib_lookup *fib, __u8 family)
+{
+	switch (result) {
+	case BPF_FIB_LKUP_RET_NOT_FWDED:
+		return is_own_address(family, fib->ipv6_dst) ? REASON_LOCAL_TARGET : REASON_NO_ROUTE;
+	case BPF_FIB_LKUP_RET_FWD_DISABLED:
+		return REASON_FORWARDING_OFF;
+	case BPF_FIB_LKUP_RET_UNSUPP_LWT:
+		return REASON_NOT_REDIRECTABLE;
+	case BPF_FIB_LKUP_RET_FRAG_NEEDED:
+		return REASON_MTU_EXCEEDED;
+	default:
+		return REASON_NO_ROUTE;
+	}
+}
+
+/* The MTU of an interface; 0 if it does not exist, so that every packet is too large. */
+static __always_inline __u16 interface_mtu(hook_context *context, __u32 interface)
+{
+	__u32 mtu = 0;
+
+	if (!interface || bpf_check_mtu(context, interface, &mtu, 0, 0) < 0)
+		return 0;
+	return mtu > 0xffff ? 0xffff : mtu;
+}
+
+/* The routing table does not look up link-local addresses. Their zone names the interface. */
+static __always_inline void hop_to_link(hook_context *context, __u32 index, struct hop *hop)
+{
+	const struct target *target = bpf_map_lookup_elem(&targets, &index);
+
+	hop->interface = HOP_LINK;
+	hop->mtu = interface_mtu(context, target ? target->interface : 0);
+}
+
+static __always_inline bool is_mac(const __u8 *mac)
+{
+	return mac[0] | mac[1] | mac[2] | mac[3] | mac[4] | mac[5];
+}
+
+/* Stores the result of the routing table. Kernels before March 2023 report success also for a neighbour without a MAC. */
+static __always_inline void hop_take(hook_context *context, struct hop *hop, const struct bpf_fib_lookup *fib,
+				     bool is_resolved)
+{
+	hop->interface = fib->ifindex | (interface_has(fib->ifindex, LINK_REDIRECT) ? 0 : HOP_BY_TC);
+	if (is_resolved && is_mac(fib->dmac)) {
+		hop->mtu = fib->mtu_result;
+		__builtin_memcpy(hop->destination_mac, fib->dmac, sizeof(hop->destination_mac));
+		__builtin_memcpy(hop->source_mac, fib->smac, sizeof(hop->source_mac));
+		return;
+	}
+	hop->interface |= HOP_NO_NEIGHBOUR;
+	hop->mtu = interface_mtu(context, fib->ifindex);
+	hop->generation--; /* never fresh: the next packet asks again */
+}
+
+/* Fills the parameters of the lookup for a packet as it will be after its rewrite. */
+static __always_inline void fib_parameters(struct bpf_fib_lookup *fib, const struct packet *packet,
+					   const struct rewrite *rewrite)
+{
+	fib->tot_len = 1; /* makes the lookup report the path's MTU, and never fail for it */
+	fib->ifindex = bond_of(packet->interface);
+	fib->family = packet->family == FAMILY_V4 ? ADDRESS_FAMILY_INET : ADDRESS_FAMILY_INET6;
+	end_address(fib->ipv6_src, &rewrite->source, packet->key.source);
+	end_address(fib->ipv6_dst, &rewrite->destination, packet->key.destination);
+}
+
+/* Asks the kernel for the hop of the packet in hand, and writes it into the rewrite. */
+__noinline int hop_lookup(hook_context *context, struct scratch *scratch)
+{
+	const struct settings *settings = settings_find();
+	struct bpf_fib_lookup fib = {};
+	const struct packet *packet;
+	struct rewrite *rewrite;
+	long result;
+
+	if (!scratch || !settings)
+		return 0;
+	packet = &scratch->packet;
+	rewrite = &scratch->rewrite;
+	rewrite->hop = (struct hop){ .generation = settings->generation };
+	fib_parameters(&fib, packet, rewrite);
+	if (rewrite->direction == DIRECTION_FORWARD && address_is_link_local(packet->family, fib.ipv6_dst)) {
+		hop_to_link(context, rewrite->target, &rewrite->hop);
+		return 0;
+	}
+	/* On the loopback interface, the kernel would give the same answer for a local address as for no route. */
+	if (address_is_loopback(packet->family, fib.ipv6_dst) ||
+	    (packet->interface == LOOPBACK_INTERFACE && is_own_address(packet->family, fib.ipv6_dst))) {
+		hop_to_stack(&rewrite->hop, REASON_LOCAL_TARGET);
+		return 0;
+	}
+	result = bpf_fib_lookup(context, &fib, sizeof(fib), 0);
+	if (result == BPF_FIB_LKUP_RET_SUCCESS || result == BPF_FIB_LKUP_RET_NO_NEIGH)
+		hop_take(context, &rewrite->hop, &fib, result == BPF_FIB_LKUP_RET_SUCCESS);
+	else if (result >= 0) /* after an error it stays HOP_UNRESOLVED */
+		hop_to_stack(&rewrite->hop, hop_refusal(result, &fib, packet->family));
+	return 0;
+}
+
+/* Whether the routes are the same as when the hop was looked up, and its neighbour was known. */
+static __always_inline bool hop_is_current(const struct hop *hop, const struct settings *settings)
+{
+	return hop->interface != HOP_UNRESOLVED && hop->generation == settings->generation;
+}
+
+/* The flows of a target share its hop, on each CPU, so a SYN flood pays for no lookup. */
+static __always_inline bool target_hop_is_fresh(const struct target_counters *counters, const struct settings *settings)
+{
+	return hop_is_current(&counters->hop, settings) && jiffies() - counters->hop_checked < settings->hz;
+}
+
+/* Gives the rewrite of a client's packet its hop. */
+static __always_inline void route_to_target(hook_context *context, struct scratch *scratch,
+					    const struct settings *settings)
+{
+	struct target_counters *counters = counters_of(scratch->rewrite.target);
+
+	/* A lookup may have failed because of the interface by which its packet arrived. */
+	if (counters && target_hop_is_fresh(counters, settings) &&
+	    (counters->hop.interface != HOP_STACK || counters->hop_arrival == scratch->packet.interface)) {
+		scratch->rewrite.hop = counters->hop;
+		return;
+	}
+	hop_lookup(context, scratch);
+	if (!counters)
+		return;
+	counters->hop = scratch->rewrite.hop;
+	counters->hop_checked = jiffies();
+	counters->hop_arrival = scratch->packet.interface;
+}
+
+/*
+ * Each client has its own route, but nearly all lead to a few routers. So a record holds only a keyed 64-bit hash of its hop, and the hops
+ * are cached by that hash. A reader checks its copy against the hash, so it needs no lock: a hop that was replaced or read half-written is
+ * a cache miss. The record's hash is XORed with the client's address and port, so a record that is reused misses too.
+ */
+union hop_words {
+	struct hop hop;
+	__u64 words[sizeof(struct hop) / sizeof(__u64)];
+};
+
+static __always_inline __u64 hop_hash(const union hop_words *hop, const struct settings *settings)
+{
+	return hash_mix(hash_mix(hash_mix(settings->table_key, hop->words[0]), hop->words[1]), hop->words[2]);
+}
+
+static __always_inline union hop_words *client_hop_slot(__u64 hash)
+{
+	__u32 index = hash % CLIENT_HOPS;
+
+	return bpf_map_lookup_elem(&client_hops, &index);
+}
+
+#define HOP_CHECKED_SHIFT 5 /* flow.hop_checked counts 32 jiffies */
+
+/* Copies the hop to the client of a flow with this first word. False if it must be looked up. */
+static __always_inline bool client_hop_read(union hop_words *copy, const struct flow *flow, __u64 word,
+					    const struct settings *settings)
+{
+	__u64 hash = READ_ONCE(flow->client_hop) ^ client_of(word);
+	const union hop_words *cached = client_hop_slot(hash);
+	__u16 age = (jiffies() >> HOP_CHECKED_SHIFT) - flow->hop_checked;
+
+	if (!cached || age > settings->hz >> HOP_CHECKED_SHIFT)
+		return false;
+#pragma unroll
+	for (int i = 0; i < 3; i++)
+		copy->words[i] = READ_ONCE(cached->words[i]);
+	return hop_hash(copy, settings) == hash && hop_is_current(&copy->hop, settings);
+}
+
+static __always_inline void client_hop_store(struct flow *flow, __u64 word, const union hop_words *hop,
+					     const struct settings *settings)
+{
+	__u64 hash = hop_hash(hop, settings);
+	union hop_words *cached = client_hop_slot(hash);
+
+	if (cached && hop_hash(cached, settings) != hash) /* a needless write would take the line from other CPUs */
+		*cached = *hop;
+	flow->client_hop = hash ^ client_of(word);
+	flow->hop_checked = jiffies() >> HOP_CHECKED_SHIFT;
+}
+
+/* Gives the rewrite of a target's packet its hop. At egress the kernel has routed it already. */
+static __always_inline void route_to_client(hook_context *context, struct scratch *scratch, struct flow *flow,
+					    __u64 word, const struct settings *settings)
+{
+	union hop_words *hop = (union hop_words *)&scratch->rewrite.hop;
+
+	if (hook_is_egress(&scratch->packet) || client_hop_read(hop, flow, word, settings))
+		return;
+	hop_lookup(context, scratch);
+	client_hop_store(flow, word, hop, settings);
+}
+
+#endif

@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/* One's complement arithmetic of RFC 1624: a delta is the sum of new - old, whatever the byte order. */
+#ifndef WEIR_PACKET_CHECKSUM_H
+#define WEIR_PACKET_CHECKSUM_H
+
+#include "packet/packet.h"
+
+/* What a TTL one smaller does to the word of TTL and protocol. */
+#define TTL_DELTA ((__u16)~bpf_htons(0x0100))
+
+/* The same for the hop limit of IPv6, which no checksum of the packet covers. */
+#define HOP_LIMIT_DELTA ((__u16)~bpf_htons(0x0001))
+
+static __always_inline __u16 checksum_fold(__u64 sum)
+{
+	sum = (sum & 0xffffffff) + (sum >> 32);
+	sum = (sum & 0xffff) + (sum >> 16);
+	sum = (sum & 0xffff) + (sum >> 16);
+	sum = (sum & 0xffff) + (sum >> 16);
+	return sum;
+}
+
+/* The delta for an address of so many words. It is folded to 20 bits, so that several can be added. */
+static __always_inline __u32 checksum_address_delta(const __be32 *from, const __be32 *to, int words)
+{
+	__u64 sum = 0;
+
+#pragma unroll
+	for (int i = 0; i < words; i++)
+		sum += (__u64)(__u32)~from[i] + to[i];
+	return (sum & 0xffff) + (sum >> 16);
+}
+
+/* The checksum field of TCP or UDP, as an offset in its header. */
+static __always_inline __u32 checksum_offset(__u8 protocol)
+{
+	return protocol == IPPROTO_UDP ? offsetof(struct udphdr, check) : offsetof(struct tcphdr, check);
+}
+
+/* The sum of the pseudo header for so many bytes. Of an IPv4 address the last three words are zero. */
+static __always_inline __u16 checksum_pseudo(const struct flow_key *key, __u32 length)
+{
+	__u64 sum = (__u64)bpf_htons(key->protocol) + bpf_htons(length);
+
+#pragma unroll
+	for (int i = 0; i < 4; i++)
+		sum += (__u64)key->source[i] + key->destination[i];
+	return checksum_fold(sum);
+}
+
+/* HC' = ~(~HC + delta). delta may hold the sum of a few deltas. */
+static __always_inline __u16 checksum_apply(__u16 checksum, __u32 delta)
+{
+	__u32 sum = (__u16)~checksum + delta;
+
+	sum = (sum & 0xffff) + (sum >> 16);
+	sum = (sum & 0xffff) + (sum >> 16);
+	return ~sum;
+}
+
+#endif

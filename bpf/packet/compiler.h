@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/* Small tools for arithmetic and memory, in the forms that the verifier and every architecture accept. */
+#ifndef WEIR_PACKET_COMPILER_H
+#define WEIR_PACKET_COMPILER_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <linux/bpf.h>
+#include <bpf/bpf_core_read.h>
+#include <bpf/bpf_helpers.h>
+
+/* Test builds (WEIR_POISON) fill uninitialised memory with a pattern, to find code that relies on zeros. */
+#ifdef WEIR_POISON
+#define poison(place) __builtin_memset(place, 0xa5, sizeof(*(place)))
+#else
+#define poison(place) ((void)(place))
+#endif
+
+#define READ_ONCE(place) (*(const volatile typeof(place) *)&(place))
+
+/* Only kernels for x86 have this type. */
+struct cpuinfo_x86 {
+	int x86;
+};
+
+/* Decided when the program is loaded, so the other branch costs nothing. */
+static __always_inline bool is_x86(void)
+{
+	return bpf_core_type_exists(struct cpuinfo_x86);
+}
+
+/*
+ * Returns the pointer, so that loads through it happen after the loads that the value came from. x86 keeps loads in order.
+ * arm64 does so only if the address of the later one depends on the result of the earlier one. Call it before the value is
+ * compared: after a comparison, the compiler may use the other operand instead.
+ */
+static __always_inline void *load_after(__u64 value, const void *pointer)
+{
+	if (!is_x86()) {
+		asm volatile("%0 &= 0" : "+r"(value));
+		pointer += value;
+	}
+	barrier();
+	return (void *)pointer;
+}
+
+/* The kernel inlines this as one load. */
+static __always_inline __u32 jiffies(void)
+{
+	return bpf_jiffies64();
+}
+
+/* Jiffies from one time to another. A time that another CPU has written may be a tick ahead, which counts as 0. */
+static __always_inline __u32 elapsed(__u32 from, __u32 to)
+{
+	__s32 passed = to - from;
+
+	return passed < 0 ? 0 : passed;
+}
+
+static __always_inline __u32 min_u32(__u32 one, __u32 other)
+{
+	return one < other ? one : other;
+}
+
+/* The minimum of two numbers below 2^31. It has no branch, because in a loop the verifier would follow both sides in each turn. */
+static __always_inline __u32 branchless_min(__u32 one, __u32 other)
+{
+	__s32 difference = one - other;
+
+	barrier_var(difference);
+	return other + (difference & difference >> 31);
+}
+
+/* The minimum with a constant, in a form whose bound every verifier sees. The compiler would compare a copy of the register. */
+#define at_most(number, most)                                                             \
+	({                                                                                \
+		__u64 bounded = (number);                                                 \
+		asm volatile("if %0 <= %1 goto +1; %0 = %1" : "+r"(bounded) : "i"(most)); \
+		bounded;                                                                  \
+	})
+
+#endif

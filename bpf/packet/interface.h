@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/* What the node knows of this host's interfaces and addresses, and the kernel tells no program. */
+#ifndef WEIR_PACKET_INTERFACE_H
+#define WEIR_PACKET_INTERFACE_H
+
+#include "abi/maps.h"
+#include "packet/packet.h"
+
+/* flag: one of enum link_flag. */
+static __always_inline bool interface_has(__u32 interface, __u32 flag)
+{
+	const struct link *link = bpf_map_lookup_elem(&links, &interface);
+
+	return link && link->flags & flag;
+}
+
+/* What few interfaces have is only looked for where it may be. */
+static __always_inline bool is_special_interface(__u32 interface)
+{
+	const struct settings *settings = settings_find();
+
+	return settings && settings->special_interfaces >> (interface & 31) & 1;
+}
+
+/* Whose packets come in by an interface: at XDP a bond's members are named, while addresses, routes and listeners are the bond's. */
+static __always_inline __u32 bond_of(__u32 interface)
+{
+	const struct link *link = is_special_interface(interface) ? bpf_map_lookup_elem(&links, &interface) : NULL;
+
+	return link && link->master ? link->master : interface;
+}
+
+static __always_inline bool is_own_address(__u8 family, const __be32 *address)
+{
+	struct own_address key = { .family = family };
+
+	__builtin_memcpy(key.address, address, sizeof(key.address));
+	return bpf_map_lookup_elem(&own_addresses, &key);
+}
+
+__noinline int is_local_mac(__u64 station)
+{
+	__u64 key = station; /* kernels before 6.2 take no map key from a global function's argument */
+
+	return bpf_map_lookup_elem(&local_macs, &key) != NULL;
+}
+
+static __always_inline __u64 local_mac_key(const void *frame, __u32 interface)
+{
+	return (*(const __u64 *)frame & LOCAL_MAC_MASK) | (__u64)interface << 48;
+}
+
+/*
+ * Whether a frame is for this host. A promiscuous card or a flooding switch also delivers frames for other hosts; forwarding
+ * them would duplicate the work of the host that they are for. The frame has at least eight bytes.
+ */
+static __always_inline bool is_for_this_host(const void *frame, __u32 interface, const struct settings *settings)
+{
+	__u64 station = local_mac_key(frame, interface);
+
+	return settings->local_macs[interface % LOCAL_MAC_SLOTS] == station || is_local_mac(station);
+}
+
+#endif

@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/* Questions about a parsed packet and its addresses. */
+#ifndef WEIR_PACKET_PACKET_H
+#define WEIR_PACKET_PACKET_H
+
+#include <linux/if_ether.h>
+#include <linux/in.h>
+#include <linux/ip.h>
+#include <linux/ipv6.h>
+#include <linux/tcp.h>
+#include <linux/udp.h>
+#include "hook/hook.h"
+#include "packet/compiler.h"
+#include <bpf/bpf_endian.h>
+
+enum tcp_flag {
+	TCP_FIN = 1,
+	TCP_SYN = 2,
+	TCP_RST = 4,
+	TCP_PSH = 8,
+	TCP_ACK = 16,
+	TCP_SYN_FIN_RST = TCP_FIN | TCP_SYN | TCP_RST, /* any of these may change a flow */
+};
+
+enum packet_flag {
+	PACKET_VLAN = 1,
+	PACKET_OPTIONS = 2,
+	PACKET_FIRST_FRAGMENT = 4,
+	PACKET_LATER_FRAGMENT = 8, /* has no ports of its own */
+	PACKET_DONT_FRAGMENT = 32, /* must not be fragmented on its way: IPv6, or IPv4 with DF */
+	PACKET_GSO = 16, /* stands for many smaller ones (GSO), of at most packet.segment bytes */
+	PACKET_MULTI_BUFFER = 128, /* lies in several buffers */
+};
+
+/* Where the headers may end: beyond that a packet is not worth following. */
+#define HEADERS_MAX 1024
+
+/* size bytes at an offset found by parsing, or NULL. */
+static __always_inline void *packet_at(const hook_context *context, __u32 offset, __u32 size)
+{
+	void *at = (void *)(long)context->data;
+	void *end = (void *)(long)context->data_end;
+
+	if (offset > HEADERS_MAX)
+		return NULL;
+	at += offset;
+	return at + size > end ? NULL : at;
+}
+
+static __always_inline bool same_address(const __be32 *left, const __be32 *right)
+{
+	return left[0] == right[0] && left[1] == right[1] && left[2] == right[2] && left[3] == right[3];
+}
+
+/* fe80::/10: alike on every link, so that an address without its interface leads nowhere (RFC 4291 section 2.5.6). */
+static __always_inline bool address_is_link_local(__u8 family, const __be32 *address)
+{
+	return family == FAMILY_V6 && (bpf_ntohl(address[0]) & 0xffc00000) == 0xfe800000;
+}
+
+#define LOOPBACK_INTERFACE 1 /* in every network namespace */
+
+/* 127.0.0.0/8 */
+static __always_inline bool is_loopback_net(__be32 address)
+{
+	return (bpf_ntohl(address) >> 24) == 127;
+}
+
+static __always_inline bool address_is_loopback(__u8 family, const __be32 *address)
+{
+	if (family == FAMILY_V4)
+		return is_loopback_net(address[0]);
+	return !address[0] && !address[1] && !address[2] && address[3] == bpf_htonl(1);
+}
+
+/* The XOR of an address's words, which for IPv4 is the address. */
+static __always_inline __be32 address_word(const __be32 *address)
+{
+	return address[0] ^ address[1] ^ address[2] ^ address[3];
+}
+
+static __always_inline void key_reverse(struct flow_key *to, const struct flow_key *from)
+{
+	__builtin_memcpy(to->source, from->destination, sizeof(to->source));
+	__builtin_memcpy(to->destination, from->source, sizeof(to->destination));
+	to->source_port = from->destination_port;
+	to->destination_port = from->source_port;
+}
+
+static __always_inline bool is_udp(const struct packet *packet)
+{
+	return packet->key.protocol == IPPROTO_UDP;
+}
+
+/* Whether this is the first packet of a TCP connection: SYN without ACK, RST or FIN (RFC 9293 section 3.10.7). */
+static __always_inline bool is_syn(const struct packet *packet)
+{
+	return (packet->tcp_flags & (TCP_SYN | TCP_ACK | TCP_RST | TCP_FIN)) == TCP_SYN;
+}
+
+static __always_inline struct tcphdr *tcp_header(const hook_context *context, const struct packet *packet)
+{
+	return packet_at(context, packet->transport, sizeof(struct tcphdr));
+}
+
+static __always_inline __u32 tcp_payload_length(const struct packet *packet, const struct tcphdr *tcp)
+{
+	return packet->bytes - (packet->transport - packet->network) - tcp->doff * 4;
+}
+
+/* Whether the packet is a broadcast or multicast by its Ethernet or IP address, or comes from outside for a loopback address. */
+static __always_inline bool is_multicast(hook_context *context, const struct packet *packet)
+{
+	const struct ethhdr *ethernet = packet_at(context, 0, sizeof(*ethernet));
+	__u32 first = bpf_ntohl(packet->key.destination[0]) >> 24;
+
+	return !ethernet || ethernet->h_dest[0] & 1 || (packet->family == FAMILY_V4 ? first >= 224 : first == 0xff) ||
+	       (packet->interface != LOOPBACK_INTERFACE &&
+		address_is_loopback(packet->family, packet->key.destination));
+}
+
+#endif

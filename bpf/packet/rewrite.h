@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/* Writes new addresses and ports into a packet, at either end or both. */
+#ifndef WEIR_PACKET_REWRITE_H
+#define WEIR_PACKET_REWRITE_H
+
+#include "packet/checksum.h"
+
+/* Describes the change of one end. Addresses have so many words, which is a constant. */
+static __always_inline void end_rewrite_set(struct end_rewrite *end, int words, const __be32 *old_address,
+					    __be16 old_port, const __be32 *address, __be16 port)
+{
+#pragma unroll
+	for (int i = 0; i < words; i++)
+		end->address[i] = address[i];
+	end->port = port;
+	end->changes = true;
+	end->address_delta = checksum_address_delta(old_address, end->address, words);
+	end->port_delta = (__u16)~old_port + port;
+}
+
+/* The address that one end has after the rewrite. */
+static __always_inline void end_address(__be32 *result, const struct end_rewrite *end, const __be32 *old_address)
+{
+	if (end->changes)
+		__builtin_memcpy(result, end->address, sizeof(end->address));
+	else
+		__builtin_memcpy(result, old_address, sizeof(end->address));
+}
+
+static __always_inline __u32 rewrite_address_delta(const struct rewrite *rewrite)
+{
+	return rewrite->source.address_delta + rewrite->destination.address_delta;
+}
+
+static __always_inline __u32 rewrite_port_delta(const struct rewrite *rewrite)
+{
+	return rewrite->source.port_delta + rewrite->destination.port_delta;
+}
+
+/* Writes the addresses into the IP header at an offset. A routed packet also loses one from its TTL. */
+static __always_inline bool rewrite_network(hook_context *context, __u8 family, __u32 offset,
+					    const struct end_rewrite *source, const struct end_rewrite *destination,
+					    bool routed)
+{
+	if (family == FAMILY_V4) {
+		struct iphdr *ip = packet_at(context, offset, sizeof(*ip));
+
+		if (!ip)
+			return false;
+		if (source->changes)
+			ip->saddr = source->address[0];
+		if (destination->changes)
+			ip->daddr = destination->address[0];
+		ip->ttl -= routed;
+		ip->check = checksum_apply(ip->check, source->address_delta + destination->address_delta +
+							      (routed ? TTL_DELTA : 0));
+	} else {
+		struct ipv6hdr *ip = packet_at(context, offset, sizeof(*ip));
+
+		if (!ip)
+			return false;
+		if (source->changes)
+			__builtin_memcpy(&ip->saddr, source->address, sizeof(ip->saddr));
+		if (destination->changes)
+			__builtin_memcpy(&ip->daddr, destination->address, sizeof(ip->daddr));
+		ip->hop_limit -= routed;
+		if (routed)
+			hook_update_checksum(context, HOP_LIMIT_DELTA);
+	}
+	return true;
+}
+
+/* Writes the ports into the TCP or UDP header at an offset. Both have them in the same place. */
+static __always_inline bool rewrite_ports(hook_context *context, __u32 offset, const struct end_rewrite *source,
+					  const struct end_rewrite *destination)
+{
+	struct udphdr *ports = packet_at(context, offset, sizeof(*ports));
+
+	if (!ports)
+		return false;
+	if (source->changes)
+		ports->source = source->port;
+	if (destination->changes)
+		ports->dest = destination->port;
+	return true;
+}
+
+static __always_inline bool rewrite_macs(hook_context *context, const struct hop *hop)
+{
+	struct ethhdr *ethernet = packet_at(context, 0, sizeof(*ethernet));
+
+	if (!ethernet)
+		return false;
+	/* As members of a packed header, the MACs would be copied byte by byte. */
+	__builtin_memcpy((__u32 *)ethernet, (const __u32 *)hop->destination_mac, 2 * ETH_ALEN);
+	return true;
+}
+
+/*
+ * Rewrites addresses, ports and checksums, and with a hop also the MACs and the TTL, as a router does. mode_delta covers what the flow's mode has
+ * changed in the transport header. Returns false if the packet must not leave, which cannot happen to one that was parsed.
+ */
+static __always_inline bool rewrite_packet(hook_context *context, const struct packet *packet,
+					   const struct rewrite *rewrite, const struct hop *hop, __u32 mode_delta)
+{
+	const bool routed = hop;
+
+	if (routed && !rewrite_macs(context, hop))
+		return false;
+	if (!rewrite_network(context, packet->family, packet->network, &rewrite->source, &rewrite->destination, routed))
+		return false;
+	if (packet->flags & PACKET_LATER_FRAGMENT) {
+		if (packet->family == FAMILY_V6)
+			hook_update_checksum(context, rewrite_address_delta(rewrite));
+		return true;
+	}
+	/* The checksum comes last, because TC's helpers may move the packet. */
+	return rewrite_ports(context, packet->transport, &rewrite->source, &rewrite->destination) &&
+	       hook_fix_checksum(context, packet, rewrite_address_delta(rewrite),
+				 rewrite_port_delta(rewrite) + mode_delta);
+}
+
+#endif

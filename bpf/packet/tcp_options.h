@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/* The options of a TCP header (RFC 9293 section 3.1). */
+#ifndef WEIR_PACKET_TCP_OPTIONS_H
+#define WEIR_PACKET_TCP_OPTIONS_H
+
+#include "packet/packet.h"
+
+#define OPTION_BYTES 40
+
+enum option_kind {
+	OPTION_END = 0,
+	OPTION_NOP = 1,
+	OPTION_MSS = 2,
+	OPTION_SCALE = 3,
+	OPTION_SACK_PERMITTED = 4,
+	OPTION_SACK = 5,
+};
+
+/*
+ * Where the option behind this one begins; the same, negative, if this one is of that kind. 0: the options end here, or are broken. A
+ * global function: the verifier looks at it once, not for each way through the options before.
+ */
+__noinline int option_pass(hook_context *context, __u32 at, __u32 end, __u32 kind)
+{
+	const __u8 *option = packet_at(context, at_most(at, HEADERS_MAX + 1), 2);
+
+	if (!option || at + 2 > end || option[0] == OPTION_END)
+		return 0;
+	if (option[0] == OPTION_NOP)
+		return at + 1;
+	if (option[1] < 2 || at + option[1] > end)
+		return 0;
+	return option[0] == kind ? -(at + option[1]) : at + option[1];
+}
+
+/* The offset of an option in the packet, and in the lowest byte its length. 0: there is none. */
+__noinline int option_find(hook_context *context, __u32 transport, __u32 kind)
+{
+	const struct tcphdr *tcp = packet_at(context, at_most(transport, HEADERS_MAX), sizeof(*tcp));
+	__u32 at = transport + sizeof(*tcp), end;
+
+	if (!tcp)
+		return 0;
+	end = transport + tcp->doff * 4;
+#pragma clang loop unroll(disable)
+	for (int i = 0; i < OPTION_BYTES; i++) {
+		int next = option_pass(context, at, end, kind);
+
+		if (next <= 0)
+			return next ? at << 8 | (-next - at) : 0;
+		at = next;
+	}
+	return 0;
+}
+
+#endif

@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/* Is this packet any of our business, and which listener takes it. */
+#ifndef WEIR_SELECT_LISTENER_H
+#define WEIR_SELECT_LISTENER_H
+
+#include "packet/interface.h"
+
+static __always_inline __u32 port_bits(__be16 port)
+{
+	__u32 number = bpf_ntohs(port);
+	__u32 index = number >> 4;
+	__u64 *word = bpf_map_lookup_elem(&ports, &index);
+
+	return word ? (*word >> (4 * (number & 15))) & 15 : 0;
+}
+
+static __always_inline bool to_listener_port(const struct flow_key *key)
+{
+	return port_bits(key->destination_port) &
+	       (key->protocol == IPPROTO_TCP ? PORT_LISTENER_TCP : PORT_LISTENER_UDP);
+}
+
+static __always_inline bool from_target_port(const struct flow_key *key)
+{
+	return port_bits(key->source_port) & (key->protocol == IPPROTO_TCP ? PORT_TARGET_TCP : PORT_TARGET_UDP);
+}
+
+/*
+ * Whether this address is certainly no VIP, by a filter that the node writes. It saves two lookups for packets to other hosts that
+ * only share a port with a listener.
+ */
+static __always_inline bool cannot_be_vip(const struct settings *settings, const __be32 *address)
+{
+	__u32 sum = address_word(address);
+
+	sum ^= sum >> 16;
+	sum ^= sum >> 8;
+	return settings->no_vips[sum >> 5 & 3] >> (sum & 31) & 1;
+}
+
+/* Whether a packet may be a client's, for a listener or for a flow that one has opened. */
+static __always_inline bool may_be_request(const struct settings *settings, const struct flow_key *key)
+{
+	return !cannot_be_vip(settings, key->destination) && to_listener_port(key);
+}
+
+/*
+ * Whether a port may be one of a listener with several. Hosts without such listeners pay no more than this, nor do listeners whose
+ * ports are far from theirs.
+ */
+static __always_inline bool may_be_in_range(__be16 port)
+{
+	const struct settings *settings = settings_find();
+
+	return settings && settings->ranges >> (bpf_ntohs(port) >> 10) & 1;
+}
+
+/*
+ * By VIP first; then by interface, where a tagged packet belongs to another interface than the one it came by. A listener for this
+ * port alone goes before one for a range.
+ */
+static __always_inline struct service *listener_find(const struct packet *packet)
+{
+	struct range_key key = {
+		.prefix_length = RANGE_BITS + 16,
+		.listener.port = packet->key.destination_port,
+		.listener.protocol = packet->key.protocol,
+		.listener.family = packet->family,
+	};
+	bool ranged = may_be_in_range(packet->key.destination_port);
+	struct service *service;
+
+	__builtin_memcpy(key.listener.address, packet->key.destination, sizeof(key.listener.address));
+	service = bpf_map_lookup_elem(&services, &key.listener);
+	if (!service && ranged)
+		service = bpf_map_lookup_elem(&ranges, &key);
+	if (service || packet->flags & PACKET_VLAN)
+		return service;
+	__builtin_memset(key.listener.address, 0, sizeof(key.listener.address));
+	key.listener.family = FAMILY_ANY;
+	key.listener.interface = bond_of(packet->interface);
+	service = bpf_map_lookup_elem(&services, &key.listener);
+	return service || !ranged ? service : bpf_map_lookup_elem(&ranges, &key);
+}
+
+#endif

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/* Decides which refused clients get an answer. output/reject.h sends it. */
+#ifndef WEIR_SELECT_REJECTION_H
+#define WEIR_SELECT_REJECTION_H
+
+#include "select/maglev.h"
+
+/*
+ * Whether a packet that is dropped for this reason is answered. A connection whose own target is gone is not: while others take new
+ * ones, this node may only know less than the peer that carried it.
+ */
+__noinline int is_rejected(struct packet *packet, int reason)
+{
+	const struct settings *settings = settings_find();
+	const struct service *service;
+	struct choice choice;
+
+	if (reason == REASON_ENDED || reason == REASON_CONNECTION_UNKNOWN)
+		return 1;
+	if (!packet || !settings ||
+	    (reason != REASON_NO_TARGET && reason != REASON_NO_TARGET_OF_FAMILY && reason != REASON_OWN_CLIENT))
+		return 0;
+	service = listener_find(packet);
+	return service && service->flags & SERVICE_REJECT &&
+	       (reason == REASON_OWN_CLIENT || select_slot(packet, service, settings, &choice));
+}
+
+#endif

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * Which SNI route a flow took, for lists of connections. No packet needs it and the record is full, so it is kept by the flow's place.
+ *
+ * A mark is the hash of the route's name, XOR the flow's offset. Marks are never cleared: with the offset of a later flow in that id,
+ * a mark gives no route's hash. Later versions read marks, so the formula is fixed.
+ */
+#ifndef WEIR_SNI_ROUTE_MARK_H
+#define WEIR_SNI_ROUTE_MARK_H
+
+#include "abi/hello_maps.h"
+#include "flow/lookup.h"
+
+static __always_inline __u64 route_hash(const struct sni_key *key)
+{
+	__u64 hash = 0;
+
+#pragma clang loop unroll(disable)
+	for (__u32 at = 0; at < NAME_ROOM; at += sizeof(hash))
+		hash = hash_mix(hash, word_at(key->name, at));
+	return hash;
+}
+
+/* Marks a half-open flow that has its offset. Its record keeps the place when it is confirmed. */
+static __always_inline void route_mark(struct flow_entry *entry, __u64 route)
+{
+	int id = flow_find(entry, DIRECTION_FORWARD, HALF_OPEN);
+	__u64 *mark = id < 0 ? NULL : bpf_map_lookup_elem(&route_marks, &id);
+
+	if (mark)
+		*mark = route ^ entry->flow.sequence_offset;
+}
+
+#endif

@@ -1,0 +1,245 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * The steps of balance() for packets of half-open flows and of shadows: find the flow, track its handshake, and confirm it. The flow
+ * is in scratch->entry.
+ *
+ * A shadow is promoted by its first packet here, so nobody has to declare the peer dead first. A SYN never uses a shadow, and neither
+ * does a packet of a connection that the client has opened here since. So a forged SYN has no effect on a peer's flow.
+ */
+#ifndef WEIR_UNCONFIRMED_H
+#define WEIR_UNCONFIRMED_H
+
+#include "flow/confirm.h"
+#include "flow/direct.h"
+#include "flow/shadow.h"
+#include "mode/mode.h"
+#include "output/reverse_path.h"
+#include "select/limit.h"
+#include "select/members.h"
+
+/* Makes scratch->entry the packet's key for this direction, unless it still is from an earlier step. */
+static __always_inline struct flow_entry *packet_key(struct scratch *scratch, enum direction direction)
+{
+	struct flow_entry *entry = &scratch->entry;
+
+	if (entry->flow.state != FLOW_NONE || entry->direction != direction)
+		entry_from_key(entry, scratch->packet.family, &scratch->packet.key, direction);
+	return entry;
+}
+
+/* Whether a target's packet is no answer to the flow's SYN, but belongs to a direct connection. The next SYN then goes elsewhere. */
+static __always_inline bool collides_with_direct(hook_context *context, struct packet *packet, struct flow_entry *entry)
+{
+	if (entry->flow.state != FLOW_SYN_SENT || packet->flags & PACKET_LATER_FRAGMENT ||
+	    packet->tcp_flags & (TCP_SYN | TCP_RST) || !is_direct_reply(context, packet))
+		return false;
+	if (!(entry->flow.answered & ANSWERED_DIRECT)) {
+		entry->flow.answered |= ANSWERED_DIRECT;
+		record_write(entry, HALF_OPEN);
+	}
+	return true;
+}
+
+__noinline enum step find_unconfirmed_reply(hook_context *context, struct scratch *scratch)
+{
+	struct flow_entry *entry;
+
+	if (!scratch)
+		return STEP_DEFER;
+	entry = packet_key(scratch, DIRECTION_REPLY);
+	if (record_read(entry, DIRECTION_REPLY, HALF_OPEN)) {
+		if (mode_hands_over_flow(&scratch->packet, &entry->flow, DIRECTION_REPLY))
+			return STEP_HAND_OVER;
+		if (!collides_with_direct(context, &scratch->packet, entry))
+			return STEP_TRACK_UNCONFIRMED_REPLY;
+	}
+	if (!is_syn(&scratch->packet) && shadow_read(entry, DIRECTION_REPLY))
+		return STEP_TRACK_UNCONFIRMED_REPLY;
+	return scratch->may_be_request ? STEP_FIND_UNCONFIRMED_REQUEST : refuse(scratch, REASON_NOT_SERVICE);
+}
+
+/*
+ * Whether a request belongs to this half-open flow, although an earlier flow has the same key. A connection that was picked up does not
+ * count: its target is only the guess of the hash.
+ */
+static __always_inline bool belongs_to_half_open_flow(hook_context *context, const struct packet *packet,
+						      const struct flow *flow)
+{
+	if (mode_proxies_handshake(flow) || (packet->tcp_flags & TCP_RST && is_in(IN_HANDSHAKE, flow->state)))
+		return true;
+	if (flow->state == FLOW_SYN_RECEIVED)
+		return acknowledges_syn_ack(context, packet, flow);
+	return !is_in(PICKED_UP | STATE(FLOW_SYN_SENT), flow->state);
+}
+
+/* Finds the shadow of a request. STEP_OPEN_FLOW if there is none, or if the request does not use it. */
+__noinline enum step find_shadow_of_request(hook_context *context, struct scratch *scratch)
+{
+	struct flow_entry *shadow;
+	struct packet *packet;
+
+	if (!scratch)
+		return STEP_DEFER;
+	packet = &scratch->packet;
+	shadow = &scratch->shadow;
+	*shadow = scratch->entry;
+	if (!record_peek(shadow, DIRECTION_FORWARD, SHADOWED) ||
+	    (record_peek(&scratch->entry, DIRECTION_FORWARD, HALF_OPEN) &&
+	     belongs_to_half_open_flow(context, packet, &scratch->entry.flow)))
+		return STEP_OPEN_FLOW;
+	if (!shadow_resolve_target(shadow)) /* no other target knows a TCP connection, but any may answer a datagram */
+		return is_udp(packet) ? STEP_OPEN_FLOW : refuse(scratch, REASON_NO_TARGET);
+	if (is_udp(packet) && !may_serve(packet, shadow->flow.target, SERVES_DATAGRAMS))
+		return STEP_OPEN_FLOW;
+	scratch->entry = *shadow;
+	return STEP_TRACK_UNCONFIRMED_REQUEST;
+}
+
+/* Whether an operator has ended the connection with the entry's key. */
+static __always_inline bool was_ended_by_operator(struct flow_entry *entry)
+{
+	int id = flow_find(entry, DIRECTION_FORWARD, REPLACED);
+	const struct flow *flow = id < 0 ? NULL : flow_at(id);
+
+	return flow && was_deleted(flow_word(flow));
+}
+
+/* Whether a listener takes a TCP connection that began elsewhere, for example on a node that has died. */
+static __always_inline enum step pick_up(struct scratch *scratch, const struct service *service)
+{
+	if (was_ended_by_operator(&scratch->entry))
+		return refuse(scratch, REASON_ENDED);
+	if (!(service->flags & SERVICE_PICK_UP))
+		return refuse(scratch, REASON_NO_FLOW);
+	return mode_proxies_listener(service) ? refuse(scratch, REASON_CONNECTION_UNKNOWN) : STEP_OPEN_FLOW;
+}
+
+/* Finds the listener of a request, and its shadow or its half-open flow. SYNs and datagrams find theirs when they try to open one. */
+__noinline enum step find_unconfirmed_request(hook_context *context, struct scratch *scratch)
+{
+	const struct service *service;
+	const struct packet *packet;
+	struct flow_entry *entry;
+	bool opens;
+
+	if (!scratch)
+		return STEP_DEFER;
+	packet = &scratch->packet;
+	service = listener_find(packet);
+	entry = packet_key(scratch, DIRECTION_FORWARD);
+	if (!is_syn(packet) && !mode_hands_over_listener(service) && may_have_shadow(entry)) {
+		enum step step = find_shadow_of_request(context, scratch);
+
+		if (step != STEP_OPEN_FLOW)
+			return step;
+		packet_key(scratch, DIRECTION_FORWARD);
+	}
+	/* A listener with an address takes every packet for that address, however it was delivered. */
+	if (service && !(service->flags & SERVICE_PICK_UP) && is_multicast(context, packet))
+		return refuse(scratch, REASON_NOT_UNICAST);
+	if (mode_hands_over_listener(service))
+		return STEP_HAND_OVER;
+	opens = is_udp(packet) || is_syn(packet);
+	if ((!opens || !service) && record_read(entry, DIRECTION_FORWARD, HALF_OPEN))
+		return STEP_TRACK_UNCONFIRMED_REQUEST;
+	if (!service)
+		return refuse(scratch, REASON_NOT_SERVICE);
+	scratch->service = *service;
+	return opens ? STEP_OPEN_FLOW : pick_up(scratch, service);
+}
+
+/* Gives a request the rewrite and the next hop of the flow in scratch->entry. False if it must be left to TC. */
+static __always_inline bool route_request(hook_context *context, struct scratch *scratch,
+					  const struct settings *settings)
+{
+	mode_rewrite_entry(scratch, DIRECTION_FORWARD);
+	route_to_target(context, scratch, settings);
+	return !must_defer_to_tc(&scratch->packet, &scratch->rewrite.hop);
+}
+
+__noinline enum step track_unconfirmed_request(hook_context *context, struct scratch *scratch)
+{
+	const struct settings *settings = settings_find();
+	struct flow_entry *entry;
+	enum reason reason;
+
+	if (!scratch || !settings)
+		return STEP_DEFER;
+	entry = &scratch->entry;
+	if (mode_hands_over_flow(&scratch->packet, &entry->flow, DIRECTION_FORWARD))
+		return STEP_HAND_OVER;
+	if (!route_request(context, scratch, settings))
+		return STEP_DEFER;
+	if (entry->flow.state == FLOW_SHADOWED)
+		return STEP_CONFIRM;
+	if (scratch->packet.flags & PACKET_LATER_FRAGMENT ||
+	    !mode_request_confirms(context, &scratch->packet, entry, settings))
+		return STEP_TRANSLATE;
+	if (entry->flow.state != FLOW_SYN_RECEIVED ||
+	    !(settings->flags & (SETTINGS_PROVEN_SOURCES | SETTINGS_PROVEN_TARGETS)))
+		return STEP_CONFIRM;
+	reason = limit_refuses_handshake(entry, mode_proxies_handshake(&entry->flow));
+	return reason ? refuse(scratch, reason) : STEP_CONFIRM;
+}
+
+/*
+ * A connection whose target answers by another interface than that of its route stays half open, but gets the timeout of an
+ * established one. Forging this gains nothing, because the flow is evicted like any other.
+ */
+static __always_inline void note_unproven_reply(const struct packet *packet, struct flow_entry *entry)
+{
+	if (is_udp(packet) || packet->tcp_flags & TCP_RST || entry->flow.answered & ANSWERED_UNPROVEN)
+		return;
+	entry->flow.answered |= ANSWERED_UNPROVEN;
+	record_write(entry, HALF_OPEN);
+}
+
+__noinline enum step track_unconfirmed_reply(hook_context *context, struct scratch *scratch)
+{
+	const struct settings *settings = settings_find();
+	struct flow_entry *entry;
+	struct packet *packet;
+
+	if (!scratch || !settings)
+		return STEP_DEFER;
+	entry = &scratch->entry;
+	packet = &scratch->packet;
+	mode_rewrite_entry(scratch, DIRECTION_REPLY);
+	route_to_client(context, scratch, &entry->flow, flow_word(&entry->flow), settings);
+	if (must_defer_to_tc(packet, &scratch->rewrite.hop))
+		return STEP_DEFER;
+	if (entry->flow.state == FLOW_SHADOWED) /* a SYN-ACK answers a SYN that went through another node */
+		return !(packet->tcp_flags & TCP_SYN) && is_from_target(context, packet, entry->flow.target) ?
+			       STEP_CONFIRM :
+			       STEP_TRANSLATE;
+	if (packet->flags & PACKET_LATER_FRAGMENT || !mode_reply_matters(packet, &entry->flow, settings))
+		return STEP_TRANSLATE;
+	if (!is_from_target(context, packet, entry->flow.target)) {
+		note_unproven_reply(packet, entry);
+		return STEP_TRANSLATE;
+	}
+	return mode_reply_confirms(context, packet, entry, settings) ? STEP_CONFIRM : STEP_TRANSLATE;
+}
+
+/* Confirms the flow. The packet that confirms it may also begin to close it. */
+static __always_inline enum step confirm_flow(hook_context *context, struct scratch *scratch)
+{
+	struct flow_entry *entry = &scratch->entry;
+	__u64 word = flow_next(flow_word(&entry->flow), ON_CONFIRM, 0);
+	enum confirm_result result;
+
+	if (scratch->packet.tcp_flags & (TCP_FIN | TCP_RST)) {
+		struct closing closing =
+			mode_close(context, &scratch->packet, &entry->flow, scratch->rewrite.direction);
+
+		word = flow_next(word, closing.event, closing.flags);
+	}
+	result = confirm_by_packet(entry, word);
+	if (result == CONFIRM_DONE)
+		scratch->id = entry->id;
+	if (result == CONFIRM_REPLY_TAKEN && scratch->rewrite.direction == DIRECTION_FORWARD)
+		return refuse(scratch, REASON_REPLY_TAKEN);
+	return STEP_TRANSLATE;
+}
+
+#endif
