@@ -1,9 +1,9 @@
 package io.weir.bench;
 
-import io.weir.dataplane.FlowAbi;
-import io.weir.dataplane.FlowState;
-import io.weir.dataplane.MapShape;
-import io.weir.dataplane.NodeAbi;
+import io.weir.dataplane.abi.FlowAbi;
+import io.weir.dataplane.abi.FlowState;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.NodeAbi;
 import io.weir.libbpf.BpfMap;
 import io.weir.libbpf.Btf;
 import io.weir.libbpf.MappedArray;
@@ -54,13 +54,26 @@ final class FlowTable implements AutoCloseable {
             }
         }
         object = BenchObject.load(
-                "table", Map.of(), shared, "add_flows", "age_flows", "make_keys", "look_up", "make_pair_keys", "look_up_pairs");
+                "table",
+                Map.of(),
+                shared,
+                "add_flows",
+                "age_flows",
+                "make_keys",
+                "look_up",
+                "make_pair_keys",
+                "look_up_pairs");
         walks = object.map("walks").map();
         walk = object.struct("walk", walks.value(0));
         walk.set("random", 88172645463325252L);
         try (MappedArray settings = maps.apply(MapShape.SETTINGS).map()) {
             walk.set("hz", settings.readInt(0, NodeAbi.Settings.HZ.offset()));
         }
+    }
+
+    /** The next hop that added flows have to their clients. */
+    MemorySegment clientHop() {
+        return walk.inner("hop", 0).memory();
     }
 
     /** Writes what all flows have in common, and the client of flow 0. */
@@ -88,16 +101,23 @@ final class FlowTable implements AutoCloseable {
      *
      * @param target of all of them, or of the first if there are several
      * @param targets to which they go in turn; 0: to one
-     * @param rest completes the record, as with the way to the client
+     * @param rest completes the record
      */
-    void add(Addresses net, int protocol, int count, int target, int targets, long jiffies, Consumer<MemorySegment> rest) {
+    void add(
+            Addresses net,
+            int protocol,
+            int count,
+            int target,
+            int targets,
+            long jiffies,
+            Consumer<MemorySegment> rest) {
         MemorySegment flow = describe(net, protocol);
         FlowAbi.Flow.STATE.set(flow, FlowState.ESTABLISHED.ordinal());
         FlowAbi.Flow.TARGET.set(flow, target);
         FlowAbi.Flow.SEEN.set(flow, jiffies);
         FlowAbi.Flow.CREATED.set(flow, jiffies);
         FlowAbi.Flow.ACKNOWLEDGMENT.set(flow, jiffies);
-        FlowAbi.Flow.ASKED.set(flow, jiffies >>> 5);
+
         rest.accept(flow);
         walk.set("next", 0);
         walk.set("targets", targets);

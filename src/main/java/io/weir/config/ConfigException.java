@@ -1,5 +1,6 @@
 package io.weir.config;
 
+import io.weir.config.edn.Finding;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -19,6 +20,14 @@ public final class ConfigException extends RuntimeException {
         super(errors.stream().map(error -> error.render(fileName)).collect(Collectors.joining("\n")));
         this.fileName = fileName;
         this.errors = List.copyOf(errors);
+    }
+
+    static ConfigException of(String fileName, List<Finding> errors) {
+        return new ConfigException(
+                fileName,
+                errors.stream()
+                        .map(error -> new ConfigError(error.path(), error.line(), error.message()))
+                        .toList());
     }
 
     /** In the order of the file. */

@@ -1,5 +1,6 @@
 package io.weir.config;
 
+import io.weir.config.schema.Keyword;
 import io.weir.model.Desired;
 import java.util.Iterator;
 import java.util.List;
@@ -57,7 +58,7 @@ public final class ConfigText {
             case String string -> text.append(quoted(string));
             case Optional<?> optional ->
                 text.append(optional.map(ConfigText::line).orElse("nil"));
-            case ConfigTree.Keyword keyword -> text.append(':').append(keyword.name());
+            case Keyword keyword -> text.append(':').append(keyword.name());
             default -> text.append(value);
         }
     }

@@ -1,5 +1,11 @@
 package io.weir.config;
 
+import io.weir.config.edn.Edn;
+import io.weir.config.edn.Findings;
+import io.weir.config.keys.ListenKeys;
+import io.weir.config.keys.TargetKeys;
+import io.weir.config.schema.Kind;
+import io.weir.config.schema.Value;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.Group;
@@ -44,7 +50,7 @@ public record Flags(List<String> interfaces, int port, String target) {
         Kind.port().read(new Value(new Edn.Whole(port, 0), "--port", findings));
         Optional<Endpoint> endpoint = endpoint(new Value(new Edn.Text(target, 0), "--target", findings));
         if (!findings.errors().isEmpty()) {
-            throw new ConfigException("", findings.errors());
+            throw ConfigException.of("", findings.errors());
         }
         Listen listen = new Listen(interfaces, port, Optional.empty(), Set.of(Protocol.values()));
         Group group = new Group(List.of(Target.of(endpoint.orElseThrow())));

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.weir.config.edn.Finding;
+import io.weir.config.edn.Lines;
 import io.weir.model.Desired;
 import java.nio.file.Path;
 import java.util.List;
@@ -73,7 +75,7 @@ final class RunConditionsTest {
         assertThat(RunConditions.violated(desired, Lines.NONE))
                 .hasSize(1)
                 .allSatisfy(error -> assertThat(error.line()).isZero())
-                .extracting(ConfigError::path)
+                .extracting(Finding::path)
                 .contains("settings.cluster.bind-address");
         assertThatThrownBy(() -> RunConditions.require(desired))
                 .isInstanceOf(ConfigException.class)

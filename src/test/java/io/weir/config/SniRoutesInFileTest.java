@@ -2,6 +2,8 @@ package io.weir.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.config.edn.Finding;
+import io.weir.config.edn.Lines;
 import io.weir.model.Change;
 import io.weir.model.Desired;
 import io.weir.model.Proxy;
@@ -68,7 +70,7 @@ class SniRoutesInFileTest {
                 Collections.nCopies(SniRoute.MAX_ROUTES, one.sniRoutes().getFirst()));
         assertThat(RunConditions.violated(
                         new Desired(List.of(many, one, one), file.desired().settings()), Lines.NONE))
-                .extracting(ConfigError::path)
+                .extracting(Finding::path)
                 .containsExactly("proxies[1].sni-routes[0]");
     }
 }

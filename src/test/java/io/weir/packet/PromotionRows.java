@@ -15,7 +15,7 @@ import static io.weir.packet.Transport.TCP;
 import static io.weir.packet.Transport.UDP;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.Reason;
+import io.weir.dataplane.abi.Reason;
 import io.weir.flow.FlowRecord;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;
@@ -90,7 +90,7 @@ final class PromotionRows {
                         .counting(Reason.PROMOTED),
                 Row.of("a datagram is promoted where those that are not proven are not confirmed", story -> {
                             carriedByPeer(story, UDP);
-                            story.node(setup -> setup.withCrowded(0));
+                            story.node(setup -> setup.withHighWatermark(0));
                             Packet datagram = story.udp(CLIENT, VIP);
                             story.client(datagram).promoting(TARGET).sent(story.forwarded(datagram));
                         })

@@ -1,6 +1,6 @@
 package io.weir.packet.model;
 
-import io.weir.dataplane.Reason;
+import io.weir.dataplane.abi.Reason;
 import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
@@ -183,7 +183,7 @@ final class Memory {
         if (flowCount >= full(setup)
                 || (datagrams
                         && !shadowed
-                        && (flowCount >= setup.crowded() || datagramCount >= setup.crowded() / 3 * 2))) {
+                        && (flowCount >= setup.highWatermark() || datagramCount >= setup.highWatermark() / 3 * 2))) {
             return Confirmation.FULL;
         }
         if (isTaken(flow)) {
