@@ -146,7 +146,7 @@ static __always_inline enum step reopen(struct scratch *scratch, struct flow *fl
 	if (hook_made_syn()) /* it was sent again while another CPU confirmed its flow */
 		return STEP_TRANSLATE;
 	if (mode_proxies_handshake(flow) ||
-	    !may_serve(&scratch->packet, flow->target, is_stale ? SERVES_AFRESH : SERVES_NEW)) {
+	    !may_serve(&scratch->packet, flow->target, is_stale ? SERVES_IF_SELECTED : SERVES_NEW)) {
 		confirmed_change(scratch, ON_FLAGS, FLOW_REOPENING);
 		return without_confirmed_flow(scratch);
 	}

@@ -39,7 +39,7 @@ __noinline enum step icmp_find_flow(hook_context *context, struct scratch *scrat
 		return STEP_DEFER;
 	quote = &scratch->quote;
 	__builtin_memset(quote, 0, sizeof(*quote));
-	reason = icmp_is_error(context, &scratch->packet) ? quote_parse(context, &scratch->packet, quote) :
+	reason = icmp_is_error(context, &scratch->packet) ? parse_quote(context, &scratch->packet, quote) :
 							    REASON_PROTOCOL;
 	if (reason)
 		return refuse(scratch, reason);
@@ -81,10 +81,10 @@ __noinline enum step icmp_translate(hook_context *context, struct scratch *scrat
 		hop_lookup(context, scratch);
 	obstacle = obstacle_of(context, packet, &scratch->rewrite);
 	scratch->reason = obstacle;
-	if (is_drop(obstacle) || is_left_alone(obstacle))
+	if (is_drop(obstacle) || stays_untranslated(obstacle))
 		return STEP_REFUSE;
 	routed = is_routed(packet, obstacle);
-	if (routed && (!take_tag_off(context, packet) || !rewrite_macs(context, &scratch->rewrite.hop)))
+	if (routed && (!pop_vlan_tag(context, packet) || !rewrite_macs(context, &scratch->rewrite.hop)))
 		return refuse(scratch, REASON_REWRITE_FAILED);
 	return icmp_rewrite(context, scratch, routed) ? STEP_SEND : refuse(scratch, REASON_REWRITE_FAILED);
 }

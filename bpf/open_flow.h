@@ -46,8 +46,9 @@ __noinline int select_other_than_client(struct scratch *scratch)
 		return NO_TARGET;
 #pragma clang loop unroll(disable)
 	for (int i = 1; i <= OTHER_SLOTS + OTHER_MEMBERS; i++) {
-		int index = i <= OTHER_SLOTS ? target_in_turn(choice.slice.offset, choice.slice.size, choice.slot + i) :
-					       member_in_turn(choice.slice.offset, choice.slice.size, i);
+		int index = i <= OTHER_SLOTS ?
+				    nth_slot_target(choice.slice.offset, choice.slice.size, choice.slot + i) :
+				    nth_member(choice.slice.offset, choice.slice.size, i);
 
 		if (index < 0)
 			return NO_TARGET;
@@ -175,7 +176,7 @@ static __always_inline enum reason check_limits(struct flow_entry *entry, const 
 	if (!(settings->flags & (SETTINGS_LIMIT_SOURCES | SETTINGS_LIMIT_TARGETS)) ||
 	    is_in(PICKED_UP, entry->flow.state) || flow_find(entry, DIRECTION_FORWARD, HALF_OPEN) >= 0)
 		return REASON_NONE;
-	return limit_refuses(entry, mode_proxies_handshake(&entry->flow));
+	return limit_check_new(entry, mode_proxies_handshake(&entry->flow));
 }
 
 /* Datagrams that have a half-open flow keep its target, even if no new flow could begin now. */
@@ -227,7 +228,7 @@ __noinline enum step open_flow(hook_context *context, struct scratch *scratch)
 __noinline bool try_target(struct flow_entry *entry, __u32 index)
 {
 	return entry && !assign_and_check(entry, index) && flow_find(entry, DIRECTION_REPLY, HALF_OPEN) < 0 &&
-	       !limit_refuses_move(entry);
+	       !limit_refuses_reselect(entry);
 }
 
 /* Assigns scratch->entry to the first other target, from its own slot on, that has no other flow of the client's port. */
@@ -240,7 +241,7 @@ static __always_inline bool assign_other_target(struct scratch *scratch, const s
 		return false;
 #pragma clang loop unroll(disable)
 	for (int i = 0; i < OTHER_SLOTS; i++) {
-		int target = target_in_turn(choice.slice.offset, choice.slice.size, choice.slot + i);
+		int target = nth_slot_target(choice.slice.offset, choice.slice.size, choice.slot + i);
 
 		if (target < 0)
 			return false;

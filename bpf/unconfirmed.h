@@ -178,7 +178,7 @@ __noinline enum step track_unconfirmed_request(hook_context *context, struct scr
 	if (entry->flow.state != FLOW_SYN_RECEIVED ||
 	    !(settings->flags & (SETTINGS_PROVEN_SOURCES | SETTINGS_PROVEN_TARGETS)))
 		return STEP_CONFIRM;
-	reason = limit_refuses_handshake(entry, mode_proxies_handshake(&entry->flow));
+	reason = limit_check_handshake(entry, mode_proxies_handshake(&entry->flow));
 	return reason ? refuse(scratch, reason) : STEP_CONFIRM;
 }
 

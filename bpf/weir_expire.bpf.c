@@ -18,7 +18,8 @@
  * Whether flows that fell silent have to make room for others: from half of the table on. Datagrams alone, which may be forged, do not
  * push connections out.
  */
-static __always_inline bool is_filling(const struct expiry *expiry, __u8 protocol, const struct settings *settings)
+static __always_inline bool is_under_pressure(const struct expiry *expiry, __u8 protocol,
+					      const struct settings *settings)
 {
 	__s64 flows = expiry->flows, half = settings->high_watermark / 3 * 2;
 
@@ -45,12 +46,13 @@ static __always_inline __u32 retention_of(__u64 word, __u8 protocol, const struc
 
 	if (flags_of(word) & FLOW_RESET)
 		return is_above_high_watermark(expiry, settings) ? settings->closing_timeout : granted;
-	return state_of(word) == FLOW_CLOSING || memory < granted || is_filling(expiry, protocol, settings) ? granted :
-													      memory;
+	return state_of(word) == FLOW_CLOSING || memory < granted || is_under_pressure(expiry, protocol, settings) ?
+		       granted :
+		       memory;
 }
 
 /* How long a flow without packets counts as open: a client's RST is believed that much. */
-static __always_inline __u32 presence_of(__u64 word, __u8 protocol, const struct settings *settings)
+static __always_inline __u32 active_timeout(__u64 word, __u8 protocol, const struct settings *settings)
 {
 	__u32 granted = flow_timeout(settings, state_of(word), protocol);
 
@@ -106,11 +108,11 @@ __noinline int flow_examine(__u32 id, __u32 now)
 		if (has_timed_out(flow, settings, now))
 			half_open_expire(id, flow, word, seen);
 	} else if (state_of(word) == FLOW_REPLACED) {
-		if (!was_deleted(word) || protocol != IPPROTO_TCP || is_filling(expiry, protocol, settings) ||
+		if (!was_deleted(word) || protocol != IPPROTO_TCP || is_under_pressure(expiry, protocol, settings) ||
 		    idle > settings->tcp_retention)
 			flow_expire(id, flow, word, expiry);
 	} else if (is_in(CONFIRMED, state_of(word))) {
-		presence = presence_of(word, protocol, settings);
+		presence = active_timeout(word, protocol, settings);
 		if (idle > retention_of(word, protocol, settings, expiry))
 			flow_expire(id, flow, word, expiry);
 		else if (idle <= presence)

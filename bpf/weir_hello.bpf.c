@@ -121,7 +121,7 @@ static __always_inline int bind(hook_context *context, struct packet *packet, st
 	int sender, verdict;
 
 	if (packet->flags & PACKET_LATER_FRAGMENT)
-		return fragment_recall(packet) ? drop(REASON_HELLO_DROPPED) : BIND_ON;
+		return fragment_load_ports(packet) ? drop(REASON_HELLO_DROPPED) : BIND_ON;
 	sender = sender_find(packet);
 	if (sender == SENDER_OTHER)
 		return BIND_ON;

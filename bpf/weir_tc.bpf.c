@@ -38,15 +38,15 @@ __noinline enum step tc_parse(hook_context *context, struct scratch *scratch, bo
 	if (!egress && is_for_other_host(context))
 		return refuse(scratch, REASON_OTHER_STATION);
 	reason = parse(context, packet);
-	if (is_from_nowhere(packet) || (reason && is_buried(context, packet, reason)))
+	if (is_loopback_martian(packet) || (reason && has_excess_priority_tags(context, packet, reason)))
 		return refuse(scratch, REASON_LOOPBACK);
 	if (reason)
 		return refuse(scratch, reason);
 	if (packet->key.protocol != IPPROTO_TCP && !is_udp(packet))
 		return STEP_ICMP;
 	if (packet->flags & PACKET_FIRST_FRAGMENT)
-		fragment_remember(packet, jiffies());
-	if (packet->flags & PACKET_LATER_FRAGMENT && fragment_recall(packet))
+		fragment_store_ports(packet);
+	if (packet->flags & PACKET_LATER_FRAGMENT && fragment_load_ports(packet))
 		return STEP_HOLD_FRAGMENT;
 	return STEP_FIND_CONFIRMED;
 }
@@ -107,7 +107,7 @@ int weir_ingress(struct __sk_buff *context)
 {
 	struct scratch *scratch = scratch_find();
 
-	/* What deliver() has sent to the loopback interface is translated already. */
+	/* What deliver_locally() has sent to the loopback interface is translated already. */
 	if (!scratch || (context->ifindex == LOOPBACK_INTERFACE && is_sent(context)))
 		return TC_ACT_UNSPEC;
 	return balance(context, scratch, false);
@@ -124,7 +124,7 @@ int weir_wait(struct __sk_buff *context)
 	tc_begin(context, &scratch->packet, false);
 	if (parse_any(context, &scratch->packet) || !(scratch->packet.flags & PACKET_LATER_FRAGMENT))
 		return TC_ACT_SHOT;
-	return wait_on(context, &scratch->packet);
+	return fragment_poll(context, &scratch->packet);
 }
 
 SEC("tc")

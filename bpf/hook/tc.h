@@ -89,9 +89,9 @@ __noinline enum step tc_translate(hook_context *context, struct scratch *scratch
 	scratch->reason = obstacle;
 	if (obstacle != REASON_REPLY_BY_STACK) /* that one is counted at egress */
 		count_packet(scratch, settings);
-	if (is_drop(obstacle) || is_left_alone(obstacle))
+	if (is_drop(obstacle) || stays_untranslated(obstacle))
 		return STEP_REFUSE;
-	if ((is_routed(packet, obstacle) && !take_tag_off(context, packet)) ||
+	if ((is_routed(packet, obstacle) && !pop_vlan_tag(context, packet)) ||
 	    !rewrite_packet(context, packet, &scratch->rewrite,
 			    is_routed(packet, obstacle) ? &scratch->rewrite.hop : NULL,
 			    mode_translate(context, packet, &scratch->rewrite)))
@@ -106,7 +106,7 @@ static __always_inline enum step hook_translate(hook_context *context, struct sc
 
 static __always_inline int hook_send(hook_context *context, struct scratch *scratch)
 {
-	return leave(context, &scratch->packet, &scratch->rewrite, scratch->reason);
+	return tc_send(context, &scratch->packet, &scratch->rewrite, scratch->reason);
 }
 
 /* Makes the headers readable in one piece, and fills a packet with what is known of it before it is parsed. */

@@ -12,8 +12,8 @@
 #include <linux/pkt_cls.h>
 #include "packet/fragment.h"
 
-#define WAITING_MOST 512 /* fragments; those above pass as if nobody could wait */
-#define WAITING_PART 20 /* of a second: how long one waits at most */
+#define QUEUE_MAX_FRAGMENTS 512 /* fragments; those above pass as if nobody could wait */
+#define QUEUE_TIMEOUT_DIVISOR 20 /* of a second: how long one waits at most */
 
 static __always_inline struct waiting_line *waiting_line_find(void)
 {
@@ -43,7 +43,7 @@ __noinline bool fragment_hold(hook_context *context, struct packet *packet)
 	if (!line->fragments) /* before it is counted, or another CPU would take this one for lost */
 		line->seen = now;
 	/* Below 0 if one has come back that was taken for lost. */
-	if ((__s32)__sync_fetch_and_add(&line->fragments, 1) >= WAITING_MOST) {
+	if ((__s32)__sync_fetch_and_add(&line->fragments, 1) >= QUEUE_MAX_FRAGMENTS) {
 		__sync_fetch_and_add(&line->fragments, -1);
 		return false;
 	}
@@ -55,7 +55,7 @@ __noinline bool fragment_hold(hook_context *context, struct packet *packet)
 }
 
 /* One that has gone round once more. */
-static __always_inline int wait_on(hook_context *context, struct packet *packet)
+static __always_inline int fragment_poll(hook_context *context, struct packet *packet)
 {
 	const struct settings *settings = settings_find();
 	struct waiting_line *line = waiting_line_find();
@@ -63,12 +63,12 @@ static __always_inline int wait_on(hook_context *context, struct packet *packet)
 
 	if (!line || !settings)
 		return TC_ACT_SHOT;
-	if (fragment_recall(packet)) {
-		if (elapsed(context->cb[WAITING_SINCE], now) <= settings->hz / WAITING_PART) {
+	if (fragment_load_ports(packet)) {
+		if (elapsed(context->cb[WAITING_SINCE], now) <= settings->hz / QUEUE_TIMEOUT_DIVISOR) {
 			line->seen = now;
 			return bpf_redirect(line->interface, 0);
 		}
-		fragment_give_up(packet, now);
+		fragment_give_up(packet);
 	}
 	__sync_fetch_and_add(&line->fragments, -1);
 	return bpf_redirect(interface, BPF_F_INGRESS);

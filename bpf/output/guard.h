@@ -25,7 +25,7 @@
  * Whether a packet has a loopback address that can only be forged: on the wire there are none (RFC 1122 section 3.2.1.3). The kernel
  * drops these too, unless route_localnet is set for targets on this host.
  */
-static __always_inline bool is_from_nowhere(const struct packet *packet)
+static __always_inline bool is_loopback_martian(const struct packet *packet)
 {
 	return packet->interface != LOOPBACK_INTERFACE && !packet->egress &&
 	       (address_is_loopback(packet->family, packet->key.source) ||
@@ -38,7 +38,7 @@ static __always_inline bool is_from_nowhere(const struct packet *packet)
  * Whether a packet lies under more tags than parse() reads, all of them without a VLAN's number. The kernel takes off any number of
  * those (IEEE 802.1p), and then the packet is this interface's own, with whatever address it has. No host sends it by chance.
  */
-__noinline int is_buried(hook_context *context, struct packet *packet, int reason)
+__noinline int has_excess_priority_tags(hook_context *context, struct packet *packet, int reason)
 {
 	const struct vlan_header *tag;
 
@@ -66,7 +66,7 @@ static __always_inline bool is_target_host(__u8 family, const __be32 *address)
  * Whether a packet is a target's: by its address, and because it came from where the route to the target leads. Else clients could
  * forge it. A global function: it has a large part of the stack, and two callers.
  */
-__noinline int is_of_target(hook_context *context, struct packet *packet)
+__noinline int is_from_target_host(hook_context *context, struct packet *packet)
 {
 	__u32 arrival, way;
 
@@ -80,8 +80,8 @@ __noinline int is_of_target(hook_context *context, struct packet *packet)
 }
 
 /* Notes what a target sends, by the key that an answer would have. */
-static __always_inline void guard_note(hook_context *context, struct packet *packet, const struct settings *settings,
-				       __u32 now)
+static __always_inline void guard_note_outbound(hook_context *context, struct packet *packet,
+						const struct settings *settings, __u32 now)
 {
 	struct flow_key answer = {
 		.source_port = packet->key.destination_port,
@@ -93,12 +93,12 @@ static __always_inline void guard_note(hook_context *context, struct packet *pac
 	__builtin_memcpy(answer.source, packet->key.destination, sizeof(answer.source));
 	__builtin_memcpy(answer.destination, packet->key.source, sizeof(answer.destination));
 	seen = bpf_map_lookup_elem(&invitations, &answer);
-	if ((!seen || elapsed(*seen, now) >= settings->hz) && is_of_target(context, packet))
+	if ((!seen || elapsed(*seen, now) >= settings->hz) && is_from_target_host(context, packet))
 		bpf_map_update_elem(&invitations, &answer, &now, BPF_ANY);
 }
 
 /* Whether it answers what the target has sent, for as long as a NAT would let it through (RFC 4787). */
-static __always_inline bool is_invited(const struct packet *packet, const struct settings *settings, __u32 now)
+static __always_inline bool is_solicited(const struct packet *packet, const struct settings *settings, __u32 now)
 {
 	struct flow_key key = packet->key;
 	const __u32 *seen = bpf_map_lookup_elem(&invitations, &key);
@@ -114,7 +114,7 @@ static __always_inline bool opens_tcp(const struct packet *packet)
 	       (packet->tcp_flags & (TCP_SYN | TCP_ACK)) == TCP_SYN;
 }
 
-static __always_inline bool asks_by_icmp(hook_context *context, const struct packet *packet)
+static __always_inline bool is_icmp_request(hook_context *context, const struct packet *packet)
 {
 	const struct icmp_header *icmp = packet_at(context, packet->transport, sizeof(*icmp));
 
@@ -141,18 +141,18 @@ __noinline int guard_refuses(hook_context *context, struct packet *packet)
 		return 0;
 	if (packet->egress) {
 		if (packet->key.protocol != IPPROTO_TCP && is_target_host(packet->family, packet->key.source))
-			guard_note(context, packet, settings, now);
+			guard_note_outbound(context, packet, settings, now);
 		return 0;
 	}
 	/* What is for this host itself is its firewall's. */
 	if (!is_target_host(packet->family, packet->key.destination) ||
-	    is_own_address(packet->family, packet->key.destination) || is_of_target(context, packet))
+	    is_own_address(packet->family, packet->key.destination) || is_from_target_host(context, packet))
 		return 0;
 	if (packet->key.protocol == IPPROTO_TCP)
 		return opens_tcp(packet);
 	if (packet->key.protocol == (packet->family == FAMILY_V4 ? IPPROTO_ICMP : IPPROTO_ICMPV6))
-		return asks_by_icmp(context, packet);
-	return !is_invited(packet, settings, now);
+		return is_icmp_request(context, packet);
+	return !is_solicited(packet, settings, now);
 }
 
 #endif

@@ -22,7 +22,7 @@ static __always_inline void hop_to_stack(struct hop *hop, __u16 reason)
 }
 
 /* The kernel has one answer for "nowhere" and for "here". */
-static __always_inline __u16 hop_refusal(long result, const struct bpf_fib_lookup *fib, __u8 family)
+static __always_inline __u16 fib_failure_reason(long result, const struct bpf_fib_lookup *fib, __u8 family)
 {
 	switch (result) {
 	case BPF_FIB_LKUP_RET_NOT_FWDED:
@@ -49,7 +49,7 @@ static __always_inline __u16 interface_mtu(hook_context *context, __u32 interfac
 }
 
 /* The routing table does not look up link-local addresses. Their zone names the interface. */
-static __always_inline void hop_to_link(hook_context *context, __u32 index, struct hop *hop)
+static __always_inline void hop_to_link_local(hook_context *context, __u32 index, struct hop *hop)
 {
 	const struct target *target = bpf_map_lookup_elem(&targets, &index);
 
@@ -63,8 +63,8 @@ static __always_inline bool is_mac(const __u8 *mac)
 }
 
 /* Stores the result of the routing table. Kernels before March 2023 report success also for a neighbour without a MAC. */
-static __always_inline void hop_take(hook_context *context, struct hop *hop, const struct bpf_fib_lookup *fib,
-				     bool is_resolved)
+static __always_inline void hop_from_fib(hook_context *context, struct hop *hop, const struct bpf_fib_lookup *fib,
+					 bool is_resolved)
 {
 	hop->interface = fib->ifindex | (interface_has(fib->ifindex, LINK_REDIRECT) ? 0 : HOP_BY_TC);
 	if (is_resolved && is_mac(fib->dmac)) {
@@ -105,7 +105,7 @@ __noinline int hop_lookup(hook_context *context, struct scratch *scratch)
 	rewrite->hop = (struct hop){ .generation = settings->generation };
 	fib_parameters(&fib, packet, rewrite);
 	if (rewrite->direction == DIRECTION_FORWARD && address_is_link_local(packet->family, fib.ipv6_dst)) {
-		hop_to_link(context, rewrite->target, &rewrite->hop);
+		hop_to_link_local(context, rewrite->target, &rewrite->hop);
 		return 0;
 	}
 	/* On the loopback interface, the kernel would give the same answer for a local address as for no route. */
@@ -116,9 +116,9 @@ __noinline int hop_lookup(hook_context *context, struct scratch *scratch)
 	}
 	result = bpf_fib_lookup(context, &fib, sizeof(fib), 0);
 	if (result == BPF_FIB_LKUP_RET_SUCCESS || result == BPF_FIB_LKUP_RET_NO_NEIGH)
-		hop_take(context, &rewrite->hop, &fib, result == BPF_FIB_LKUP_RET_SUCCESS);
+		hop_from_fib(context, &rewrite->hop, &fib, result == BPF_FIB_LKUP_RET_SUCCESS);
 	else if (result >= 0) /* after an error it stays HOP_UNRESOLVED */
-		hop_to_stack(&rewrite->hop, hop_refusal(result, &fib, packet->family));
+		hop_to_stack(&rewrite->hop, fib_failure_reason(result, &fib, packet->family));
 	return 0;
 }
 

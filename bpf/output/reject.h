@@ -11,9 +11,9 @@
 #include "packet/icmp.h"
 #include "select/limit.h"
 
-#define ANSWER_HOPS 64
-#define ANSWER_IPV4_MOST 576 /* bytes of an ICMP error: RFC 1812 section 4.3.2.3 */
-#define ANSWER_IPV6_MOST 1280 /* and RFC 4443 section 2.4 (c) */
+#define ANSWER_TTL 64
+#define ICMP_ERROR_MAX_BYTES 576 /* bytes of an ICMP error: RFC 1812 section 4.3.2.3 */
+#define ICMPV6_ERROR_MAX_BYTES 1280 /* and RFC 4443 section 2.4 (c) */
 /* ICMP errors a second and CPU, and as many at once. An RST needs no limit: it is no larger than what it answers. */
 #define ANSWER_RATE 1000
 #define ICMP_PORT_UNREACHABLE 3
@@ -31,7 +31,7 @@ static __always_inline struct answer *answer_find(void)
 }
 
 /* Whether an address is that of one host which can be reached from this interface (RFC 1122 section 3.2.2). */
-static __always_inline bool is_one_host(const struct packet *packet)
+static __always_inline bool has_unicast_source(const struct packet *packet)
 {
 	const __be32 *source = packet->key.source;
 	__u32 first = bpf_ntohl(source[0]) >> 24;
@@ -46,8 +46,8 @@ static __always_inline bool is_one_host(const struct packet *packet)
 /* What must never be answered, so that no answer causes another, or one packet many. */
 static __always_inline bool may_answer(hook_context *context, const struct packet *packet)
 {
-	return !(packet->flags & PACKET_LATER_FRAGMENT) && !(packet->tcp_flags & TCP_RST) && is_one_host(packet) &&
-	       !is_multicast(context, packet);
+	return !(packet->flags & PACKET_LATER_FRAGMENT) && !(packet->tcp_flags & TCP_RST) &&
+	       has_unicast_source(packet) && !is_multicast(context, packet);
 }
 
 /*
@@ -69,8 +69,8 @@ static __always_inline __u32 answer_header_length(const struct packet *packet)
 }
 
 /* The IP header of an answer with so many bytes behind it. */
-static __always_inline void answer_begin(struct answer *answer, const struct packet *packet, __u8 protocol,
-					 __u32 length)
+static __always_inline void answer_ip_header(struct answer *answer, const struct packet *packet, __u8 protocol,
+					     __u32 length)
 {
 	struct ipv6hdr *ip6 = (void *)answer->packet;
 	struct iphdr *ip4 = (void *)answer->packet;
@@ -81,7 +81,7 @@ static __always_inline void answer_begin(struct answer *answer, const struct pac
 		ip4->tos = protocol == IPPROTO_ICMP ? INTERNETWORK_CONTROL : 0;
 		ip4->tot_len = bpf_htons(sizeof(*ip4) + length);
 		ip4->frag_off = IPV4_DONT_FRAGMENT;
-		ip4->ttl = ANSWER_HOPS;
+		ip4->ttl = ANSWER_TTL;
 		ip4->protocol = protocol;
 		ip4->saddr = packet->key.destination[0];
 		ip4->daddr = packet->key.source[0];
@@ -91,7 +91,7 @@ static __always_inline void answer_begin(struct answer *answer, const struct pac
 	*answer->packet = 0x60;
 	ip6->payload_len = bpf_htons(length);
 	ip6->nexthdr = protocol;
-	ip6->hop_limit = ANSWER_HOPS;
+	ip6->hop_limit = ANSWER_TTL;
 	__builtin_memcpy(&ip6->saddr, packet->key.destination, sizeof(ip6->saddr));
 	__builtin_memcpy(&ip6->daddr, packet->key.source, sizeof(ip6->daddr));
 }
@@ -112,7 +112,7 @@ __noinline int answer_checksum(struct packet *packet, __u32 protocol, __u32 leng
 			sum += (__u64)packet->key.source[i] + packet->key.destination[i];
 	}
 	length = (length + 3) & ~3u;
-	for (__u32 at = 0; at < ANSWER_IPV6_MOST; at += CHECKSUM_PART) {
+	for (__u32 at = 0; at < ICMPV6_ERROR_MAX_BYTES; at += CHECKSUM_PART) {
 		__u32 part = length > at ? length - at : 0;
 
 		if (part > CHECKSUM_PART)
@@ -141,7 +141,7 @@ __noinline int answer_tcp(hook_context *context, struct packet *packet)
 	/* A segmented packet may be longer than its header can say. */
 	data = (packet->flags & PACKET_GSO ? hook_length(context) : packet->network + packet->bytes) -
 	       packet->transport - asked->doff * 4;
-	answer_begin(answer, packet, IPPROTO_TCP, sizeof(*reset));
+	answer_ip_header(answer, packet, IPPROTO_TCP, sizeof(*reset));
 	reset = (void *)(answer->packet + header);
 	__builtin_memset(reset, 0, sizeof(*reset));
 	reset->source = asked->dest;
@@ -176,12 +176,12 @@ __noinline int answer_icmp(hook_context *context, struct packet *packet, __u32 m
 	v4 = packet->family == FAMILY_V4;
 	header = answer_header_length(packet);
 	quoted = packet->flags & PACKET_GSO ? hook_length(context) - packet->network : packet->bytes;
-	if (quoted > (v4 ? ANSWER_IPV4_MOST : ANSWER_IPV6_MOST) - header - sizeof(*icmp))
-		quoted = (v4 ? ANSWER_IPV4_MOST : ANSWER_IPV6_MOST) - header - sizeof(*icmp);
+	if (quoted > (v4 ? ICMP_ERROR_MAX_BYTES : ICMPV6_ERROR_MAX_BYTES) - header - sizeof(*icmp))
+		quoted = (v4 ? ICMP_ERROR_MAX_BYTES : ICMPV6_ERROR_MAX_BYTES) - header - sizeof(*icmp);
 	if (quoted < sizeof(struct iphdr))
 		return 0;
 	quoted = answer_bound(quoted);
-	answer_begin(answer, packet, v4 ? IPPROTO_ICMP : IPPROTO_ICMPV6, sizeof(*icmp) + quoted);
+	answer_ip_header(answer, packet, v4 ? IPPROTO_ICMP : IPPROTO_ICMPV6, sizeof(*icmp) + quoted);
 	icmp = (void *)(answer->packet + header);
 	icmp->type = v4 ? ICMP_DESTINATION_UNREACHABLE : ICMPV6_DESTINATION_UNREACHABLE;
 	icmp->code = v4 ? ICMP_PORT_UNREACHABLE : ICMPV6_PORT_UNREACHABLE;

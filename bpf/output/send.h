@@ -10,13 +10,13 @@
  * Marks a packet as sent from here for weir_egress, which would otherwise look for its flow again, by addresses that are
  * already translated. The control buffer is passed from hook to hook. The stack overwrites it, and so do queues.
  */
-#define SENT_FIRST 0x77656972
-#define SENT_SECOND 0xffffffff /* no IP options that the stack notes there are that long */
+#define SENT_MARK_0 0x77656972
+#define SENT_MARK_1 0xffffffff /* no IP options that the stack notes there are that long */
 
 static __always_inline void mark_sent(hook_context *context)
 {
-	context->cb[0] = SENT_FIRST;
-	context->cb[1] = SENT_SECOND;
+	context->cb[0] = SENT_MARK_0;
+	context->cb[1] = SENT_MARK_1;
 }
 
 static __always_inline void mark_unsent(hook_context *context)
@@ -26,7 +26,7 @@ static __always_inline void mark_unsent(hook_context *context)
 
 static __always_inline bool is_sent(const hook_context *context)
 {
-	return context->cb[0] == SENT_FIRST && context->cb[1] == SENT_SECOND;
+	return context->cb[0] == SENT_MARK_0 && context->cb[1] == SENT_MARK_1;
 }
 
 static __always_inline int drop(enum reason reason)
@@ -36,7 +36,7 @@ static __always_inline int drop(enum reason reason)
 }
 
 /* By the interface of the target's zone; the kernel finds the neighbour there and writes the MACs. */
-__noinline int send_to_link(struct rewrite *rewrite)
+__noinline int send_link_local(struct rewrite *rewrite)
 {
 	struct bpf_redir_neigh next = { .nh_family = ADDRESS_FAMILY_INET6 };
 	const struct target *target;
@@ -89,7 +89,8 @@ static __always_inline bool needs_loopback(const struct packet *packet, const st
 		       is_own_address(packet->family, rewrite->source.address);
 }
 
-static __always_inline int deliver(hook_context *context, const struct packet *packet, const struct rewrite *rewrite)
+static __always_inline int deliver_locally(hook_context *context, const struct packet *packet,
+					   const struct rewrite *rewrite)
 {
 	const __u8 loopback_mac[ETH_ALEN] = {};
 
@@ -106,7 +107,7 @@ static __always_inline int deliver(hook_context *context, const struct packet *p
  * Whether the kernel may have to cut other pieces of a datagram again, for a smaller MTU ahead. Where it tracks connections, it puts
  * the datagram together before, and needs them all.
  */
-static __always_inline bool is_piece_of_larger(hook_context *context, const struct packet *packet, __u32 mtu)
+static __always_inline bool may_be_refragmented(hook_context *context, const struct packet *packet, __u32 mtu)
 {
 	return packet->flags & (PACKET_FIRST_FRAGMENT | PACKET_LATER_FRAGMENT) &&
 	       !(packet->flags & PACKET_DONT_FRAGMENT) && mtu && mtu < interface_mtu(context, packet->interface);
@@ -125,8 +126,8 @@ __noinline int obstacle_of(hook_context *context, struct packet *packet, struct 
 		return REASON_REWRITE_FAILED;
 	hop = &rewrite->hop;
 	obstacle = packet->egress ? REASON_NONE : hop_obstacle(packet, hop);
-	if (!packet->egress && (!obstacle || is_by_neighbour(obstacle)) &&
-	    is_piece_of_larger(context, packet, hop->mtu))
+	if (!packet->egress && (!obstacle || needs_neighbour_lookup(obstacle)) &&
+	    may_be_refragmented(context, packet, hop->mtu))
 		obstacle = REASON_MTU_EXCEEDED;
 	return rewrite->direction == DIRECTION_REPLY ? reply_obstacle(packet, rewrite, hop, obstacle) : obstacle;
 }
@@ -134,30 +135,30 @@ __noinline int obstacle_of(hook_context *context, struct packet *packet, struct 
 /* Whether a packet is sent on from here, as a router sends it: one hop less, and new MACs. */
 static __always_inline bool is_routed(const struct packet *packet, int obstacle)
 {
-	return !packet->egress && (!obstacle || is_by_neighbour(obstacle));
+	return !packet->egress && (!obstacle || needs_neighbour_lookup(obstacle));
 }
 
 /* A packet that leaves from here goes without the tag it came with: the way out has its own, or none. */
-static __always_inline bool take_tag_off(hook_context *context, const struct packet *packet)
+static __always_inline bool pop_vlan_tag(hook_context *context, const struct packet *packet)
 {
 	return !(packet->flags & PACKET_VLAN) || !bpf_skb_vlan_pop(context);
 }
 
-static __always_inline int leave(hook_context *context, struct packet *packet, struct rewrite *rewrite, int obstacle)
+static __always_inline int tc_send(hook_context *context, struct packet *packet, struct rewrite *rewrite, int obstacle)
 {
 	if (packet->egress)
 		return TC_ACT_UNSPEC;
 	if (obstacle)
 		count_reason(obstacle);
 	if (obstacle == REASON_LOCAL_TARGET)
-		return deliver(context, packet, rewrite);
-	if (obstacle && obstacle != REASON_LINK_LOCAL && !is_by_neighbour(obstacle))
+		return deliver_locally(context, packet, rewrite);
+	if (obstacle && obstacle != REASON_LINK_LOCAL && !needs_neighbour_lookup(obstacle))
 		return TC_ACT_UNSPEC;
 	mark_sent(context);
 	if (!obstacle)
 		return bpf_redirect(rewrite->hop.interface & HOP_NUMBER, 0);
 	if (obstacle == REASON_LINK_LOCAL)
-		return send_to_link(rewrite);
+		return send_link_local(rewrite);
 	return send_to_neighbour(context, packet, rewrite);
 }
 

@@ -26,9 +26,9 @@ static __always_inline struct fragment_key fragment_key_of(const struct packet *
 }
 
 /* Global functions: their stack is free again when the packet goes on. */
-__noinline int fragment_remember(struct packet *packet, __u32 now)
+__noinline int fragment_store_ports(struct packet *packet)
 {
-	struct fragment fragment = { .seen = now };
+	struct fragment fragment = { .seen = jiffies() };
 	struct fragment_key key;
 
 	if (!packet)
@@ -42,11 +42,11 @@ __noinline int fragment_remember(struct packet *packet, __u32 now)
 }
 
 /* The first fragment did not come in time: the rest of the datagram need not wait for it. No datagram is for port 0. */
-static __always_inline void fragment_give_up(struct packet *packet, __u32 now)
+static __always_inline void fragment_give_up(struct packet *packet)
 {
 	packet->key.source_port = 0;
 	packet->key.destination_port = 0;
-	fragment_remember(packet, now);
+	fragment_store_ports(packet);
 }
 
 static __always_inline struct fragment *fragment_find(const struct packet *packet)
@@ -68,7 +68,7 @@ __noinline int fragment_is_given_up(struct packet *packet)
 }
 
 /* Gives a later fragment its ports. */
-__noinline int fragment_recall(struct packet *packet)
+__noinline int fragment_load_ports(struct packet *packet)
 {
 	const struct fragment *fragment = packet ? fragment_find(packet) : NULL;
 

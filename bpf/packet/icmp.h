@@ -26,7 +26,7 @@ static __always_inline bool icmp_is_error(hook_context *context, const struct pa
 	       icmp->type >= ICMPV6_FIRST_ERROR && icmp->type <= ICMPV6_LAST_ERROR;
 }
 
-static __always_inline int quote_ipv4(hook_context *context, struct quote *quote)
+static __always_inline int parse_quoted_ipv4(hook_context *context, struct quote *quote)
 {
 	struct iphdr *ip = packet_at(context, quote->network, sizeof(*ip));
 
@@ -42,7 +42,7 @@ static __always_inline int quote_ipv4(hook_context *context, struct quote *quote
 }
 
 /* The protocol behind the extension headers of a quoted packet, to which *transport moves, or a negative reason. */
-static __always_inline int quote_extensions(hook_context *context, __u16 *transport, int next)
+static __always_inline int skip_quoted_extensions(hook_context *context, __u16 *transport, int next)
 {
 	for (int i = 0; i < EXTENSION_HEADERS; i++) {
 		const struct ipv6_extension *extension;
@@ -64,7 +64,7 @@ static __always_inline int quote_extensions(hook_context *context, __u16 *transp
 	return next;
 }
 
-static __always_inline int quote_ipv6(hook_context *context, struct quote *quote)
+static __always_inline int parse_quoted_ipv6(hook_context *context, struct quote *quote)
 {
 	struct ipv6hdr *ip = packet_at(context, quote->network, sizeof(*ip));
 	int protocol;
@@ -74,26 +74,26 @@ static __always_inline int quote_ipv6(hook_context *context, struct quote *quote
 	__builtin_memcpy(quote->key.source, &ip->daddr, sizeof(quote->key.source));
 	__builtin_memcpy(quote->key.destination, &ip->saddr, sizeof(quote->key.destination));
 	quote->transport = quote->network + sizeof(*ip);
-	protocol = quote_extensions(context, &quote->transport, ip->nexthdr);
+	protocol = skip_quoted_extensions(context, &quote->transport, ip->nexthdr);
 	if (protocol < 0)
 		return -protocol;
 	quote->key.protocol = protocol;
 	return REASON_NONE;
 }
 
-static __always_inline int quote_parse(hook_context *context, const struct packet *packet, struct quote *quote)
+static __always_inline int parse_quote(hook_context *context, const struct packet *packet, struct quote *quote)
 {
 	struct udphdr *ports;
 	int reason;
 
 	quote->network = packet->transport + sizeof(struct icmp_header);
-	reason = packet->family == FAMILY_V4 ? quote_ipv4(context, quote) : quote_ipv6(context, quote);
+	reason = packet->family == FAMILY_V4 ? parse_quoted_ipv4(context, quote) : parse_quoted_ipv6(context, quote);
 	if (reason)
 		return reason;
 	if (quote->key.protocol != IPPROTO_TCP && quote->key.protocol != IPPROTO_UDP)
 		return REASON_ICMP_UNMATCHED;
 	ports = packet_at(context, quote->transport, sizeof(*ports));
-	if (!ports || is_beyond(packet, quote->transport, sizeof(*ports)))
+	if (!ports || exceeds_ip_length(packet, quote->transport, sizeof(*ports)))
 		return REASON_TRUNCATED;
 	quote->key.source_port = ports->dest;
 	quote->key.destination_port = ports->source;
@@ -118,7 +118,7 @@ static __always_inline bool quote_fix_transport(hook_context *context, const str
 	__u32 offset = checksum_offset(quote->key.protocol);
 	__sum16 *check = packet_at(context, quoted_transport(quote) + offset, sizeof(*check));
 
-	if (!check || is_beyond(packet, quoted_transport(quote) + offset, sizeof(*check)) || (udp && !*check))
+	if (!check || exceeds_ip_length(packet, quoted_transport(quote) + offset, sizeof(*check)) || (udp && !*check))
 		return false;
 	*check = checksum_apply(*check, delta);
 	return true;

@@ -48,7 +48,7 @@ struct ipv6_fragment {
 };
 
 /* Whether size bytes at an offset reach beyond the IP packet: a frame may be padded behind it. */
-static __always_inline bool is_beyond(const struct packet *packet, __u32 offset, __u32 size)
+static __always_inline bool exceeds_ip_length(const struct packet *packet, __u32 offset, __u32 size)
 {
 	return offset + size > packet->network + packet->bytes && !(packet->flags & PACKET_GSO);
 }
@@ -62,7 +62,7 @@ static __always_inline int parse_transport(struct packet *packet, struct cursor 
 		return REASON_NONE;
 	switch (packet->key.protocol) {
 	case IPPROTO_TCP:
-		if ((void *)(tcp + 1) > cursor.end || is_beyond(packet, packet->transport, sizeof(*tcp)) ||
+		if ((void *)(tcp + 1) > cursor.end || exceeds_ip_length(packet, packet->transport, sizeof(*tcp)) ||
 		    tcp->doff < 5)
 			return REASON_TRUNCATED;
 		packet->key.source_port = tcp->source;
@@ -71,7 +71,7 @@ static __always_inline int parse_transport(struct packet *packet, struct cursor 
 		packet->segment += packet->transport - packet->network + tcp->doff * 4;
 		return REASON_NONE;
 	case IPPROTO_UDP:
-		if ((void *)(udp + 1) > cursor.end || is_beyond(packet, packet->transport, sizeof(*udp)) ||
+		if ((void *)(udp + 1) > cursor.end || exceeds_ip_length(packet, packet->transport, sizeof(*udp)) ||
 		    bpf_ntohs(udp->len) < sizeof(*udp))
 			return REASON_TRUNCATED;
 		packet->key.source_port = udp->source;
@@ -81,7 +81,7 @@ static __always_inline int parse_transport(struct packet *packet, struct cursor 
 	case IPPROTO_ICMP:
 	case IPPROTO_ICMPV6:
 		if (cursor.at + sizeof(struct icmp_header) > cursor.end ||
-		    is_beyond(packet, packet->transport, sizeof(struct icmp_header)))
+		    exceeds_ip_length(packet, packet->transport, sizeof(struct icmp_header)))
 			return REASON_TRUNCATED;
 		return REASON_NONE;
 	default:

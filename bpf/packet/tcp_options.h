@@ -20,7 +20,7 @@ enum option_kind {
  * Where the option behind this one begins; the same, negative, if this one is of that kind. 0: the options end here, or are broken. A
  * global function: the verifier looks at it once, not for each way through the options before.
  */
-__noinline int option_pass(hook_context *context, __u32 at, __u32 end, __u32 kind)
+__noinline int option_next(hook_context *context, __u32 at, __u32 end, __u32 kind)
 {
 	const __u8 *option = packet_at(context, at_most(at, HEADERS_MAX + 1), 2);
 
@@ -44,7 +44,7 @@ __noinline int option_find(hook_context *context, __u32 transport, __u32 kind)
 	end = transport + tcp->doff * 4;
 #pragma clang loop unroll(disable)
 	for (int i = 0; i < OPTION_BYTES; i++) {
-		int next = option_pass(context, at, end, kind);
+		int next = option_next(context, at, end, kind);
 
 		if (next <= 0)
 			return next ? at << 8 | (-next - at) : 0;

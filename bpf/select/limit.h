@@ -17,16 +17,16 @@
 
 #define LIMIT_TRIES 8 /* each one lost is a connection another CPU let through */
 
-enum limit_ask {
+enum limit_action {
 	LIMIT_TAKE, /* one connection */
-	LIMIT_LOOK, /* whether there is one left */
+	LIMIT_PEEK, /* whether there is one left */
 };
 
 /*
  * Takes one connection from a bucket, if it has one. If a bucket is fuller than a burst allows, it was filled at another rate,
  * and starts again. The clock is read after the bucket: by an earlier time, one that another CPU has just emptied would look the same.
  */
-static __always_inline bool limit_take(__u64 *full_at, __u64 rate, __u64 cost, __u64 room, enum limit_ask ask)
+static __always_inline bool limit_take(__u64 *full_at, __u64 rate, __u64 cost, __u64 room, enum limit_action ask)
 {
 	for (int i = 0; i < LIMIT_TRIES; i++) {
 		__u64 before = *(volatile __u64 *)full_at;
@@ -35,7 +35,7 @@ static __always_inline bool limit_take(__u64 *full_at, __u64 rate, __u64 cost, _
 
 		if (from - now + cost > room)
 			return false;
-		if (ask == LIMIT_LOOK || __sync_val_compare_and_swap(full_at, before, from + cost) == before)
+		if (ask == LIMIT_PEEK || __sync_val_compare_and_swap(full_at, before, from + cost) == before)
 			return true;
 	}
 	return false;
@@ -54,7 +54,7 @@ static __always_inline struct source_key source_key_of(const struct flow_entry *
 
 /* One of a table's clients gives way to one that is new; who comes again then finds his bucket full. */
 static __always_inline bool limit_source(const struct flow_entry *entry, const struct settings *settings,
-					 enum limit_ask ask)
+					 enum limit_action ask)
 {
 	__u64 rate = settings->source_rate;
 	__u64 cost = settings->hz;
@@ -64,7 +64,7 @@ static __always_inline bool limit_source(const struct flow_entry *entry, const s
 	__u64 first = bpf_jiffies64() * rate + cost;
 
 	if (!full_at) {
-		if (ask == LIMIT_LOOK || !bpf_map_update_elem(&source_limits, &key, &first, BPF_NOEXIST))
+		if (ask == LIMIT_PEEK || !bpf_map_update_elem(&source_limits, &key, &first, BPF_NOEXIST))
 			return true;
 		full_at = bpf_map_lookup_elem(&source_limits, &key);
 	}
@@ -72,7 +72,7 @@ static __always_inline bool limit_source(const struct flow_entry *entry, const s
 	return !full_at || limit_take(full_at, rate, cost, room, ask);
 }
 
-static __always_inline bool limit_target(__u32 target, const struct settings *settings, enum limit_ask ask)
+static __always_inline bool limit_target(__u32 target, const struct settings *settings, enum limit_action ask)
 {
 	__u64 cost = settings->hz;
 	__u64 *full_at = bpf_map_lookup_elem(&target_limits, &target);
@@ -85,7 +85,7 @@ static __always_inline bool limit_allows_new(bool source, const struct flow_entr
 					     const struct settings *settings)
 {
 	__u32 proven = settings->flags & (source ? SETTINGS_PROVEN_SOURCES : SETTINGS_PROVEN_TARGETS);
-	enum limit_ask ask = proven ? LIMIT_LOOK : LIMIT_TAKE;
+	enum limit_action ask = proven ? LIMIT_PEEK : LIMIT_TAKE;
 
 	if (proven && entry->flow.protocol != IPPROTO_TCP)
 		return true;
@@ -96,7 +96,7 @@ static __always_inline bool limit_allows_new(bool source, const struct flow_entr
  * The reason why a new flow must not begin. A client that is over its limit takes nothing from the target's bucket.
  * source_has_paid: the client was charged when it made its handshake with this host.
  */
-__noinline enum reason limit_refuses(struct flow_entry *entry, bool source_has_paid)
+__noinline enum reason limit_check_new(struct flow_entry *entry, bool source_has_paid)
 {
 	const struct settings *settings = settings_find();
 
@@ -113,7 +113,7 @@ __noinline enum reason limit_refuses(struct flow_entry *entry, bool source_has_p
  * The reason why a handshake must not be completed yet. The client's acknowledgment is dropped; it, or the target's answer, is sent
  * again, and then there may be room.
  */
-__noinline enum reason limit_refuses_handshake(struct flow_entry *entry, bool source_has_paid)
+__noinline enum reason limit_check_handshake(struct flow_entry *entry, bool source_has_paid)
 {
 	const struct settings *settings = settings_find();
 
@@ -129,7 +129,7 @@ __noinline enum reason limit_refuses_handshake(struct flow_entry *entry, bool so
 }
 
 /* The same for a flow that goes to another target instead. */
-__noinline int limit_refuses_move(struct flow_entry *entry)
+__noinline int limit_refuses_reselect(struct flow_entry *entry)
 {
 	const struct settings *settings = settings_find();
 

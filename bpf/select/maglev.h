@@ -130,7 +130,7 @@ static __always_inline int select_slot(const struct packet *packet, const struct
 }
 
 /* The target of a slot counted from the slice's first, all around; -1: none. For the verifier it is any number. */
-__noinline int target_in_turn(__u32 offset, __u32 size, __u32 turn)
+__noinline int nth_slot_target(__u32 offset, __u32 size, __u32 turn)
 {
 	return size ? slot_target(offset + turn % size) : -1;
 }

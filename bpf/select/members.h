@@ -11,7 +11,7 @@
 #include "select/maglev.h"
 
 #define MEMBERS_SHARE 16
-#define MEMBERS_LEAST (4 * MEMBERS_SHARE) /* smaller tables have no list; a single target has one slot */
+#define MEMBERS_MIN_SLOTS (4 * MEMBERS_SHARE) /* smaller tables have no list; a single target has one slot */
 #define MEMBERS_UNLISTED 0xffff /* instead of their number: there are too many for so small a table */
 #define MEMBERS_STEPS 15 /* halves 16,384 targets to none */
 #define SLOTS_IN_PART 96 /* that are looked through at once: the verifier follows each turn of a loop */
@@ -72,7 +72,7 @@ __noinline int is_member(__u32 offset, __u32 size, __u32 target, __u32 staying)
 	__u32 list = (offset + MEMBERS_SHARE - 1) / MEMBERS_SHARE;
 	int taking, drained;
 
-	if (size < MEMBERS_LEAST)
+	if (size < MEMBERS_MIN_SLOTS)
 		return has_slot(offset, size, target);
 	taking = member_word(list);
 	drained = member_word(list + 1);
@@ -84,10 +84,10 @@ __noinline int is_member(__u32 offset, __u32 size, __u32 target, __u32 staying)
 }
 
 /* A target that takes connections, all of them in turn; -1: there is no list. */
-__noinline int member_in_turn(__u32 offset, __u32 size, __u32 turn)
+__noinline int nth_member(__u32 offset, __u32 size, __u32 turn)
 {
 	__u32 list = (offset + MEMBERS_SHARE - 1) / MEMBERS_SHARE;
-	int taking = size >= MEMBERS_LEAST ? member_word(list) : -1;
+	int taking = size >= MEMBERS_MIN_SLOTS ? member_word(list) : -1;
 
 	return taking > 0 && taking < MEMBERS_UNLISTED ? member_word(list + 2 + turn % taking) : -1;
 }
@@ -95,7 +95,7 @@ __noinline int member_in_turn(__u32 offset, __u32 size, __u32 turn)
 enum serving {
 	SERVES_NEW,   /* a connection that begins */
 	SERVES_DATAGRAMS, /* datagrams that have gone there before */
-	SERVES_AFRESH,   /* a connection that begins, and would go there if the client's port were not known */
+	SERVES_IF_SELECTED,   /* a connection that begins, and would go there if the client's port were not known */
 };
 
 /*
@@ -113,8 +113,8 @@ __noinline int may_serve(struct packet *packet, __u32 target, __u32 how)
 	service = listener_find(packet);
 	if (!service || select_slot(packet, service, settings, &choice))
 		return how == SERVES_DATAGRAMS;
-	if (how == SERVES_AFRESH)
-		return target_in_turn(choice.slice.offset, choice.slice.size, choice.slot) == (int)target;
+	if (how == SERVES_IF_SELECTED)
+		return nth_slot_target(choice.slice.offset, choice.slice.size, choice.slot) == (int)target;
 	return is_member(choice.slice.offset, choice.slice.size, target, how == SERVES_DATAGRAMS);
 }
 

@@ -35,7 +35,7 @@ static __always_inline void contest(struct flow_entry *entry, struct flow_key *k
 	}
 }
 
-__noinline int source_is_limited(enum limit_ask ask)
+__noinline int source_is_limited(enum limit_action ask)
 {
 	const struct settings *settings = settings_find();
 	const struct scratch *scratch = scratch_find();
@@ -54,7 +54,7 @@ __noinline int bind_greet(hook_context *context, struct packet *packet, __u32 no
 	if (!packet || !settings || !work || !scratch || !may_answer(context, packet) ||
 	    !segment_is_sound(context, packet))
 		return drop(REASON_HELLO_DROPPED);
-	if (source_is_limited(LIMIT_LOOK))
+	if (source_is_limited(LIMIT_PEEK))
 		return drop(REASON_SOURCE_LIMITED);
 	work->out = (struct segment){
 		.sequence = cookie_make(&packet->key, &work->in, settings),

@@ -95,7 +95,7 @@ __noinline int bind_splice(struct hello *hello, __u32 now)
 	flow = &scratch->entry.flow;
 	if (flow->state != FLOW_SYN_SENT)
 		return REASON_NONE;
-	reason = limit_refuses_handshake(&scratch->entry, true);
+	reason = limit_check_handshake(&scratch->entry, true);
 	if (reason)
 		return reason;
 	entry_accept(&scratch->entry);

@@ -184,7 +184,7 @@ __noinline int headers_write(hook_context *context, struct arrival *arrival, str
 		key_reverse(&answered.key, &arrival->key);
 	header = sizeof(*tcp) + (segment->flags & TCP_SYN ? SYN_OPTIONS : 0);
 	both = answer_header_length(&answered) + header;
-	answer_begin(room, &answered, IPPROTO_TCP, header + segment->length);
+	answer_ip_header(room, &answered, IPPROTO_TCP, header + segment->length);
 	tcp = (void *)(room->packet + answer_header_length(&answered));
 	*tcp = (struct tcphdr){
 		.source = answered.key.destination_port,
