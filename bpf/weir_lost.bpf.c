@@ -23,7 +23,7 @@ struct net_device {
 
 static __always_inline __u32 number_of(__u64 device)
 {
-	const struct net_device *known = (const void *)device;
+	struct net_device *known = (void *)device;
 
 	return BPF_CORE_READ(known, ifindex);
 }
@@ -31,7 +31,7 @@ static __always_inline __u32 number_of(__u64 device)
 /* Tracepoints report events of all network namespaces, and each namespace numbers its interfaces from 1. */
 static __always_inline bool is_here(__u64 device, const struct settings *said)
 {
-	const struct net_device *known = (const void *)device;
+	struct net_device *known = (void *)device;
 
 	return BPF_CORE_READ(known, nd_net.net, net_cookie) == said->namespace;
 }
