@@ -115,9 +115,9 @@ compile_objects() {
         command -v "$compiler" >/dev/null || die "there is no compiler $compiler"
         say "compiling with $compiler"
         (
-            compiler=$(realpath -s "$(command -v "$compiler")")
+            CLANG=$(realpath -s "$(command -v "$compiler")")
             # shellcheck disable=SC2317,SC2329 # the launcher's functions call it
-            find_clang() { echo "$compiler"; }
+            find_clang() { echo "$CLANG"; }
             compile_bpf_directory "$ROOT/bpf" "$WORK/objects/clang-$("$compiler" -dumpversion)"
         )
     done
