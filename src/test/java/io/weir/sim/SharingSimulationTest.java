@@ -107,6 +107,7 @@ class SharingSimulationTest {
             assertThat(cluster.nodes()).noneMatch(node -> node.knowsFailure(TARGET));
             assertThat(healthy(cluster)).containsExactly(false, true, true);
 
+            cluster.world().faults(new Faults(0, 0, 200, 100)); // gossip overtakes the frames of the links
             cluster.plan().share(witness, true, true, true);
             cluster.world().run(3_000);
             assertThat(cluster.nodes()).allMatch(node -> node.knowsFailure(TARGET));

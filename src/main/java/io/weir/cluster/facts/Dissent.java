@@ -64,6 +64,14 @@ final class Dissent {
         return own.isEmpty() ? Optional.empty() : Optional.of(FactWriter.dissent(own));
     }
 
+    /** This node's failed checks of targets that are healthy by the cluster's fact. */
+    List<Decision> overruledFailures() {
+        return local.results()
+                .filter(result -> !result.healthy() && contrary(result).isPresent())
+                .sorted(Comparator.comparing(Decision.Checked::target))
+                .collect(Collectors.toList());
+    }
+
     /** The cluster's fact, if it is the result of a check and differs. */
     private Optional<SharedFact.Health> contrary(Decision.Checked result) {
         return store.get(new FactKey(result.target(), SharedFact.Kind.HEALTH))

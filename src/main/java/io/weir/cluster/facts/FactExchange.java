@@ -32,6 +32,9 @@ public final class FactExchange {
     /** A node without peers for this long after its start counts as alone. */
     private static final long ALONE_MS = 3_000;
 
+    /** An answer that comes sooner may belong to an earlier digest. */
+    private static final long ANSWER_MS = 1_000;
+
     private final NodeId self;
     private final SharedKinds shared;
     private final long interval;
@@ -47,6 +50,9 @@ public final class FactExchange {
     private long startedAt;
     private long nextExchange;
     private boolean ready;
+
+    /** When a node that shares health again repeats its failed checks, at the earliest. */
+    private long repeatFailuresAt = Long.MAX_VALUE;
 
     /** @param interval time between two digest comparisons */
     public FactExchange(
@@ -212,6 +218,9 @@ public final class FactExchange {
         }
         sendChecks(checksChanged, clock);
         Set<Kind> added = change.added();
+        if (added.contains(Kind.HEALTH)) {
+            repeatFailuresAt = clock.now() + ANSWER_MS;
+        }
         if (!added.isEmpty()) {
             Conditions conditions = own.get();
             decided(
@@ -316,6 +325,11 @@ public final class FactExchange {
             drains.repeat(target -> store.get(new FactKey(target, Kind.DRAIN)).isPresent(), store::isConfigured);
             // repeats all facts: the engine may have missed some during a change of its configuration
             learned(store.configuredFacts(_ -> true));
+        }
+        if (clock.now() >= repeatFailuresAt && peers.undrawn().isEmpty()) {
+            // Peers have overruled the failures whose gossip overtook the digest that says health is shared again.
+            repeatFailuresAt = Long.MAX_VALUE;
+            decided(dissent.overruledFailures(), clock);
         }
         if (!ready) {
             boolean isAlone = peers.count() == 0 && clock.now() - startedAt >= ALONE_MS;
