@@ -104,7 +104,7 @@ class ReachTest {
             Stats latencies                                    GET latencies
             Stats subscribe                                    GET events
             Cluster status isRunning behind                    GET cluster/status
-            Cluster present isAlive isSuspected isDead         GET cluster/nodes
+            Cluster present isAlive isSuspected isDead nameOf  GET cluster/nodes
             Cluster synchronise                                POST cluster/sync
             Cluster broadcast                                  POST cluster/broadcast
             Cluster subscribe                                  GET events

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.sun.net.httpserver.HttpServer;
 import io.weir.admin.Rig;
 import io.weir.cli.ExitCode;
 import io.weir.cli.FakeCommandServices;
@@ -13,8 +14,12 @@ import io.weir.cli.render.ConnectionPrinter;
 import io.weir.model.Flow;
 import io.weir.model.Protocol;
 import io.weir.stats.Events;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -71,24 +76,32 @@ class ConnectionPrinterTest {
     }
 
     @Test
-    void a_list_that_breaks_off_says_so_and_fails() {
+    void a_list_that_breaks_off_says_so_and_fails() throws IOException {
+        // The second page is requested before the first is printed, so the output cannot tell when to stop the node.
+        HttpServer firstPageOnly = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
         try (Rig rig = new Rig()) {
             rig.flows.add(1_200);
-            PrintWriter stopsNode = new PrintWriter(text) {
-                @Override
-                public void print(Object page) {
-                    super.print(page);
-                    rig.admin.close();
+            byte[] page = rig.get("/api/v1/connections?limit=1000").body().getBytes(StandardCharsets.UTF_8);
+            firstPageOnly.createContext("/", exchange -> {
+                try (exchange) {
+                    if (!exchange.getRequestURI().getQuery().contains("after=")) {
+                        exchange.sendResponseHeaders(200, page.length);
+                        exchange.getResponseBody().write(page);
+                    }
                 }
-            };
+            });
+            firstPageOnly.start();
+            String url = "http://127.0.0.1:" + firstPageOnly.getAddress().getPort();
             StringWriter err = new StringWriter();
 
-            int exitCode = new Cli(new FakeCommandServices(), stopsNode, new PrintWriter(err, true))
-                    .run("connections", "--limit", "2000", "--url", rig.admin.url());
+            int exitCode = new Cli(new FakeCommandServices(), out, new PrintWriter(err, true))
+                    .run("connections", "--limit", "2000", "--url", url);
 
             assertThat(exitCode).isEqualTo(ExitCode.FAILED);
             assertThat(text.toString().lines()).hasSize(1 + 1_000);
             assertThat(err.toString()).startsWith("weir: the list broke off after 1000 connections: cannot reach");
+        } finally {
+            firstPageOnly.stop(0);
         }
     }
 
