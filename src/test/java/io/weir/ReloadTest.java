@@ -480,6 +480,23 @@ class ReloadTest {
     }
 
     @Test
+    void a_reload_that_changes_only_an_option_reaches_the_listener() {
+        String routed = WEB.replace(
+                ":default-target",
+                ":sni-routes [{:sni-hostname \"a.example\" :target {:ip \"10.0.0.3\" :port 1}}] %s :default-target");
+        List<Long> timeouts = new ArrayList<>();
+        for (String keys : List.of("", ":when-no-name :reject", ":when-no-name :reject :hello-timeout-ms 700", "")) {
+            write(routed.formatted(keys), "");
+            reload();
+            dataplane.services.values().stream()
+                    .map(service -> service.options().helloTimeout().toMillis())
+                    .filter(millis -> millis > 0)
+                    .forEach(timeouts::add);
+        }
+        assertThat(timeouts).containsExactly(3000L, 30_000L, 700L, 3000L);
+    }
+
+    @Test
     void the_routes_that_a_reload_changes_are_told_together_and_no_others() {
         String one = "{:ip \"10.0.0.1\" :port 1 :weight 50 :health-check {:type :http :path \"/\"}}";
         String two = one.replace(":port 1", ":port 2");

@@ -17,10 +17,12 @@ import io.weir.model.Listen;
 import io.weir.model.PortRange;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
 import io.weir.model.Settings;
 import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
 import io.weir.model.Target;
+import io.weir.model.WhenNoName;
 import io.weir.model.WhenNoTarget;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -65,14 +67,16 @@ final class RandomConfig {
                 vip ? Optional.of(v4()) : Optional.empty(),
                 pick(Set.of(Protocol.TCP), Set.of(Protocol.TCP, Protocol.UDP)));
         return new Proxy(
-                "p" + serial + pick(".a", "_b", "-C"),
-                listen,
-                group(),
-                several(0, 3, this::sourceRoute),
-                several(0, 3, this::sniRoute),
-                random.nextBoolean(),
-                maybe(this::breaker),
-                pick(WhenNoTarget.values()));
+                        "p" + serial + pick(".a", "_b", "-C"),
+                        listen,
+                        group(),
+                        several(0, 3, this::sourceRoute),
+                        several(0, 3, this::sniRoute),
+                        random.nextBoolean(),
+                        maybe(this::breaker),
+                        pick(WhenNoTarget.values()))
+                .with(ProxyOption.HELLO_TIMEOUT, maybe(() -> Duration.ofMillis(random.nextInt(100, 300_001))))
+                .with(ProxyOption.WHEN_NO_NAME, pick(WhenNoName.values()));
     }
 
     private SourceRoute sourceRoute() {

@@ -44,6 +44,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -640,7 +641,14 @@ class KernelDataplaneTest {
         dataplane.apply(
                 new Write.PutRoute(new Image.RouteKey(4, Cidr.parse("2001:db8:1::/48")), new Image.Route(3, false)));
         Image.Service service = new Image.Service(
-                4, 3, new ServiceOptions(Set.of(ServiceOptions.Flag.ROUTES, ServiceOptions.Flag.PICK_UP)));
+                4,
+                3,
+                new ServiceOptions(
+                        Set.of(
+                                ServiceOptions.Flag.ROUTES,
+                                ServiceOptions.Flag.PICK_UP,
+                                ServiceOptions.Flag.REJECT_UNNAMED),
+                        Duration.ofMillis(4500)));
         dataplane.apply(new Write.PutService(
                 new Image.ServiceKey(Optional.of(IpAddress.parse("2001:db8::1")), 0, 80, Protocol.TCP), service));
         dataplane.apply(new Write.PutService(new Image.ServiceKey(Optional.empty(), 2, 80, Protocol.UDP), service));

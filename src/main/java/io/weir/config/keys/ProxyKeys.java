@@ -13,10 +13,13 @@ import io.weir.model.Listen;
 import io.weir.model.PortRange;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
 import io.weir.model.Settings;
 import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
+import io.weir.model.WhenNoName;
 import io.weir.model.WhenNoTarget;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
@@ -25,6 +28,8 @@ public final class ProxyKeys {
 
     private static final String NAMES = "names are 1 to 64 of A-Z a-z 0-9 . _ -";
     private static final Kind<String> NAME = Kind.text("[A-Za-z0-9._-]{1,64}", NAMES);
+    private static final Kind<Duration> HELLO_TIMEOUT =
+            Kind.millis(ProxyOption.MIN_HELLO_TIMEOUT_MS, ProxyOption.MAX_HELLO_TIMEOUT_MS);
 
     public static final Structure<Proxy> STRUCTURE = under(Settings.DEFAULT).named("Proxy");
 
@@ -84,6 +89,18 @@ public final class ProxyKeys {
         List<SniRoute> byName = keys.key("sni-routes", "a vector of SNI-ROUTE")
                 .maybe(kinds.sniRoutes, "none", proxy -> some(proxy.sniRoutes()))
                 .orElse(List.of());
+        Optional<Duration> helloTimeout = keys.key(
+                        "hello-timeout-ms", "how long a client of a proxy with SNI routes may say nothing")
+                .maybe(
+                        HELLO_TIMEOUT,
+                        "3000; with `:when-no-name :reject` 30000",
+                        proxy -> proxy.option(ProxyOption.HELLO_TIMEOUT));
+        WhenNoName whenNoName = keys.key(
+                        "when-no-name",
+                        "a connection whose hello could not be read (silent, incomplete, no TLS) goes on as without SNI routes with "
+                                + "`:default`, and is reset with `:reject`")
+                .maybe(Kind.oneOf(WhenNoName.class), "`:default`", proxy -> changed(proxy, ProxyOption.WHEN_NO_NAME))
+                .orElse(WhenNoName.DEFAULT);
         boolean persistent = keys.key(
                         "session-persistence",
                         "connections from one client address go to one target; a route may have its own value")
@@ -103,11 +120,18 @@ public final class ProxyKeys {
             keys.refuse("sni-routes", "this proxy takes no TCP; TLS names come with TCP only");
         }
         return name.flatMap(called -> listen.flatMap(taken -> defaultGroup.map(
-                to -> new Proxy(called, taken, to, bySource, byName, persistent, breaker, whenNoTarget))));
+                        to -> new Proxy(called, taken, to, bySource, byName, persistent, breaker, whenNoTarget))))
+                .map(proxy ->
+                        proxy.with(ProxyOption.HELLO_TIMEOUT, helloTimeout).with(ProxyOption.WHEN_NO_NAME, whenNoName));
     }
 
     private static <T> Optional<List<T>> some(List<T> items) {
         return items.isEmpty() ? Optional.empty() : Optional.of(items);
+    }
+
+    /** An option is not written with its default, so that earlier versions can read what does not use it. */
+    private static <T> Optional<T> changed(Proxy proxy, ProxyOption<T> option) {
+        return Optional.of(proxy.option(option)).filter(value -> !value.equals(option.defaultValue()));
     }
 
     private static Kind<Keyword> mode() {

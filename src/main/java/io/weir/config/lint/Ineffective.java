@@ -11,7 +11,9 @@ import io.weir.model.Group;
 import io.weir.model.HealthCheck;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
 import io.weir.model.WebOrigin;
+import io.weir.model.WhenNoName;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,6 +27,8 @@ public final class Ineffective {
             List.of("metrics", "admin-api", "access-log", "cluster", "circuit-breaker");
 
     private static final String NEVER = " is never made: write :health-check-enabled true under :settings";
+
+    private static final String NO_HELLO = "does nothing without :sni-routes, because no hello is read";
 
     private final Desired desired;
     private final Lines lines;
@@ -44,6 +48,7 @@ public final class Ineffective {
         Ineffective found = new Ineffective(desired, lines);
         found.sections();
         found.checks();
+        found.helloKeys();
         found.origins();
         found.metricsPath();
         hosts.forEach(found::name);
@@ -83,6 +88,20 @@ public final class Ineffective {
                 && !table.entries().isEmpty()
                 && table.find("enabled").isEmpty()) {
             tell(path, "does nothing without :enabled true");
+        }
+    }
+
+    private void helloKeys() {
+        for (int i = 0; i < desired.proxies().size(); i++) {
+            Proxy proxy = desired.proxies().get(i);
+            String path = Paths.item("proxies", i);
+            if (proxy.sniRoutes().isEmpty()) {
+                proxy.option(ProxyOption.HELLO_TIMEOUT)
+                        .ifPresent(_ -> tell(Paths.key(path, "hello-timeout-ms"), NO_HELLO));
+                if (proxy.option(ProxyOption.WHEN_NO_NAME) == WhenNoName.REJECT) {
+                    tell(Paths.key(path, "when-no-name"), NO_HELLO);
+                }
+            }
         }
     }
 

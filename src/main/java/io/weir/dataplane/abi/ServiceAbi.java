@@ -44,6 +44,7 @@ public final class ServiceAbi {
         public static final Field PROXY = LAYOUT.field("proxy");
         public static final Field GROUP = LAYOUT.field("group");
         public static final Field FLAGS = LAYOUT.field("flags");
+        public static final Field HELLO_TIMEOUT_MS = LAYOUT.field("hello_timeout_ms");
 
         private Service() {}
     }

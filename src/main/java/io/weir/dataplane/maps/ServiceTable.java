@@ -11,6 +11,7 @@ import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.time.Duration;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.Map;
@@ -43,6 +44,8 @@ final class ServiceTable {
             ServiceAbi.Service.PROXY.set(value, service.proxy());
             ServiceAbi.Service.GROUP.set(value, service.group());
             ServiceAbi.Service.FLAGS.set(value, bits(service.options().flags()));
+            ServiceAbi.Service.HELLO_TIMEOUT_MS.set(
+                    value, service.options().helloTimeout().toMillis());
             if (key.portBits() == 0) {
                 services.update(key(key, arena), value);
             } else {
@@ -76,7 +79,9 @@ final class ServiceTable {
         return new Image.Service(
                 ServiceAbi.Service.PROXY.getInt(value),
                 ServiceAbi.Service.GROUP.getInt(value),
-                new ServiceOptions(flags(ServiceAbi.Service.FLAGS.getInt(value))));
+                new ServiceOptions(
+                        flags(ServiceAbi.Service.FLAGS.getInt(value)),
+                        Duration.ofMillis(ServiceAbi.Service.HELLO_TIMEOUT_MS.getInt(value))));
     }
 
     /** Numbers of the proxies that have a listener. */
@@ -184,6 +189,7 @@ final class ServiceTable {
             case SAME_PORT -> ServiceAbi.SERVICE_SAME_PORT;
             case REJECT -> ServiceAbi.SERVICE_REJECT;
             case SNI -> ServiceAbi.SERVICE_SNI;
+            case REJECT_UNNAMED -> ServiceAbi.SERVICE_REJECT_UNNAMED;
         };
     }
 }

@@ -2,7 +2,11 @@ package io.weir.engine.image;
 
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
+import io.weir.model.WhenNoName;
 import io.weir.model.WhenNoTarget;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -10,11 +14,19 @@ import java.util.stream.Stream;
 /**
  * The options of a proxy as the data path gets them, in {@code struct service}. The engine compares and writes this record as a
  * whole. It has only what the data path holds, so that what is read back from a map equals what was written.
+ *
+ * @param helloTimeout how long a client may say nothing; zero for a listener that reads no hello
  */
-public record ServiceOptions(Set<Flag> flags) {
+public record ServiceOptions(Set<Flag> flags, Duration helloTimeout) {
 
     /** No option is set. */
-    public static final ServiceOptions NONE = new ServiceOptions(Set.of());
+    public static final ServiceOptions NONE = new ServiceOptions(Set.of(), Duration.ZERO);
+
+    /** Protocols in which the server speaks first wait this long. A far client can send a lost hello twice more meanwhile. */
+    private static final Duration HELLO_TIMEOUT = Duration.ofSeconds(3);
+
+    /** Nobody waits for a target then, and browsers open connections long before they use them. */
+    private static final Duration HELLO_TIMEOUT_BEFORE_REJECT = Duration.ofSeconds(30);
 
     /** {@code enum service_flag}. */
     public enum Flag {
@@ -23,7 +35,8 @@ public record ServiceOptions(Set<Flag> flags) {
         PICK_UP,
         SAME_PORT,
         REJECT,
-        SNI
+        SNI,
+        REJECT_UNNAMED
     }
 
     public ServiceOptions {
@@ -32,9 +45,13 @@ public record ServiceOptions(Set<Flag> flags) {
 
     /** The options of a proxy's listeners for one protocol. */
     public static ServiceOptions of(Proxy proxy, Protocol protocol) {
-        return new ServiceOptions(Stream.of(Flag.values())
+        Set<Flag> flags = Stream.of(Flag.values())
                 .filter(flag -> applies(flag, proxy, protocol))
-                .collect(Collectors.toSet()));
+                .collect(Collectors.toSet());
+        Duration helloTimeout = proxy.option(ProxyOption.HELLO_TIMEOUT)
+                .orElse(flags.contains(Flag.REJECT_UNNAMED) ? HELLO_TIMEOUT_BEFORE_REJECT : HELLO_TIMEOUT);
+        return new ServiceOptions(
+                flags, flags.contains(Flag.SNI) ? helloTimeout.truncatedTo(ChronoUnit.MILLIS) : Duration.ZERO);
     }
 
     public boolean has(Flag flag) {
@@ -49,6 +66,8 @@ public record ServiceOptions(Set<Flag> flags) {
             case SAME_PORT -> proxy.hasTargetsWithoutPort();
             case REJECT -> proxy.whenNoTarget() == WhenNoTarget.REJECT;
             case SNI -> protocol == Protocol.TCP && !proxy.sniRoutes().isEmpty();
+            case REJECT_UNNAMED ->
+                applies(Flag.SNI, proxy, protocol) && proxy.option(ProxyOption.WHEN_NO_NAME) == WhenNoName.REJECT;
         };
     }
 }
