@@ -1,8 +1,8 @@
-/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+// SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 /*
- * Connections to listeners with SNI routes, until they have their target: read bind.h first. The programs of weir_tc.bpf.c jump here with
- * their packets. It is at TC because one packet has to become several, which XDP cannot do; and it is an object of its own, so that hosts
- * without SNI routes neither verify it nor have its tables.
+ * The programs of delayed binding, see sni/bind.h. The programs of weir_tc.bpf.c jump here with the packets of connections that have no
+ * target yet. It runs at TC because one packet has to become several, which XDP cannot do. It is an object of its own so that hosts
+ * without SNI routes neither verify it nor allocate its tables.
  */
 #include "balance.h"
 #include "hook/tc.h"
@@ -11,6 +11,8 @@
 #include "sni/bind_client.h"
 #include "sni/bind_target.h"
 
+#define HELLO_TIMEOUT_MS 3000 /* longer than a distant client needs to retransmit a lost hello twice */
+
 static __always_inline bool hook_proxies_handshakes(void)
 {
 	return true;
@@ -18,19 +20,19 @@ static __always_inline bool hook_proxies_handshakes(void)
 
 static __always_inline bool hook_made_syn(void)
 {
-	const struct hello_scratch *work = hello_scratch_find();
+	const struct hello_scratch *binding = hello_scratch_find();
 
-	return work && work->calling;
+	return binding && binding->made_syn;
 }
 
 static __always_inline const struct route *hook_route(void)
 {
-	const struct hello_scratch *work = hello_scratch_find();
+	const struct hello_scratch *binding = hello_scratch_find();
 
-	return work && work->routed ? &work->route : NULL;
+	return binding && binding->has_route ? &binding->route : NULL;
 }
 
-/* bind_packet() has parsed the packet. */
+/* bind() has parsed the packet. */
 static __always_inline enum step hook_parse(hook_context *context, struct scratch *scratch, bool egress)
 {
 	(void)context;
@@ -39,36 +41,34 @@ static __always_inline enum step hook_parse(hook_context *context, struct scratc
 	return STEP_FIND_CONFIRMED;
 }
 
-/* A connection that no table has cannot go on, unless it is just being confirmed on another CPU, or copied from earlier maps. */
-static __always_inline bool may_turn_up(struct packet *packet, __u32 now)
+/* Whether a flow that was not found may still appear: another CPU is just confirming it, or it is being copied from earlier maps. */
+static __always_inline bool flow_may_appear(struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
-	struct scratch *scratch = scratch_find();
 
-	if (!settings || !scratch || is_expiry_paused(settings, now))
+	if (!settings || is_expiry_paused(settings, jiffies()))
 		return true;
-	entry_from_key(&scratch->entry, packet->family, &packet->key, DIRECTION_FORWARD);
+	entry_from_key(&scratch->entry, scratch->packet.family, &scratch->packet.key, DIRECTION_FORWARD);
 	return flow_find(&scratch->entry, DIRECTION_FORWARD, CONFIRMED | HALF_OPEN | SHADOWED) >= 0;
 }
 
-__noinline int bind_reject(hook_context *context, struct packet *packet, __u32 reason)
+/* Rejects a packet that balance() has refused. If it is the SYN that this program has made, the client's connection is reset. */
+__noinline int bind_reject(hook_context *context, struct scratch *scratch)
 {
-	struct hello_scratch *work = hello_scratch_find();
-	struct hello *hello;
+	struct hello_scratch *binding = hello_scratch_find();
 
-	if (!packet || !work)
-		return drop(reason);
-	if (reason == REASON_CONNECTION_UNKNOWN && may_turn_up(packet, bpf_jiffies64()))
+	if (!scratch || !binding)
+		return TC_ACT_SHOT;
+	if (scratch->reason == REASON_CONNECTION_UNKNOWN && flow_may_appear(scratch))
 		return drop(REASON_HELLO_DROPPED);
-	if (!work->calling)
-		return reject(context, packet, reason);
-	if (!set_lock(work->hash))
-		return drop(reason);
-	hello = hello_at(work->hash, hello_find(&packet->key, work->hash));
-	if (hello)
-		hello_end(hello, HELLO_ABANDONED);
-	set_unlock(work->hash);
-	return bind_reset(context, packet, work, REASON_REJECTED);
+	if (!binding->made_syn)
+		return reject(context, &scratch->packet, scratch->reason);
+	if (!set_lock(binding->hash))
+		return drop(scratch->reason);
+	hello_end(hello_at(binding->hash, hello_find(&scratch->packet.key, binding->hash)), HELLO_ABANDONED);
+	set_unlock(binding->hash);
+	bind_reset(binding, REASON_REJECTED);
+	return segment_answer(context, &scratch->packet, binding);
 }
 
 static __always_inline int hook_divert(hook_context *context, struct scratch *scratch, enum step step, bool egress)
@@ -77,121 +77,135 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 	if (step != STEP_REFUSE)
 		return TC_ACT_UNSPEC;
 	if (is_rejected(&scratch->packet, scratch->reason))
-		return bind_reject(context, &scratch->packet, scratch->reason);
+		return bind_reject(context, scratch);
 	return tc_refuse(context, scratch);
 }
 
-enum sender {
-	SENDER_OTHER, /* its flow was confirmed meanwhile */
-	SENDER_CLIENT,
-	SENDER_TARGET,
-};
-
-/* Fills the scratch memories with what is known of a packet's connection. */
-__noinline int sender_find(struct packet *packet)
+/* Fills both scratch memories with what is known of the packet's connection. BIND_BALANCE: its flow was confirmed meanwhile. */
+__noinline enum bind_step find_sender(struct scratch *scratch, struct hello_scratch *binding)
 {
-	struct hello_scratch *work = hello_scratch_find();
-	struct scratch *scratch = scratch_find();
+	const struct settings *settings = settings_find();
 	const struct service *service;
+	struct packet *packet;
 
-	if (!packet || !work || !scratch)
-		return SENDER_OTHER;
+	if (!settings || !scratch || !binding)
+		return BIND_DROP;
+	packet = &scratch->packet;
 	entry_from_key(&scratch->entry, packet->family, &packet->key, DIRECTION_REPLY);
 	if (from_target_port(&packet->key) && record_peek(&scratch->entry, DIRECTION_REPLY, HALF_OPEN)) {
-		key_reverse(&work->arrival.key, &packet->key);
-		__builtin_memcpy(work->arrival.key.destination, scratch->entry.addresses.vip,
+		key_reverse(&binding->arrival.key, &packet->key);
+		__builtin_memcpy(binding->arrival.key.destination, scratch->entry.addresses.vip,
 				 sizeof(packet->key.destination));
-		work->arrival.key.destination_port = scratch->entry.flow.vip_port;
-		return is_binding(&scratch->entry.flow) ? SENDER_TARGET : SENDER_OTHER;
+		binding->arrival.key.destination_port = scratch->entry.flow.vip_port;
+		return is_binding(&scratch->entry.flow) ? BIND_MATCH_TARGET : BIND_BALANCE;
 	}
 	if (packet->egress)
-		return SENDER_OTHER;
+		return BIND_BALANCE;
 	entry_from_key(&scratch->entry, packet->family, &packet->key, DIRECTION_FORWARD);
 	service = listener_find(packet);
-	work->has_sni = service && service->flags & SERVICE_SNI;
-	work->proxy = service ? service->proxy : 0;
-	work->arrival.key = packet->key;
-	return SENDER_CLIENT;
+	binding->flags = service ? service->flags : 0;
+	binding->proxy = service ? service->proxy : 0;
+	binding->timeout =
+		(__u64)(service && service->hello_timeout_ms ? service->hello_timeout_ms : HELLO_TIMEOUT_MS) *
+		settings->hz / 1000;
+	binding->arrival.key = packet->key;
+	return BIND_MATCH_CLIENT;
 }
 
-static __always_inline int bind(hook_context *context, struct packet *packet, struct hello_scratch *work,
-				struct scratch *scratch)
+/* Parses the packet. If the next step needs the connection's hello, it locks the set and looks the hello up. */
+__noinline enum bind_step classify_packet(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
 {
-	__u32 now = bpf_jiffies64();
-	int sender, verdict;
+	struct packet *packet;
+	enum bind_step step;
 
-	if (packet->flags & PACKET_LATER_FRAGMENT)
-		return fragment_load_ports(packet) ? drop(REASON_HELLO_DROPPED) : BIND_ON;
-	sender = sender_find(packet);
-	if (sender == SENDER_OTHER)
-		return BIND_ON;
-	if (!segment_read(context, packet, &work->in))
-		return drop(REASON_HELLO_DROPPED);
-	if (sender == SENDER_CLIENT && is_syn(packet)) {
-		if (work->has_sni)
-			return bind_greet(context, packet, now);
-		record_remove(&scratch->entry, HALF_OPEN); /* a spliced one, from when the listener had SNI routes */
-		return BIND_ON;
-	}
-	work->hash = ends_hash(&work->arrival.key, 0);
-	if (!set_lock(work->hash))
-		return drop(REASON_HELLO_DROPPED);
-	verdict = sender == SENDER_CLIENT ? bind_client(context, packet, work, scratch, now) :
-					    bind_target(context, packet, work, scratch, now);
-	set_unlock(work->hash);
-	return verdict;
-}
-
-/* A global function: the verifier looks at it once. */
-__noinline int packet_read(hook_context *context, struct packet *packet, __u32 egress)
-{
-	struct hello_scratch *work = hello_scratch_find();
-
-	if (!packet || !work)
-		return 0;
-	tc_begin(context, packet, egress);
-	if (parse_any(context, packet))
-		return 0;
-	work->transport = packet->transport;
-	return 1;
-}
-
-__noinline int bind_packet(hook_context *context, struct packet *packet)
-{
-	struct hello_scratch *work = hello_scratch_find();
-	struct scratch *scratch = scratch_find();
-	int verdict;
-
-	if (!packet || !work || !scratch || !packet_read(context, packet, packet->egress))
-		return drop(REASON_REWRITE_FAILED);
-	work->calling = false;
-	work->routed = false;
+	if (!scratch || !binding)
+		return BIND_DROP;
+	packet = &scratch->packet;
+	binding->made_syn = binding->has_route = binding->reports_mss = binding->is_locked = false;
+	binding->reason = REASON_HELLO_DROPPED;
+	if (!parse_again(context, packet, packet->egress))
+		return bind_drop(binding, REASON_REWRITE_FAILED);
 	mark_unsent(context);
-	verdict = bind(context, packet, work, scratch);
-	return verdict == BIND_ON && work->calling && !packet_read(context, packet, false) ?
-		       drop(REASON_REWRITE_FAILED) :
-		       verdict;
+	if (packet->flags & PACKET_LATER_FRAGMENT)
+		return fragment_load_ports(packet) ? bind_drop(binding, REASON_HELLO_DROPPED) : BIND_BALANCE;
+	step = find_sender(scratch, binding);
+	if (step == BIND_BALANCE)
+		return step;
+	if (!segment_read(context, packet, &binding->in))
+		return bind_drop(binding, REASON_HELLO_DROPPED);
+	if (step == BIND_MATCH_CLIENT && is_syn(packet)) {
+		if (binding->flags & SERVICE_SNI)
+			return BIND_ANSWER_SYN;
+		record_remove(&scratch->entry, HALF_OPEN); /* a spliced one, from when the listener had SNI routes */
+		return BIND_BALANCE;
+	}
+	binding->hash = tuple_hash(&binding->arrival.key, 0);
+	if (!set_lock(binding->hash))
+		return bind_drop(binding, REASON_HELLO_DROPPED);
+	binding->is_locked = true;
+	binding->way = hello_find(&binding->arrival.key, binding->hash);
+	return step;
+}
+
+/* As in balance(), each step returns the next one. They are all called from here, which keeps the call chains short. */
+static __always_inline enum bind_step bind(hook_context *context, struct scratch *scratch,
+					   struct hello_scratch *binding)
+{
+	enum bind_step step = classify_packet(context, scratch, binding);
+
+	if (step == BIND_ANSWER_SYN)
+		step = answer_syn(context, scratch, binding);
+
+	if (step == BIND_MATCH_CLIENT)
+		step = match_client(scratch, binding);
+	if (step == BIND_OPEN_HELLO)
+		step = open_hello(context, scratch, binding);
+	if (step == BIND_RECEIVE)
+		step = receive_segment(context, scratch, binding);
+	if (step == BIND_CONNECT)
+		step = connect_target(context, scratch, binding);
+
+	if (step == BIND_MATCH_TARGET)
+		step = match_target(context, scratch, binding);
+	if (step == BIND_SPLICE)
+		step = splice_flow(context, scratch, binding);
+	if (step == BIND_REPLAY)
+		step = replay_hello(context, binding);
+	if (step == BIND_REPORT_MSS)
+		step = report_mss(context, scratch, binding);
+
+	if (binding->is_locked)
+		set_unlock(binding->hash);
+	return step;
 }
 
 SEC("tc")
 int weir_hello(struct __sk_buff *context)
 {
+	struct hello_scratch *binding = hello_scratch_find();
 	struct scratch *scratch = scratch_find();
-	int verdict;
 
-	if (!scratch)
+	if (!scratch || !binding)
 		return TC_ACT_SHOT;
-	verdict = bind_packet(context, &scratch->packet);
-	return verdict == BIND_ON ? balance(context, scratch, false) : verdict;
+	switch (bind(context, scratch, binding)) {
+	case BIND_BALANCE:
+		return balance(context, scratch, false);
+	case BIND_ANSWER:
+		return segment_answer(context, &scratch->packet, binding);
+	case BIND_REDIRECTED:
+		return TC_ACT_REDIRECT;
+	default:
+		return drop(binding->reason); /* also what is consumed: TCX takes TC_ACT_STOLEN for "go on" */
+	}
 }
 
-/* Where the interface ends by which the tick goes round. */
+/* Runs at the far end of the pair of interfaces through which the tick circulates, see sni/tick.h. */
 SEC("tc")
 int weir_tick(struct __sk_buff *context)
 {
 	struct scratch *scratch = scratch_find();
 
-	return scratch && packet_read(context, &scratch->packet, false) ? tick(context, bpf_jiffies64()) : TC_ACT_SHOT;
+	return scratch && parse_again(context, &scratch->packet, false) ? tick(context) : TC_ACT_SHOT;
 }
 
 char weir_license[] SEC("license") = "Dual BSD/GPL";

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Routes by TLS server name, the connections that wait until theirs is read, and what became of them.
+ * Routes by TLS server name, the connections that wait for their target, and the counters of their outcomes.
  * A part of abi.h, which has the rules.
  */
 #ifndef WEIR_ABI_HELLO_H
@@ -20,17 +20,20 @@ struct sni_key {
 };
 WEIR_ASSERT_SIZE(struct sni_key, 264);
 
-/* What a connection's first bytes led to. From UNKNOWN_NAME to INCOMPLETE: to the source routes and the default target. */
+/*
+ * What a connection's first bytes led to. From UNKNOWN_NAME to INCOMPLETE, it goes to the source routes and the default target. With
+ * SERVICE_REJECT_UNNAMED it is reset instead, from UNREADABLE on.
+ */
 enum hello_outcome {
 	HELLO_ROUTED = 0,	/* a route has its name */
-	HELLO_UNKNOWN_NAME = 1, /* no route has */
+	HELLO_UNKNOWN_NAME = 1, /* no route has its name */
 	HELLO_NO_NAME = 2,
-	HELLO_UNREADABLE = 3,	/* its lengths lie, or its name is too far behind */
+	HELLO_UNREADABLE = 3,	/* its lengths contradict each other, or its name is beyond HELLO_ROOM */
 	HELLO_NOT_TLS = 4,
 	HELLO_SILENT = 5,	/* no byte came in time, or before the client's FIN */
-	HELLO_INCOMPLETE = 6,	/* some came, but not the name */
-	HELLO_ABANDONED = 7,	/* the client gave the connection up before */
-	HELLO_EVICTED = 8,	/* gave way to a later one before */
+	HELLO_INCOMPLETE = 6,	/* some bytes came, but not the name */
+	HELLO_ABANDONED = 7,	/* the client reset the connection while it was read */
+	HELLO_EVICTED = 8,	/* a later connection took its place while it was read */
 	HELLO_OUTCOMES = 9,
 };
 
@@ -40,11 +43,11 @@ struct hello_counts {
 };
 WEIR_ASSERT_SIZE(struct hello_counts, 72);
 
-/* One element. The node writes the first two, the data path the rest: see tick.h. */
+/* One element. The node writes the first two, the data path the rest, see sni/tick.h. */
 struct hello_state {
 	__u64 key[2];	 /* the secret of cookies */
 	__u32 interface; /* where the tick is sent to; 0: there is none */
-	__u32 ticked;
+	__u32 ticked;	 /* when it last ran */
 	__u32 cursor;	 /* the next set */
 	__u32 pad;
 };
@@ -52,7 +55,7 @@ WEIR_ASSERT_SIZE(struct hello_state, 32);
 
 #define ARRIVAL_TAGS 3
 
-/* How a client's packets come in. */
+/* How a client's packets arrive. */
 struct arrival {
 	struct flow_key key;
 	__u32 interface;
@@ -68,7 +71,7 @@ struct segment {
 	__u32 sequence;
 	__u32 acknowledgment;
 	__u32 length; /* of its data */
-	__u32 from;   /* where they begin: in the packet that has come, or in the hello that is sent on */
+	__u32 from;   /* the offset of its data: in the packet that has arrived, or in the hello that is replayed */
 	__u16 window;
 	__u8 flags;
 	__u8 sack;    /* options of a SYN */
@@ -77,11 +80,12 @@ struct segment {
 };
 WEIR_ASSERT_SIZE(struct segment, 24);
 
-/* See client_hello.h. */
+/* See sni/client_hello.h. */
 struct hello_reader {
-	__u32 left;   /* bytes behind this field, of the vector that it stands in */
+	__u32 left;   /* bytes after this field in the enclosing vector */
 	__u32 value;  /* of the field so far */
 	__u16 at;     /* the next byte */
+	__u16 start;  /* the first byte after the PROXY header, or 0 */
 	__u16 record; /* bytes left of this record */
 	__u16 skip;   /* bytes before the field */
 	__u8 header;  /* bytes read of this record's header */
@@ -89,88 +93,99 @@ struct hello_reader {
 	__u8 wanted;  /* bytes left of the field */
 	__u8 name_length;
 	__u8 first_label; /* its length; 0: there is no second one */
-	__u8 pad;
+	__u8 pad[3];
 };
-WEIR_ASSERT_SIZE(struct hello_reader, 20);
+WEIR_ASSERT_SIZE(struct hello_reader, 24);
 
-/* Bytes that have come, counted from the client's first. */
+/* A range of buffered bytes, as offsets in the client's stream. */
 struct span {
 	__u16 from;
 	__u16 to;
 };
 WEIR_ASSERT_SIZE(struct span, 4);
 
-#define HELLO_ROOM 17408 /* the largest record, and the headers of 200 if it is split */
-#define HELLO_PART 1464	 /* the most that is copied at once, for which the verifier wants room behind the last byte */
+#define HELLO_ROOM 17408 /* the largest TLS record, and 1 KB for a PROXY header or more record headers */
+#define HELLO_PART 1464	 /* the most that is copied at once; the verifier wants that much room after the last byte */
 #define HELLO_SPANS 8
 #define HELLO_WAYS 16
-#define HELLO_LOSSES 128
+#define HELLO_EVICTED_NOTES 128
+#define HELLO_EXACT_MSS 64
 
-/* A connection that waits for its target, see bind.h. */
+/* A connection that waits for its target, see sni/bind.h. */
 struct hello {
 	struct arrival arrival;
-	__u64 route;  /* see route_hash(); 0: its name has none */
-	__u32 hash;   /* of its ends */
+	__u64 route;   /* see route_hash(); 0: its name has no route */
+	__u32 hash;    /* of its addresses and ports */
 	__u32 proxy;
-	__u32 first;  /* the sequence number of the client's first byte */
+	__u32 first;   /* the sequence number of the client's first byte */
 	__u32 cookie;
-	__u32 since;  /* when its stage began */
-	__u32 due;    /* when something has to be done without a packet */
-	__u32 nudged; /* when the tick has last tried that */
-	__u16 window; /* the client's latest */
-	__u16 owed;   /* bytes that this host has acknowledged */
-	__u16 fin;    /* bytes before the client's FIN, + 1; 0: none has come */
-	__u16 earlier_target; /* + 1, of the flow that had the same ends */
+	__u32 timeout; /* jiffies for which the client may be silent */
+	__u32 since;   /* when its stage began */
+	__u32 due;     /* when its timer expires */
+	__u32 woken;   /* when the tick last injected a segment for that */
+	__u16 window;  /* the client's latest */
+	__u16 client_mss;
+	__u16 replay_mss;
+	__u16 acknowledged;    /* bytes that this host has acknowledged to the client */
+	__u16 fin;	       /* the offset of the client's FIN + 1; 0: none has come */
+	__u16 previous_target; /* the target + 1 of the flow that had the same addresses and ports */
 	__u8 way;
 	__u8 stage;
-	__u8 outcome; /* enum hello_outcome, as far as reading tells */
-	__u8 tries;   /* of this stage */
-	__u8 nudges;
-	__u8 closed;  /* enum flow_flag: the FINs that have passed before the flow was confirmed */
-	__u8 reset;   /* the client was told that its target is silent, and may not have heard */
-	__u8 pad;
+	__u8 outcome;  /* enum hello_outcome, as far as reading tells */
+	__u8 tries;    /* transmissions in this stage */
+	__u8 wakeups;  /* by the tick, since the timer was set */
+	__u8 fins;     /* enum flow_flag: the FINs that have passed before the flow was confirmed */
+	__u8 is_reset; /* the client was sent an RST, which may have been lost */
+	__u8 pad[5];
 	struct hello_reader reader;
-	struct span spans[HELLO_SPANS]; /* the first begins at 0, the others lie behind gaps */
+	struct span spans[HELLO_SPANS]; /* the first begins at 0, the others follow gaps */
 	__u8 name[2 * NAME_ROOM];
 	__u8 bytes[HELLO_ROOM + HELLO_PART];
 };
-WEIR_ASSERT_SIZE(struct hello, 19560);
+WEIR_ASSERT_SIZE(struct hello, 19576);
 
-/* See hello_table.h. */
+/* See sni/hello_table.h. */
 struct hello_set {
 	__u32 lock;
-	__u16 waiting; /* a bit for each way */
-	__u16 turns;   /* how many have begun here */
-	__u16 turn[HELLO_WAYS];
+	__u16 waiting;			    /* a bit for each way */
+	__u16 opened;			    /* counts the hellos of this set */
+	__u16 opened_as[HELLO_WAYS];	    /* that count when each hello was opened */
 	__u32 hash[HELLO_WAYS];
-	__u32 losses[HELLO_LOSSES]; /* see loss_of() */
+	__u32 evicted[HELLO_EVICTED_NOTES]; /* see eviction_note() */
+	__u64 exact_mss[HELLO_EXACT_MSS];   /* see exact_mss_slot() */
 };
-WEIR_ASSERT_SIZE(struct hello_set, 616);
+WEIR_ASSERT_SIZE(struct hello_set, 1128);
 
-/* The smallest segments that a proxy's targets have asked for. */
+/* What a proxy has learnt from its targets' SYN-ACKs, see sni/offer.h. */
 struct least_mss {
-	__u32 mss; /* 0: none has asked for less than was offered */
-	__u32 seen;
-	__u32 lowered; /* when it became this; until then clients were offered more */
+	__u32 mss;	   /* the smallest; 0: no target has asked for less than was offered */
+	__u32 mss_seen;	   /* when a target last asked for it */
+	__u32 mss_lowered; /* until then, clients were offered more */
+	__u32 declines_sack;
+	__u32 sack_seen;   /* when a target last declined it */
 };
-WEIR_ASSERT_SIZE(struct least_mss, 12);
+WEIR_ASSERT_SIZE(struct least_mss, 20);
 
-/* Per CPU, beside struct scratch. */
+/* Per CPU, beside struct scratch: what the steps of bind() hand to each other. */
 struct hello_scratch {
 	struct sni_key name;
 	struct arrival arrival;
-	struct segment in;
-	struct segment out;
+	struct segment in;  /* the segment that has arrived */
+	struct segment out; /* the segment to send */
 	struct route route;
-	__u32 hash;
-	__u32 proxy;
-	__u32 transport; /* the offset of that header in the packet that has come */
-	__u8 has_sni;	 /* its listener */
-	__u8 calling;	 /* it has become the SYN to the target */
-	__u8 routed;	 /* "route" is that SYN's */
-	__u8 pad;
+	__u32 hash;	    /* these two locate the connection's hello */
+	__u32 way;
+	__u32 proxy;	    /* these three are the listener's, for a client's packet */
+	__u32 flags;	    /* enum service_flag */
+	__u32 timeout;	    /* :hello-timeout-ms in jiffies */
+	__u32 transport;    /* the offset of the TCP header in the packet that has arrived */
+	__u32 reason;	    /* enum reason, for BIND_ANSWER and BIND_DROP */
+	__u8 is_locked;	    /* the hello's set */
+	__u8 made_syn;	    /* the packet has become the SYN to the target */
+	__u8 has_route;	    /* that SYN follows "route" */
+	__u8 reports_mss;   /* BIND_REPORT_MSS follows the replay */
 };
-WEIR_ASSERT_SIZE(struct hello_scratch, 408);
+WEIR_ASSERT_SIZE(struct hello_scratch, 424);
 
 /* clang-format on */
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The maps of weir_hello alone. They are made when the first SNI route comes, so that other hosts do not pay their 80 MB.
+ * The maps of weir_hello alone. They are created with the first SNI route, so that other hosts save their 80 MB.
  * Writer: data path.
  */
 #ifndef WEIR_ABI_HELLO_MAPS_H
@@ -25,7 +25,7 @@ struct {
 	__type(value, struct hello);
 } hellos SEC(".maps");
 
-/* By a flow's place, see route_mark.h. The node sets the size. */
+/* By flow id, see sni/route_mark.h. The node sets the size. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, WEIR_CONNECTIONS);
@@ -33,7 +33,7 @@ struct {
 	__type(value, __u64);
 } route_marks SEC(".maps");
 
-/* By proxy * 2 + (IPv6 ? 1 : 0), all around: two that share one offer the lesser size. */
+/* By proxy * 2 + (IPv6 ? 1 : 0), modulo the size. Two proxies that share an element offer what the targets of both take. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, WEIR_GROUPS);
@@ -47,6 +47,13 @@ struct {
 	__type(key, __u32);
 	__type(value, struct hello_scratch);
 } hello_scratch SEC(".maps");
+
+static __always_inline struct hello_set *set_of(__u32 hash)
+{
+	__u32 index = hash % HELLO_SETS;
+
+	return bpf_map_lookup_elem(&hello_sets, &index);
+}
 
 static __always_inline struct hello_scratch *hello_scratch_find(void)
 {

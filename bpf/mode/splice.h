@@ -18,6 +18,7 @@
 
 #define SPLICE_SCALE 8 /* windows of up to 16 MB, in steps of 256 bytes */
 #define SCALES_SAME (SPLICE_SCALE + 1)
+#define NO_SCALE 15 /* in place of the window scale of a SYN without that option */
 #define SACK_EDGES 8
 
 static __always_inline bool is_spliced(const struct flow *flow)
@@ -32,7 +33,15 @@ static __always_inline void splice_begin(struct flow *flow)
 	flow->scales = SCALES_SAME;
 }
 
-/* Whether a spliced flow's target has not yet got all that this host has taken from the client. */
+/* The record's scales, from the window scales in the client's SYN and the target's SYN-ACK. */
+static __always_inline __u8 splice_scales(__u32 client, __u32 target)
+{
+	if (client == NO_SCALE)
+		return SCALES_SAME;
+	return target == NO_SCALE ? client << 4 | 1 : target + 1;
+}
+
+/* Whether a spliced flow's target still lacks bytes that this host has taken from the client. */
 static __always_inline bool is_binding(const struct flow *flow)
 {
 	return is_spliced(flow) && is_in(IN_HANDSHAKE, flow->state);
@@ -47,7 +56,7 @@ static __always_inline bool splice_ignores(const struct packet *packet, const st
 	return direction == DIRECTION_FORWARD ? flow->state == FLOW_SYN_RECEIVED : packet->tcp_flags & TCP_SYN;
 }
 
-/* Adds to a sequence number; what that does to a checksum, not folded. */
+/* Adds to a sequence number. Returns the delta of the checksum, not folded. */
 static __always_inline __u32 sequence_add(__be32 *number, __u32 offset)
 {
 	__u32 before = ~*number, after = bpf_htonl(bpf_ntohl(*number) + offset);
@@ -92,11 +101,11 @@ static __always_inline __u32 splice_blocks(hook_context *context, __u32 transpor
 #pragma clang loop unroll(disable)
 	for (__u32 edge = 0; edge < SACK_EDGES && 2 + 4 * (edge + 1) <= (found & 0xff); edge++)
 		delta += splice_edge(context, at + 2 + 4 * edge, offset);
-	/* At an odd place each byte stands in the other half of the checksum's words (RFC 1071 section 2). */
+	/* At an odd offset each byte is in the other half of the checksum's words (RFC 1071 section 2). */
 	return at & 1 ? __builtin_bswap16(checksum_fold(delta)) : delta;
 }
 
-/* Translates what a spliced flow's ends disagree about; the delta of the checksum. */
+/* Translates what a spliced flow's ends disagree about. Returns the delta of the checksum. */
 __noinline int splice_packet(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
 	struct tcphdr *tcp;

@@ -1,97 +1,128 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Delayed binding: a connection to a listener with SNI routes gets its target when its hello is read.
+ * Delayed binding: this host completes the client's handshake, reads the server name, and only then connects to a target.
  *
- *   stage      packet                                  what is sent                         next stage
- *   (none)     client's SYN                            SYN-ACK with a cookie                (none)
- *   (none)     client's, with the cookie               as in READING
- *   (none)     client's, after its hello gave way      an RST, see loss_of()                (none)
- *   READING    client's bytes, but not the name yet    their acknowledgment                 READING
- *   READING    the name, or none, or the time is up    the client's SYN, to the target      CALLING
- *   CALLING    target's SYN-ACK                        the kept bytes, to the target        OVER, or OWING if some were acknowledged
- *   OWING      target's acknowledgment of those        the same, to the client              OVER
- *   CALLING, OWING    the time is up                   SYN or bytes again; at last an RST   the same; OVER
- *   any        an RST of either                        the same, to the other               OVER
+ *   stage       event                                   what this host sends                 next stage
+ *   (none)      the client's SYN                        a SYN-ACK with a cookie              (none)
+ *   (none)      a segment with a valid cookie           as in READING
+ *   (none)      a segment of an evicted hello           an RST, see eviction_note()          (none)
+ *   READING     bytes, but not yet the name             an ACK                               READING
+ *   READING     the name, no name, or the timeout       the client's SYN, to the target      CONNECTING
+ *   READING     no readable hello, with :reject         an RST                               DONE
+ *   CONNECTING  the target's SYN-ACK                    the buffered bytes, to the target    DONE; REPLAYING if some were acknowledged
+ *   REPLAYING   the target acknowledges those bytes     that ACK, to the client              DONE
+ *   these two   the retransmission timeout              the SYN or the bytes; at last an RST the same; DONE
+ *   any         an RST of either end                    that RST, to the other end           DONE
  *
- * The segment that tells the name is never acknowledged here, so that the client sends it again if it is lost. Those before it have to be:
- * a client may hold the rest back until then (Nagle's algorithm, a first window of ten segments, a lost second segment).
+ * The segment that completes the name is never acknowledged here, so the client retransmits it if it is lost. Earlier segments must be
+ * acknowledged, because a client may wait for that (Nagle's algorithm, an initial window of ten segments, a lost second segment).
  *
- * The SYN goes through balance() like a client's own, so that weights, limits and circuits hold. With OVER the flow is confirmed and
- * spliced, see splice.h, and no packet of it comes here again.
+ * The SYN goes through balance() like a client's own, so weights, limits and circuit breakers apply. At DONE the flow is confirmed and
+ * spliced, see mode/splice.h, and its packets no longer come here.
  *
- * This file has what both sides share; bind_client.h and bind_target.h have their packets.
+ * bind() in weir_hello.bpf.c calls the steps. bind_client.h has those for clients' packets, and bind_target.h those for targets'.
  */
 #ifndef WEIR_SNI_BIND_H
 #define WEIR_SNI_BIND_H
 
 #include "flow/confirm.h"
-#include "flow/direct.h"
-#include "mode/mode.h"
-#include "output/reverse_path.h"
-#include "sni/route_mark.h"
-#include "sni/tick.h"
+#include "sni/hello_table.h"
 
-/* In place of a verdict. */
-#define BIND_ON -2 /* the packet goes through balance() */
+/* The result of each step: it names what happens to the packet next. */
+enum bind_step {
+	BIND_ANSWER_SYN,
 
-#define SILENCE_SECONDS 3 /* longer than it takes a far client to send a lost hello again, twice */
-#define READING_SECONDS 10
-#define REPLAYS_A_SECOND 5 /* at first; Linux waits as long before it sends anything again */
-#define MSS_SECONDS 86400
+	/* These steps hold the lock of the hello's set, and follow in this order. */
+	BIND_MATCH_CLIENT,
+	BIND_OPEN_HELLO,
+	BIND_RECEIVE,
+	BIND_CONNECT,
+	BIND_MATCH_TARGET,
+	BIND_SPLICE,
+	BIND_REPLAY,
+	BIND_REPORT_MSS,
 
-static __always_inline int bind_take(void)
+	/* These give the verdict. */
+	BIND_ANSWER, /* binding->out goes back to the sender, and binding->reason is counted */
+	BIND_DROP, /* binding->reason is counted */
+	BIND_REDIRECTED,
+	BIND_BALANCE, /* the packet goes through balance() */
+};
+
+#define READING_SECONDS 10 /* from the handshake to the name, at least */
+#define REMAINDER_SECONDS 7 /* for the rest of a hello that begins at the last moment */
+#define REPLAYS_A_SECOND 5 /* at first; 200 ms is also Linux's shortest retransmission timeout */
+
+static __always_inline enum bind_step bind_drop(struct hello_scratch *binding, enum reason reason)
 {
-	count_reason(REASON_HELLO_TAKEN);
-	return TC_ACT_SHOT; /* TCX takes TC_ACT_STOLEN for "go on" */
+	binding->reason = reason;
+	return BIND_DROP;
 }
 
-static __always_inline void hello_wait(struct hello *hello, __u32 until)
+/* The packet has done its work and ends here. */
+static __always_inline enum bind_step bind_consume(struct hello_scratch *binding)
 {
-	hello->due = until;
-	hello->nudges = 0;
+	return bind_drop(binding, REASON_HELLO_TAKEN);
 }
 
-static __always_inline void hello_enter(struct hello *hello, enum stage stage, __u32 now)
+static __always_inline enum bind_step bind_answer(struct hello_scratch *binding, enum reason reason)
+{
+	binding->reason = reason;
+	return BIND_ANSWER;
+}
+
+/* Answers the packet with an RST that its sender accepts. */
+static __always_inline enum bind_step bind_reset(struct hello_scratch *binding, enum reason reason)
+{
+	binding->out = (struct segment){ .sequence = binding->in.acknowledgment, .flags = TCP_RST };
+	return bind_answer(binding, reason);
+}
+
+/* The hello of the packet's connection, once a step has found or opened it. */
+static __always_inline struct hello *current_hello(const struct hello_scratch *binding)
+{
+	return binding ? hello_at(binding->hash, binding->way) : NULL;
+}
+
+/* Jiffies from the handshake until a client that has begun its hello must have sent the name. */
+static __always_inline __u32 reading_timeout(const struct hello *hello, const struct settings *settings)
+{
+	__u32 timeout = hello->timeout + REMAINDER_SECONDS * settings->hz, least = READING_SECONDS * settings->hz;
+
+	return timeout > least ? timeout : least;
+}
+
+static __always_inline void hello_set_timer(struct hello *hello, __u32 due)
+{
+	hello->due = due;
+	hello->wakeups = 0;
+}
+
+static __always_inline void hello_enter(struct hello *hello, enum stage stage)
 {
 	hello->stage = stage;
-	hello->since = now;
+	hello->since = jiffies();
 	hello->tries = 0;
 }
 
-/* Each pause is twice the one before, and the last ends with the time of a handshake. */
-static __always_inline void hello_back_off(struct hello *hello, __u32 first, const struct settings *settings, __u32 now)
+/* Sets the retransmission timer. It doubles with each try, and never runs beyond the timeout of handshakes. */
+static __always_inline void hello_back_off(struct hello *hello, __u32 initial, const struct settings *settings)
 {
-	hello_wait(hello, now + min_u32(first << min_u32(hello->tries++, 6),
-					elapsed(now, hello->since + settings->syn_timeout)));
+	__u32 now = jiffies(), left = elapsed(now, hello->since + settings->syn_timeout);
+
+	hello_set_timer(hello, now + min_u32(initial << min_u32(hello->tries++, 6), left));
 }
 
-static __always_inline struct least_mss *least_mss_of(__u32 proxy, __u8 family)
+/* Ends the confirmed flow that has the entry's addresses and ports. The cookie has proven that its client has a new connection. */
+static __always_inline void end_previous_flow(struct hello *hello, struct flow_entry *entry)
 {
-	__u32 index = (proxy * 2 + (family == FAMILY_V6)) % WEIR_GROUPS;
-
-	return bpf_map_lookup_elem(&least_mss, &index);
-}
-
-/* A client is told how large its segments may be before its target is known: Ethernet's size, or the least that a target has asked for. */
-static __always_inline __u32 mss_offered(__u32 proxy, __u8 family, const struct settings *settings, __u32 now)
-{
-	const struct least_mss *least = least_mss_of(proxy, family);
-
-	return least && least->mss && now + 1 - least->seen < MSS_SECONDS * settings->hz ? least->mss :
-											   mss_of(ETH_DATA_LEN, family);
-}
-
-/* The scratch memory describes a hello's connection, whose client has proven it: a confirmed flow with the same ends is over. */
-static __always_inline void earlier_finish(struct hello *hello)
-{
-	struct scratch *scratch = scratch_find();
-	int id = scratch ? flow_find(&scratch->entry, DIRECTION_FORWARD, CONFIRMED) : NO_FLOW;
+	int id = flow_find(entry, DIRECTION_FORWARD, CONFIRMED);
 	const struct flow *flow = id < 0 ? NULL : flow_at(id);
 
 	if (!flow)
 		return;
-	hello->earlier_target = flow->target + 1;
-	flow_change(id, flow_word(&scratch->entry.flow), ON_END, 0);
+	hello->previous_target = flow->target + 1;
+	flow_change(id, flow_word(&entry->flow), ON_END, 0);
 }
 
 #endif

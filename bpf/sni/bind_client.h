@@ -1,31 +1,45 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Delayed binding, see bind.h: the packets of clients. Each step returns a verdict, or BIND_ON. */
+/* The steps of delayed binding for clients' packets, see bind.h. scratch->entry has the addresses and ports of the packet. */
 #ifndef WEIR_SNI_BIND_CLIENT_H
 #define WEIR_SNI_BIND_CLIENT_H
 
 #include "flow/shadow.h"
 #include "sni/bind.h"
+#include "sni/offer.h"
+#include "sni/route_mark.h"
+#include "sni/tick.h"
 
-/* Whether a SYN with this cookie is a late copy of one that has had its hello. Nothing is written, so it takes no lock. */
-__noinline int is_late_syn(struct flow_key *key, __u32 cookie)
+__noinline bool is_source_limited(struct scratch *scratch, enum limit_action action)
 {
-	__u32 hash = ends_hash(key, 0);
-	const struct hello *hello = hello_at(hash, hello_find(key, hash));
-	const struct hello_scratch *work = hello_scratch_find();
+	const struct settings *settings = settings_find();
 
-	return hello && work && hello->cookie == cookie && hello->first == work->in.sequence + 1;
+	return settings && scratch && settings->flags & SETTINGS_LIMIT_SOURCES &&
+	       !limit_source(&scratch->entry, settings, action);
+}
+
+/* Whether the SYN that is being answered is a late copy of one that has a hello already. It only reads, so it takes no lock. */
+__noinline bool is_duplicate_syn(struct hello_scratch *binding)
+{
+	const struct hello *hello;
+	__u32 hash;
+
+	if (!binding)
+		return false;
+	hash = tuple_hash(&binding->arrival.key, 0);
+	hello = hello_at(hash, hello_find(&binding->arrival.key, hash));
+	return hello && hello->cookie == binding->out.sequence && hello->first == binding->in.sequence + 1;
 }
 
 /*
- * A SYN may be forged, and ends no flow. But from now on the packets of its ends come here, until one has the cookie or shows that the
- * flow goes on.
+ * A SYN may be forged, so it does not end the flow that has its addresses and ports. It flags that flow, whose packets then come here
+ * until one has the cookie or shows that the flow goes on.
  */
-static __always_inline void contest(struct flow_entry *entry, struct flow_key *key, __u32 cookie)
+static __always_inline void flag_reopening(struct flow_entry *entry, struct hello_scratch *binding)
 {
 	int id = flow_find(entry, DIRECTION_FORWARD, CONFIRMED | GUESTS | SHADOWED);
 	struct flow *flow = id < 0 ? NULL : flow_at(id);
 
-	if (!flow || is_late_syn(key, cookie))
+	if (!flow || is_duplicate_syn(binding))
 		return;
 	if (is_in(CONFIRMED, flow->state)) {
 		flow_change(id, flow_word(&entry->flow), ON_FLAGS, FLOW_REOPENING);
@@ -35,266 +49,273 @@ static __always_inline void contest(struct flow_entry *entry, struct flow_key *k
 	}
 }
 
-__noinline int source_is_limited(enum limit_action ask)
+/* Answers a SYN with a cookie. Timestamps, ECN and Fast Open are never offered, because the target might decline them. */
+__noinline enum bind_step answer_syn(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
 {
 	const struct settings *settings = settings_find();
-	const struct scratch *scratch = scratch_find();
+	const struct least_mss *learnt;
+	struct packet *packet;
 
-	return settings && scratch && settings->flags & SETTINGS_LIMIT_SOURCES &&
-	       !limit_source(&scratch->entry, settings, ask);
-}
-
-/* Answers a SYN, with the options that can be kept whatever the target says: no timestamps, no ECN, no Fast Open. */
-__noinline int bind_greet(hook_context *context, struct packet *packet, __u32 now)
-{
-	const struct settings *settings = settings_find();
-	struct hello_scratch *work = hello_scratch_find();
-	struct scratch *scratch = scratch_find();
-
-	if (!packet || !settings || !work || !scratch || !may_answer(context, packet) ||
-	    !segment_is_sound(context, packet))
-		return drop(REASON_HELLO_DROPPED);
-	if (source_is_limited(LIMIT_PEEK))
-		return drop(REASON_SOURCE_LIMITED);
-	work->out = (struct segment){
-		.sequence = cookie_make(&packet->key, &work->in, settings),
-		.acknowledgment = work->in.sequence + 1,
+	if (!settings || !scratch || !binding)
+		return BIND_DROP;
+	packet = &scratch->packet;
+	learnt = target_options_of(binding->proxy, packet->family);
+	if (!learnt || !may_answer(context, packet) || !has_valid_checksum(context, packet))
+		return bind_drop(binding, REASON_HELLO_DROPPED);
+	if (is_source_limited(scratch, LIMIT_PEEK))
+		return bind_drop(binding, REASON_SOURCE_LIMITED);
+	binding->in.sack &= offers_sack(learnt, settings);
+	binding->out = (struct segment){
+		.acknowledgment = binding->in.sequence + 1,
 		.flags = TCP_SYN | TCP_ACK,
 		.window = HELLO_ROOM,
-		.mss = min_u32(mss_offered(work->proxy, packet->family, settings, now),
-			       mss_of(interface_mtu(context, packet->interface), packet->family)),
-		.scale = work->in.scale == NO_SCALE ? NO_SCALE : SPLICE_SCALE,
-		.sack = work->in.sack,
+		.mss = offered_mss(learnt, packet->family, settings),
+		.scale = binding->in.scale == NO_SCALE ? NO_SCALE : SPLICE_SCALE,
+		.sack = binding->in.sack,
 	};
-	contest(&scratch->entry, &packet->key, work->out.sequence);
-	return segment_answer(context, packet, REASON_SYN_ANSWERED);
+	binding->out.sequence = cookie_make(&packet->key, &binding->in, cookie_period(binding->timeout, settings));
+	binding->out.mss = min_u32(binding->out.mss, mss_of(interface_mtu(context, packet->interface), packet->family));
+	flag_reopening(&scratch->entry, binding);
+	return bind_answer(binding, REASON_SYN_ANSWERED);
 }
 
-/* Acknowledges what has come without a gap; from then on it is this host's to deliver. */
-static __always_inline int bind_acknowledge(hook_context *context, struct packet *packet, struct hello *hello,
-					    struct hello_scratch *work)
+/* Acknowledges the bytes that have come without a gap. From then on, this host must deliver them. */
+static __always_inline enum bind_step acknowledge(struct hello *hello, struct hello_scratch *binding)
 {
 	__u32 room = HELLO_ROOM - hello->spans[0].to;
 
-	hello->owed = hello->spans[0].to;
-	work->out = (struct segment){
+	hello->acknowledged = hello->spans[0].to;
+	binding->out = (struct segment){
 		.sequence = hello->cookie + 1,
-		.acknowledgment = hello->first + hello->owed,
+		.acknowledgment = hello->first + hello->acknowledged,
 		.flags = TCP_ACK,
 		.window = cookie_scale(hello->cookie) == NO_SCALE ? room : (room >> SPLICE_SCALE) + 1,
 	};
-	return segment_answer(context, packet, REASON_HELLO_TAKEN);
+	return bind_answer(binding, REASON_HELLO_TAKEN);
 }
 
-/* Tells the client of the segment in the scratch memory that it gets no target. */
-static __always_inline int bind_reset(hook_context *context, struct packet *packet, struct hello_scratch *work,
-				      __u32 reason)
-{
-	work->out = (struct segment){ .sequence = work->in.acknowledgment, .flags = TCP_RST };
-	return segment_answer(context, packet, reason);
-}
-
-/* Makes the packet the client's SYN. The route is looked up each time: it may have changed. */
-__noinline int bind_call(hook_context *context, struct hello *hello, __u32 now)
-{
-	const struct settings *settings = settings_find();
-	struct hello_scratch *work = hello_scratch_find();
-	__u32 scale;
-
-	if (!hello || !settings || !work)
-		return drop(REASON_REWRITE_FAILED);
-	work->routed = hello->outcome == HELLO_ROUTED && sni_route_find(hello);
-	hello->route = work->routed ? route_hash(&work->name) : 0;
-	if (hello->stage == STAGE_READING) {
-		count_hello(hello->proxy,
-			    hello->outcome == HELLO_ROUTED && !work->routed ? HELLO_UNKNOWN_NAME : hello->outcome);
-		hello_enter(hello, STAGE_CALLING, now);
-	}
-	hello_back_off(hello, settings->hz, settings, now);
-	earlier_finish(hello);
-	scale = cookie_scale(hello->cookie);
-	work->out = (struct segment){
-		.sequence = hello->first - 1,
-		.flags = TCP_SYN,
-		.window = min_u32(hello->window << (scale == NO_SCALE ? 0 : scale), 0xffff),
-		.mss = cookie_mss(hello->cookie),
-		.scale = scale,
-		.sack = !!(hello->cookie & COOKIE_SACK),
-	};
-	work->calling = true;
-	return segment_write(context, &hello->arrival, &work->out, false, NULL) ? BIND_ON : drop(REASON_REWRITE_FAILED);
-}
-
-static __always_inline int bind_read(hook_context *context, struct packet *packet, struct hello *hello,
-				     struct hello_scratch *work, const struct settings *settings, __u32 now)
-{
-	int outcome = hello_read(hello);
-	bool spoke = hello->spans[0].to || hello->spans[1].to;
-
-	if (work->in.length)
-		hello_wait(hello, hello->since + READING_SECONDS * settings->hz);
-	if (outcome < 0 && (hello->fin == hello->spans[0].to + 1 || is_due(hello->due, now)))
-		outcome = spoke ? HELLO_INCOMPLETE : HELLO_SILENT;
-	if (outcome < 0)
-		return work->in.length ? bind_acknowledge(context, packet, hello, work) : bind_take();
-	hello->outcome = outcome;
-	return bind_call(context, hello, now);
-}
-
-/* A segment of a hello's client. */
-__noinline int bind_hear(hook_context *context, struct packet *packet, struct hello *hello, __u32 now)
-{
-	const struct settings *settings = settings_find();
-	struct hello_scratch *work = hello_scratch_find();
-
-	if (!packet || !hello || !settings || !work)
-		return BIND_ON;
-	if (hello->stage == STAGE_OVER)
-		return hello->reset && !(work->in.flags & TCP_RST) ?
-			       bind_reset(context, packet, work, REASON_CONNECTION_UNKNOWN) :
-			       BIND_ON;
-	if (work->in.flags & TCP_RST) {
-		bool called = hello->stage != STAGE_READING;
-
-		hello_end(hello, HELLO_ABANDONED);
-		return called ? BIND_ON : bind_take();
-	}
-	if (hello->stage == STAGE_OWING && !is_due(hello->due, now))
-		return BIND_ON;
-	if (!segment_is_sound(context, packet) || !hello_keep(context, hello, &work->in))
-		return drop(REASON_HELLO_DROPPED);
-	arrival_note(context, packet, &hello->arrival);
-	hello->window = work->in.window;
-	if (hello->stage == STAGE_READING)
-		return bind_read(context, packet, hello, work, settings, now);
-	if (!is_due(hello->due, now))
-		return bind_take();
-	if (is_due(hello->since + settings->syn_timeout, now)) {
-		hello_end(hello, HELLO_ABANDONED);
-		hello->reset = true;
-		return bind_reset(context, packet, work, REASON_TARGET_SILENT);
-	}
-	if (hello->stage == STAGE_CALLING)
-		return bind_call(context, hello, now);
-	hello_back_off(hello, settings->hz / REPLAYS_A_SECOND, settings, now);
-	hello_replay(context, hello, mss_default(packet->family)); /* they may have been too large for the path */
-	return bind_take();
-}
-
-/* Whether a segment is of this hello's connection, and not of an earlier or later one with the same ends. */
-static __always_inline bool is_of_hello(const struct hello *hello, const struct segment *segment)
+/* Whether a segment belongs to this hello's connection, and not to an earlier or later one with the same addresses and ports. */
+static __always_inline bool belongs_to(const struct hello *hello, const struct segment *segment)
 {
 	return segment->sequence - hello->first <= HELLO_ROOM + 1 && !(segment->flags & TCP_SYN) &&
 	       (segment->flags & TCP_RST || (segment->flags & TCP_ACK && segment->acknowledgment == hello->cookie + 1));
 }
 
-/* Whether any other segment is dropped. Behind the target's answer that is its to judge, but an RST would end the half-open flow. */
-static __always_inline bool keeps_out(const struct hello *hello, const struct segment *segment)
+/* Whether a client that may still be silent asks if its connection is alive (RFC 9293 section 3.8.4). */
+static __always_inline bool is_keepalive(const struct hello *hello, const struct segment *segment)
 {
-	return hello->stage == STAGE_OWING ? segment->flags & TCP_RST : hello->stage != STAGE_OVER;
+	return hello->stage == STAGE_READING && is_plain_ack(segment) && segment->length <= 1 &&
+	       segment->sequence + 1 == hello->first + hello->acknowledged &&
+	       segment->acknowledgment == hello->cookie + 1 && !(segment->flags & (TCP_FIN | TCP_PSH));
 }
 
-/* What a segment without a hello is. */
-enum stranger {
-	STRANGER_OTHER,
-	STRANGER_NEW, /* the first of a connection */
-	STRANGER_EARLY, /* may have overtaken that. Too little is proven to keep it */
+/* Whether a segment of another connection is dropped. Once the target has answered, it can judge all but an RST, which ends the flow. */
+static __always_inline bool blocks_foreign(const struct hello *hello, const struct segment *segment)
+{
+	return hello->stage == STAGE_REPLAYING ? segment->flags & TCP_RST : hello->stage != STAGE_DONE;
+}
+
+/* What the cookie says about a segment that belongs to no hello. */
+enum cookie_match {
+	COOKIE_NONE,
+	COOKIE_FIRST_SEGMENT, /* it begins a connection */
+	COOKIE_LATER_SEGMENT, /* it may have overtaken the first, but that is too weak a proof to buffer it */
 };
 
-/* Whether a flow's target may answer a segment of the next connection by an RST, which the client would believe. */
-static __always_inline bool may_be_forgotten(const struct flow *flow)
+/* Whether a flow's target may have closed its socket. It would answer the next connection's segment with an RST. */
+static __always_inline bool target_may_have_closed(const struct flow *flow)
 {
 	return flow->state == FLOW_CLOSING || flow->state == FLOW_GUEST_CLOSING || flow->flags & FLOW_RESET;
 }
 
-__noinline int stranger_examine(struct packet *packet)
+__noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_scratch *binding)
 {
 	const struct settings *settings = settings_find();
-	struct hello_scratch *work = hello_scratch_find();
-	struct scratch *scratch = scratch_find();
 	struct flow *flow;
-	__u32 distance;
+	__u32 offset;
 	int id;
 
-	if (!packet || !settings || !work || !scratch || (work->in.flags & (TCP_SYN | TCP_RST | TCP_ACK)) != TCP_ACK)
-		return STRANGER_OTHER;
-	distance = cookie_distance(&packet->key, &work->in, settings);
+	if (!settings || !scratch || !binding || !(binding->flags & SERVICE_SNI) || !is_plain_ack(&binding->in))
+		return COOKIE_NONE;
+	offset = cookie_offset(&scratch->packet.key, &binding->in, cookie_period(binding->timeout, settings));
 	id = flow_find(&scratch->entry, DIRECTION_FORWARD,
-		       distance ? CONFIRMED | HALF_OPEN | SHADOWED : CONFIRMED | GUESTS);
+		       offset ? CONFIRMED | HALF_OPEN | SHADOWED : CONFIRMED | GUESTS);
 	flow = id < 0 ? NULL : flow_at(id);
-	if (!distance) /* without a SYN since, it is the cookie of that very flow */
-		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? STRANGER_OTHER : STRANGER_NEW;
-	/* Of one that has begun to end, last packets may still come behind the SYN of the next. */
-	if (flow && flow->flags == FLOW_REOPENING && distance > HELLO_ROOM)
+	if (!offset) /* if no SYN has come since a spliced flow began, this is that flow's own cookie */
+		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? COOKIE_NONE : COOKIE_FIRST_SEGMENT;
+	/* The flow goes on, unless it has begun to close: then its last packets may still follow the next connection's SYN. */
+	if (flow && flow->flags == FLOW_REOPENING && offset > HELLO_ROOM)
 		flow_change(id, flow_word(&scratch->entry.flow), ON_REOPENING_ENDED, 0);
-	if (flow && !(flow->flags & FLOW_REOPENING && may_be_forgotten(flow)))
-		return STRANGER_OTHER;
-	return distance <= HELLO_ROOM ? STRANGER_EARLY : STRANGER_OTHER;
+	if (flow && !(flow->flags & FLOW_REOPENING && target_may_have_closed(flow)))
+		return COOKIE_NONE;
+	return offset <= HELLO_ROOM ? COOKIE_LATER_SEGMENT : COOKIE_NONE;
 }
 
-/* As earlier_finish(), for the records that are not confirmed here. A peer's would be promoted by the target's next packet. */
-static __always_inline void earlier_forget(struct hello *hello, struct flow_entry *entry)
+/* Finds the connection of any segment but a SYN. */
+__noinline enum bind_step match_client(struct scratch *scratch, struct hello_scratch *binding)
+{
+	struct hello *hello = current_hello(binding);
+	enum cookie_match match;
+
+	if (!scratch || !binding)
+		return BIND_DROP;
+	if (hello && hello->stage == STAGE_REPLAYING && binding->in.flags & TCP_FIN)
+		hello->fins |= FLOW_FIN_CLIENT;
+	if (hello && is_keepalive(hello, &binding->in))
+		return acknowledge(hello, binding);
+	if (hello && belongs_to(hello, &binding->in))
+		return BIND_RECEIVE;
+	match = match_cookie(scratch, binding);
+	if (match == COOKIE_FIRST_SEGMENT)
+		return is_source_limited(scratch, LIMIT_TAKE) ? bind_drop(binding, REASON_SOURCE_LIMITED) :
+								BIND_OPEN_HELLO;
+	if (!hello && was_evicted(binding->hash, &binding->in)) {
+		record_remove(&scratch->entry, HALF_OPEN); /* or its timeout would count against the target */
+		return bind_reset(binding, REASON_CONNECTION_UNKNOWN);
+	}
+	if (match == COOKIE_LATER_SEGMENT || (hello && blocks_foreign(hello, &binding->in)))
+		return bind_drop(binding, REASON_HELLO_DROPPED);
+	return BIND_BALANCE;
+}
+
+/* As end_previous_flow(), for the records that are not confirmed here. The target's next packet would promote a peer's. */
+static __always_inline void remove_previous_records(struct hello *hello, struct flow_entry *entry)
 {
 	if (record_peek(entry, DIRECTION_FORWARD, GUESTS | SHADOWED)) {
 		if (entry->flow.state != FLOW_SHADOWED || shadow_resolve_target(entry))
-			hello->earlier_target = entry->flow.target + 1;
+			hello->previous_target = entry->flow.target + 1;
 		record_remove(entry, SHADOWED);
 	}
 	record_remove(entry, HALF_OPEN);
 }
 
-/* Gives a connection its hello. Returns the way. */
-__noinline int bind_begin(hook_context *context, struct packet *packet, __u32 way, __u32 now)
+/* Gives a place in the table to a connection whose cookie is valid. */
+__noinline enum bind_step open_hello(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
 {
 	const struct settings *settings = settings_find();
-	struct hello_scratch *work = hello_scratch_find();
-	struct scratch *scratch = scratch_find();
+	struct packet *packet;
 	struct hello *hello;
 
-	if (!packet || !settings || !work || !scratch)
-		return HELLO_WAYS;
-	hello = hello_take(work->hash, way, work->in.acknowledgment - 1);
+	if (!settings || !scratch || !binding)
+		return BIND_DROP;
+	packet = &scratch->packet;
+	binding->way = hello_allocate(binding->hash, binding->way, binding->in.acknowledgment - 1);
+	hello = current_hello(binding);
 	if (!hello)
-		return HELLO_WAYS;
-	arrival_note(context, packet, &hello->arrival);
-	hello->first = work->in.sequence;
-	hello->window = work->in.window;
-	hello->proxy = work->proxy;
-	hello->since = now;
-	hello_wait(hello, now + SILENCE_SECONDS * settings->hz);
-	earlier_finish(hello);
-	earlier_forget(hello, &scratch->entry);
-	if (packet->transport ==
-	    packet->network + answer_header_length(packet)) /* a plain one can become any segment */
-		tick_start(context, settings, now);
-	return hello->way;
+		return bind_drop(binding, REASON_HELLO_DROPPED);
+	arrival_store(context, packet, &hello->arrival);
+	hello->first = binding->in.sequence;
+	hello->window = binding->in.window;
+	hello->client_mss = cookie_client_mss(hello->cookie);
+	hello->proxy = binding->proxy;
+	hello->timeout = binding->timeout;
+	hello_enter(hello, STAGE_READING);
+	hello_set_timer(hello, hello->since + hello->timeout);
+	end_previous_flow(hello, &scratch->entry);
+	remove_previous_records(hello, &scratch->entry);
+	/* Only a packet without IP options can be rewritten into any segment. */
+	if (packet->transport == packet->network + answer_header_length(packet))
+		tick_start(context, settings);
+	return BIND_RECEIVE;
 }
 
-/* Any segment but a SYN, under the lock of its set. */
-static __always_inline int bind_client(hook_context *context, struct packet *packet, struct hello_scratch *work,
-				       struct scratch *scratch, __u32 now)
+/* Ends a hello that gets no target. The RST may be lost, so each later segment of the client gets another. */
+static __always_inline enum bind_step abort_hello(struct hello *hello, struct hello_scratch *binding,
+						  enum reason reason)
 {
-	__u32 way = hello_find(&packet->key, work->hash);
-	struct hello *hello = hello_at(work->hash, way);
-	int stranger;
+	hello_end(hello, hello->outcome);
+	hello->is_reset = true;
+	return bind_reset(binding, reason);
+}
 
-	if (hello && hello->stage == STAGE_OWING && work->in.flags & TCP_FIN)
-		hello->closed |= FLOW_FIN_CLIENT;
-	if (!hello || !is_of_hello(hello, &work->in)) {
-		stranger = work->has_sni ? stranger_examine(packet) : STRANGER_OTHER;
-		if (stranger != STRANGER_NEW && !hello && hello_is_lost(work->hash, &work->in)) {
-			record_remove(&scratch->entry, HALF_OPEN); /* or its timeout would count against the target */
-			return bind_reset(context, packet, work, REASON_CONNECTION_UNKNOWN);
-		}
-		if (stranger != STRANGER_NEW)
-			return stranger == STRANGER_EARLY || (hello && keeps_out(hello, &work->in)) ?
-				       drop(REASON_HELLO_DROPPED) :
-				       BIND_ON;
-		if (source_is_limited(LIMIT_TAKE))
-			return drop(REASON_SOURCE_LIMITED);
-		hello = hello_at(work->hash, bind_begin(context, packet, way, now));
+/* Reads on in the buffered bytes, and decides whether to wait for more. */
+static __always_inline enum bind_step read_hello(struct hello *hello, struct hello_scratch *binding,
+						 const struct settings *settings)
+{
+	int outcome = hello_read(hello);
+	bool has_begun = hello_has_begun(hello);
+
+	if (binding->in.length)
+		hello_set_timer(hello, hello->since + (has_begun ? reading_timeout(hello, settings) : hello->timeout));
+	if (outcome == READ_MORE) {
+		if (hello->fin != hello->spans[0].to + 1 && !is_due(hello->due))
+			return binding->in.length ? acknowledge(hello, binding) : bind_consume(binding);
+		outcome = has_begun ? HELLO_INCOMPLETE : HELLO_SILENT;
 	}
-	return hello ? bind_hear(context, packet, hello, now) : drop(REASON_HELLO_DROPPED);
+	hello->outcome = outcome;
+	if (outcome >= HELLO_UNREADABLE && binding->flags & SERVICE_REJECT_UNNAMED)
+		return abort_hello(hello, binding, REASON_REJECTED);
+	return BIND_CONNECT;
+}
+
+/* Buffers a segment of a hello's client. It also runs the hello's timer, for which the tick sends empty segments. */
+__noinline enum bind_step receive_segment(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
+{
+	const struct settings *settings = settings_find();
+	struct hello *hello = current_hello(binding);
+
+	if (!settings || !scratch || !binding || !hello)
+		return BIND_DROP;
+	if (binding->in.flags & TCP_RST) {
+		bool has_target = hello->stage != STAGE_READING;
+
+		hello_end(hello, HELLO_ABANDONED);
+		return has_target ? BIND_BALANCE : bind_consume(binding);
+	}
+	if (hello->stage == STAGE_DONE)
+		return hello->is_reset ? bind_reset(binding, REASON_CONNECTION_UNKNOWN) : BIND_BALANCE;
+	if (hello->stage == STAGE_REPLAYING && !is_due(hello->due))
+		return BIND_BALANCE;
+	if (!has_valid_checksum(context, &scratch->packet) || !hello_buffer(context, hello, &binding->in))
+		return bind_drop(binding, REASON_HELLO_DROPPED);
+	arrival_store(context, &scratch->packet, &hello->arrival);
+	hello->window = binding->in.window;
+	if (hello->stage == STAGE_READING)
+		return read_hello(hello, binding, settings);
+	if (!is_due(hello->due))
+		return bind_consume(binding);
+	if (is_due(hello->since + settings->syn_timeout))
+		return abort_hello(hello, binding, REASON_TARGET_SILENT);
+	if (hello->stage == STAGE_CONNECTING)
+		return BIND_CONNECT;
+	hello_back_off(hello, settings->hz / REPLAYS_A_SECOND, settings);
+	/* The segments may have been too large for the path. */
+	hello->replay_mss = min_u32(hello->replay_mss, default_mss(scratch->packet.family));
+	return BIND_REPLAY;
+}
+
+/* Rewrites the packet into the client's SYN. Each try looks the route up again, because it may have changed. */
+__noinline enum bind_step connect_target(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
+{
+	const struct settings *settings = settings_find();
+	struct hello *hello = current_hello(binding);
+	__u32 scale;
+
+	if (!settings || !scratch || !binding || !hello)
+		return BIND_DROP;
+	binding->has_route = hello->outcome == HELLO_ROUTED && sni_route_find(hello, binding);
+	hello->route = binding->has_route ? route_hash(&binding->name) : 0;
+	if (hello->stage == STAGE_READING) {
+		count_hello(hello->proxy, hello->outcome == HELLO_ROUTED && !binding->has_route ? HELLO_UNKNOWN_NAME :
+												  hello->outcome);
+		hello_enter(hello, STAGE_CONNECTING);
+	}
+	hello_back_off(hello, settings->hz, settings);
+	end_previous_flow(hello, &scratch->entry);
+	scale = cookie_scale(hello->cookie);
+	binding->out = (struct segment){
+		.sequence = hello->first - 1,
+		.flags = TCP_SYN,
+		.window = min_u32(hello->window << (scale == NO_SCALE ? 0 : scale), 0xffff),
+		.mss = hello->client_mss,
+		.scale = scale,
+		.sack = cookie_sack(hello->cookie),
+	};
+	binding->made_syn = true;
+	if (!segment_write(context, &hello->arrival, &binding->out, false, NULL) ||
+	    !parse_again(context, &scratch->packet, false))
+		return bind_drop(binding, REASON_REWRITE_FAILED);
+	return BIND_BALANCE;
 }
 
 #endif

@@ -1,79 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/*
- * Delayed binding, see bind.h: the packets of targets. The scratch memory has the record of their flow. Each step returns a verdict, or
- * BIND_ON.
- */
+/* The steps of delayed binding for targets' packets, see bind.h. scratch->entry has a copy of their half-open flow. */
 #ifndef WEIR_SNI_BIND_TARGET_H
 #define WEIR_SNI_BIND_TARGET_H
 
+#include "flow/direct.h"
+#include "mode/mode.h"
+#include "output/reverse_path.h"
 #include "sni/bind.h"
+#include "sni/offer.h"
+#include "sni/route_mark.h"
 
-/* As splice.h has them. */
-static __always_inline __u8 scales_between(__u32 client, __u32 target)
-{
-	if (client == NO_SCALE)
-		return SCALES_SAME;
-	return target == NO_SCALE ? client << 4 | 1 : target + 1;
-}
-
-/*
- * Notes a target that takes smaller segments than clients are offered; whether this client may have been offered more. Some hosts answer
- * with the client's size if that is less than their own: no client may lower that of all others.
- */
-__noinline int mss_learn(struct hello *hello, __u32 mss, __u32 now)
-{
-	struct least_mss *least = hello ? least_mss_of(hello->proxy, hello->arrival.family) : NULL;
-	const struct settings *settings = settings_find();
-	__u32 offered;
-
-	if (!least || !settings || mss < MSS_LEAST || mss >= cookie_mss(hello->cookie) ||
-	    mss >= mss_of(ETH_DATA_LEN, hello->arrival.family))
-		return 0;
-	offered = mss_offered(hello->proxy, hello->arrival.family, settings, now);
-	if (mss < offered)
-		least->lowered = now;
-	if (mss <= offered) {
-		least->mss = mss;
-		least->seen = now;
-	}
-	return now + 1 - least->lowered <= 2 * COOKIE_SECONDS * settings->hz;
-}
-
-/* Such a client hears what a router would say (RFC 1191): the target itself may drop larger segments in silence. */
-__noinline int mss_tell(hook_context *context, struct packet *packet, struct hello *hello)
-{
-	struct hello_scratch *work = hello_scratch_find();
-	int length;
-
-	if (!packet || !hello || !work)
-		return drop(REASON_REWRITE_FAILED);
-	work->out = (struct segment){
-		.sequence = hello->first + hello->owed, /* a client believes none that was acknowledged */
-		.acknowledgment = hello->cookie + 1,
-		.flags = TCP_ACK,
-	};
-	*packet = (struct packet){};
-	if (!segment_write(context, &hello->arrival, &work->out, false, NULL) || parse_any(context, packet))
-		return drop(REASON_REWRITE_FAILED);
-	length = answer_icmp(context, packet, answer_header_length(packet) + sizeof(struct tcphdr) + work->in.mss);
-	if (length <= 0 || !answer_send(context, length))
-		return bind_take();
-	count_reason(REASON_HELLO_TAKEN);
-	return bpf_redirect(hello->arrival.interface, 0);
-}
-
-/* What the target and the way to it take. */
-static __always_inline __u32 mss_to_target(const struct flow *flow, __u32 mss)
-{
-	const struct target_counters *way = counters_of(flow->target);
-
-	return way && way->hop.interface != HOP_STACK && way->hop.mtu ?
-		       min_u32(mss, mss_of(way->hop.mtu, flow->family)) :
-		       mss;
-}
-
-/* fins: those that have passed already, as enum flow_flag. */
-static __always_inline bool bind_confirm(struct scratch *scratch, __u8 fins)
+/* Confirms the flow, with the FINs that have passed already (enum flow_flag). False: another flow has its replies. */
+static __always_inline bool confirm_spliced(struct scratch *scratch, __u8 fins)
 {
 	__u64 word = flow_next(flow_next(flow_word(&scratch->entry.flow), ON_CONFIRM, 0), ON_CLOSE, fins);
 	enum confirm_result result = confirm_by_packet(&scratch->entry, word);
@@ -81,107 +19,181 @@ static __always_inline bool bind_confirm(struct scratch *scratch, __u8 fins)
 	return result == CONFIRM_DONE || result == CONFIRM_TABLE_FULL;
 }
 
-/* The target's SYN-ACK: its flow's record gets what the two ends disagree about. The reason why not. */
-__noinline int bind_splice(struct hello *hello, __u32 now)
+/* The target has answered the SYN with anything but its SYN-ACK. */
+static __always_inline enum bind_step handle_refusal(hook_context *context, struct scratch *scratch,
+						     struct hello_scratch *binding, struct hello *hello)
 {
-	const struct settings *settings = settings_find();
-	const struct hello_scratch *work = hello_scratch_find();
-	struct scratch *scratch = scratch_find();
-	struct flow *flow;
-	int reason;
-
-	if (!hello || !settings || !work || !scratch)
-		return REASON_HELLO_DROPPED;
-	flow = &scratch->entry.flow;
-	if (flow->state != FLOW_SYN_SENT)
-		return REASON_NONE;
-	reason = limit_check_handshake(&scratch->entry, true);
-	if (reason)
-		return reason;
-	entry_accept(&scratch->entry);
-	flow->sequence_offset = hello->cookie - work->in.sequence;
-	flow->scales = scales_between(cookie_scale(hello->cookie), work->in.scale);
-	route_mark(&scratch->entry, hello->route);
-	earlier_finish(hello);
-	if (!hello->owed)
-		return REASON_NONE; /* written when it is confirmed */
-	resolve_conflicts(&scratch->entry); /* or a closing flow of another VIP would take the target's packets */
-	hello_enter(hello, STAGE_OWING, now);
-	hello_back_off(hello, settings->hz / REPLAYS_A_SECOND, settings, now);
-	return !record_write(&scratch->entry, HALF_OPEN) ? REASON_HELLO_DROPPED : REASON_NONE;
-}
-
-static __always_inline int bind_answered(hook_context *context, struct packet *packet, struct hello *hello,
-					 const struct hello_scratch *work, struct scratch *scratch, __u32 now)
-{
-	int reason = segment_is_sound(context, packet) ? bind_splice(hello, now) : REASON_HELLO_DROPPED;
-	bool smaller;
-
-	if (reason)
-		return drop(reason);
-	if (!hello->owed) {
-		if (!bind_confirm(scratch, 0))
-			return drop(REASON_REPLY_TAKEN);
-		hello_end(hello, HELLO_ABANDONED);
-	}
-	smaller = is_from_target(context, packet, scratch->entry.flow.target) && mss_learn(hello, work->in.mss, now);
-	hello_replay(context, hello, mss_to_target(&scratch->entry.flow, work->in.mss));
-	return smaller ? mss_tell(context, packet, hello) : bind_take();
-}
-
-/* Another answer to the SYN than a SYN-ACK. */
-__noinline int bind_refused(hook_context *context, struct packet *packet, struct hello *hello, __u32 now)
-{
-	struct hello_scratch *work = hello_scratch_find();
-	struct scratch *scratch = scratch_find();
-
-	if (!packet || !hello || !work || !scratch)
-		return drop(REASON_REWRITE_FAILED);
-	if (work->in.flags & TCP_RST) {
-		if (work->in.acknowledgment != hello->first)
-			return drop(REASON_HELLO_DROPPED);
-		/* The client believes only the very number that it waits for (RFC 5961 section 3.2). */
-		scratch->entry.flow.sequence_offset = hello->cookie + 1 - work->in.sequence;
+	if (binding->in.flags & TCP_RST) {
+		if (binding->in.acknowledgment != hello->first)
+			return bind_drop(binding, REASON_HELLO_DROPPED);
+		/* The client accepts an RST only with the exact sequence number that it expects (RFC 5961 section 3.2). */
+		scratch->entry.flow.sequence_offset = hello->cookie + 1 - binding->in.sequence;
 		record_write(&scratch->entry, HALF_OPEN);
 		hello_end(hello, HELLO_ABANDONED);
-		return BIND_ON;
+		return BIND_BALANCE;
 	}
-	if (!(work->in.flags & TCP_SYN) && hello->earlier_target != scratch->entry.flow.target + 1 &&
-	    is_direct_reply(context, packet))
-		return BIND_ON;
-	/* The target still has the earlier connection of these ends. The client would reset it: RFC 9293 section 3.5.1. */
+	if (!(binding->in.flags & TCP_SYN) && hello->previous_target != scratch->entry.flow.target + 1 &&
+	    is_direct_reply(context, &scratch->packet))
+		return BIND_BALANCE;
+	/*
+	 * The target still has an earlier connection of this port, most often in TIME-WAIT. Reset it as the client would (RFC 9293 section
+	 * 3.5.1), and let the next tick repeat the SYN.
+	 */
 	if (hello->tries == 1)
-		hello_wait(hello, now);
-	work->out = (struct segment){ .sequence = work->in.acknowledgment, .flags = TCP_RST };
-	return segment_answer(context, packet, REASON_HELLO_TAKEN);
+		hello_set_timer(hello, jiffies());
+	return bind_reset(binding, REASON_HELLO_TAKEN);
 }
 
-/* Under the lock of its set. */
-static __always_inline int bind_target(hook_context *context, struct packet *packet, struct hello_scratch *work,
-				       struct scratch *scratch, __u32 now)
+/* Decides what a target's packet means for its hello. */
+__noinline enum bind_step match_target(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
 {
-	struct hello *hello = hello_at(work->hash, hello_find(&work->arrival.key, work->hash));
-	bool answered = scratch->entry.flow.state == FLOW_SYN_RECEIVED;
-	__u8 flags = work->in.flags, closed = 0;
+	struct hello *hello = current_hello(binding);
+	bool has_accepted;
+	__u8 flags;
 
-	if (!hello || hello->stage < STAGE_CALLING) { /* it has given way */
-		if (!answered)
-			return flags & (TCP_SYN | TCP_RST) ? drop(REASON_HELLO_DROPPED) : BIND_ON;
-	} else if ((flags & (TCP_SYN | TCP_ACK | TCP_RST)) == (TCP_SYN | TCP_ACK) &&
-		   work->in.acknowledgment == hello->first) {
-		return bind_answered(context, packet, hello, work, scratch, now);
-	} else if (!answered) {
-		return bind_refused(context, packet, hello, now);
-	} else if (flags & TCP_RST || (__s32)(work->in.acknowledgment - hello->first) >= hello->owed) {
-		closed = hello->closed;
-		hello_end(hello, HELLO_ABANDONED);
-	} else {
-		if (flags & TCP_FIN) /* it may still read */
-			hello->closed |= FLOW_FIN_TARGET;
-		return BIND_ON;
+	if (!scratch || !binding)
+		return BIND_DROP;
+	has_accepted = scratch->entry.flow.state == FLOW_SYN_RECEIVED;
+	flags = binding->in.flags;
+	if (!hello || hello->stage < STAGE_CONNECTING) { /* it was evicted */
+		if (has_accepted)
+			confirm_spliced(scratch, 0);
+		else if (flags & (TCP_SYN | TCP_RST))
+			return bind_drop(binding, REASON_HELLO_DROPPED);
+		return BIND_BALANCE;
 	}
-	bind_confirm(scratch, closed);
-	return BIND_ON;
+	if ((flags & (TCP_SYN | TCP_ACK | TCP_RST)) == (TCP_SYN | TCP_ACK) &&
+	    binding->in.acknowledgment == hello->first)
+		return BIND_SPLICE;
+	if (!has_accepted)
+		return handle_refusal(context, scratch, binding, hello);
+	if (flags & TCP_RST || (__s32)(binding->in.acknowledgment - hello->first) >= hello->acknowledged) {
+		hello_end(hello, HELLO_ABANDONED);
+		confirm_spliced(scratch, hello->fins);
+	} else if (flags & TCP_FIN) { /* the target may still read */
+		hello->fins |= FLOW_FIN_TARGET;
+	}
+	return BIND_BALANCE;
+}
+
+/* Gives the flow the differences between the two handshakes. Returns the reason if the SYN-ACK must be dropped. */
+__noinline enum reason accept_syn_ack(struct scratch *scratch, struct hello *hello, struct segment *syn_ack)
+{
+	const struct settings *settings = settings_find();
+	struct flow_entry *entry;
+	enum reason reason;
+
+	if (!settings || !scratch || !hello || !syn_ack)
+		return REASON_HELLO_DROPPED;
+	entry = &scratch->entry;
+	reason = limit_check_handshake(entry, true);
+	if (reason)
+		return reason;
+	entry_accept(entry);
+	entry->flow.sequence_offset = hello->cookie - syn_ack->sequence;
+	entry->flow.scales = splice_scales(cookie_scale(hello->cookie), syn_ack->scale);
+	route_mark(entry, hello->route);
+	end_previous_flow(hello, entry);
+	if (!hello->acknowledged)
+		return REASON_NONE; /* the caller confirms the flow, which stores it */
+	resolve_conflicts(entry); /* or a closing flow of another VIP would take the target's packets */
+	hello_enter(hello, STAGE_REPLAYING);
+	hello_back_off(hello, settings->hz / REPLAYS_A_SECOND, settings);
+	return record_write(entry, HALF_OPEN) ? REASON_NONE : REASON_HELLO_DROPPED;
+}
+
+/* Learns from a SYN-ACK what later clients are offered. Returns whether this client may have been offered too large an MSS. */
+__noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
+{
+	struct least_mss *learnt = hello ? target_options_of(hello->proxy, hello->arrival.family) : NULL;
+	const struct settings *settings = settings_find();
+
+	if (!learnt || !settings || !syn_ack)
+		return false;
+	learn_sack(learnt, hello, syn_ack, settings);
+	/* This is the longest time from the offer to the target's answer. */
+	return learn_mss(learnt, hello, syn_ack->mss, settings) &&
+	       is_recent(learnt->mss_lowered, 2 * cookie_period(hello->timeout, settings) +
+						      reading_timeout(hello, settings) + settings->syn_timeout);
+}
+
+/* The largest segment that both the target and the link to it take. */
+static __always_inline __u32 mss_to_target(const struct flow *flow, __u32 mss)
+{
+	const struct target_counters *target = counters_of(flow->target);
+
+	if (target && target->hop.interface != HOP_STACK && target->hop.mtu)
+		return min_u32(mss, mss_of(target->hop.mtu, flow->family));
+	return mss;
+}
+
+/* Handles the target's SYN-ACK, also a retransmitted one. */
+__noinline enum bind_step splice_flow(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
+{
+	struct hello *hello = current_hello(binding);
+	enum reason reason;
+
+	if (!scratch || !binding || !hello)
+		return BIND_DROP;
+	if (!has_valid_checksum(context, &scratch->packet))
+		return bind_drop(binding, REASON_HELLO_DROPPED);
+	reason =
+		scratch->entry.flow.state == FLOW_SYN_SENT ? accept_syn_ack(scratch, hello, &binding->in) : REASON_NONE;
+	if (reason)
+		return bind_drop(binding, reason);
+	if (!hello->acknowledged) {
+		if (!confirm_spliced(scratch, 0))
+			return bind_drop(binding, REASON_REPLY_TAKEN);
+		hello_end(hello, HELLO_ABANDONED);
+	}
+	if (binding->in.mss < MSS_MIN)
+		binding->in.mss = MSS_MIN;
+	hello->replay_mss = mss_to_target(&scratch->entry.flow, binding->in.mss);
+	binding->reports_mss = is_from_target(context, &scratch->packet, scratch->entry.flow.target) &&
+			       learn_options(hello, &binding->in);
+	return BIND_REPLAY;
+}
+
+/* Sends the target all buffered bytes. The first segment completes its handshake, so one is sent even without bytes. */
+__noinline enum bind_step replay_hello(hook_context *context, struct hello_scratch *binding)
+{
+	struct hello *hello = current_hello(binding);
+
+	if (!binding || !hello)
+		return BIND_DROP;
+	if (!hello->spans[0].to)
+		hello_inject(context, hello, 0, 0);
+#pragma clang loop unroll(disable)
+	for (int i = 0; i < HELLO_SPANS; i++)
+		span_inject(context, hello, hello->spans[i].from, hello->spans[i].to);
+	return binding->reports_mss ? BIND_REPORT_MSS : bind_consume(binding);
+}
+
+/* Tells the client the target's MSS as a router would (RFC 1191), because the target may drop larger segments silently. */
+__noinline enum bind_step report_mss(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
+{
+	struct hello *hello = current_hello(binding);
+	struct packet *packet;
+	int length;
+
+	if (!scratch || !binding || !hello)
+		return BIND_DROP;
+	packet = &scratch->packet;
+	/* The error quotes this segment. A client ignores an error about bytes that were acknowledged. */
+	binding->out = (struct segment){
+		.sequence = hello->first + hello->acknowledged,
+		.acknowledgment = hello->cookie + 1,
+		.flags = TCP_ACK,
+	};
+	*packet = (struct packet){};
+	if (!segment_write(context, &hello->arrival, &binding->out, false, NULL) || parse_any(context, packet))
+		return bind_drop(binding, REASON_REWRITE_FAILED);
+	length = answer_icmp(context, packet, answer_header_length(packet) + sizeof(struct tcphdr) + binding->in.mss);
+	if (length <= 0 || !answer_send(context, length))
+		return bind_consume(binding);
+	count_reason(REASON_HELLO_TAKEN);
+	bpf_redirect(hello->arrival.interface, 0);
+	return BIND_REDIRECTED;
 }
 
 #endif

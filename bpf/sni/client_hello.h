@@ -1,29 +1,31 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Finds the server name in a ClientHello (RFC 8446 section 4.1.2, RFC 6066 section 3). It reads a byte at a time and jumps over what it
- * does not need, so that records and segments may end anywhere, and no byte is read twice when more come.
+ * Finds the server name in a ClientHello (RFC 8446 section 4.1.2, RFC 6066 section 3). The reader takes a byte at a time and skips what
+ * it does not need. So records and segments may end anywhere, and it resumes where it stopped when more bytes arrive.
  */
 #ifndef WEIR_SNI_CLIENT_HELLO_H
 #define WEIR_SNI_CLIENT_HELLO_H
 
 #include "abi/hello_maps.h"
 #include "packet/packet.h"
+#include "sni/proxy_header.h"
 
 #define RECORD_HEADER 5
 #define RECORD_HANDSHAKE 22
 #define RECORD_MAJOR_VERSION 3
-#define RECORD_MOST 16384
+#define RECORD_MAX_BYTES 16384
 #define HANDSHAKE_CLIENT_HELLO 1
 #define VERSION_AND_RANDOM 34
 #define EXTENSION_SERVER_NAME 0
-#define NAME_MOST 254 /* with a final dot */
+#define NAME_MAX_BYTES 254 /* with a final dot */
 
-/* In place of an enum hello_outcome, of which HELLO_ROUTED here means no more than that there is a name. */
+/* The reader returns one of these, or an enum hello_outcome. Its HELLO_ROUTED only means that there is a name. */
 #define READ_ON -1
-#define READ_MORE -2 /* all that has come is read */
+#define READ_MORE -2 /* all bytes that have arrived are read */
 
-/* What is read next: a number, but for the last. */
+/* What is read next. All between the first and the last are numbers. */
 enum field {
+	FIELD_PROXY_HEADER = 0, /* if there is one */
 	FIELD_MESSAGE, /* type and length */
 	FIELD_SESSION, /* the length of each of these four */
 	FIELD_CIPHERS,
@@ -35,12 +37,20 @@ enum field {
 	FIELD_NAME,
 };
 
-static __always_inline void reader_begin(struct hello_reader *reader)
+/* Reads a byte of the PROXY header, or finds that there is none. */
+static __always_inline int read_proxy_header(struct hello_reader *reader, __u8 first_byte, __u8 byte)
 {
-	*reader = (struct hello_reader){ .field = FIELD_MESSAGE, .wanted = 4 };
+	enum proxy_header header = may_begin_proxy_header(first_byte) ? proxy_header_read(reader, first_byte, byte) :
+									PROXY_HEADER_COMPLETE;
+
+	if (header == PROXY_HEADER_COMPLETE)
+		*reader = (struct hello_reader){
+			.at = reader->at, .start = reader->at, .field = FIELD_MESSAGE, .wanted = 4
+		};
+	return header == PROXY_HEADER_INVALID ? HELLO_NOT_TLS : READ_ON;
 }
 
-/* A field of so many bytes follows behind so many others. A hello may end before its extensions, and between them. */
+/* Expects a field of so many bytes after skipping others. A hello may end before its extensions, and between them. */
 static __always_inline int reader_expect(struct hello_reader *reader, __u32 skip, enum field field, __u32 bytes)
 {
 	if (skip + bytes > reader->left)
@@ -55,7 +65,7 @@ static __always_inline int reader_expect(struct hello_reader *reader, __u32 skip
 	return READ_ON;
 }
 
-/* The same at the beginning of a vector of this length, behind which nothing matters. */
+/* Expects the first field of a vector of this length. Nothing after that vector matters. */
 static __always_inline int reader_enter(struct hello_reader *reader, __u32 length, enum field field, __u32 bytes)
 {
 	if (length > reader->left)
@@ -90,7 +100,7 @@ static __always_inline int read_field(struct hello_reader *reader)
 	case FIELD_NAME_HEAD:
 		if (value >> 16 || !length || length > reader->left) /* there is no other type than host_name */
 			return HELLO_UNREADABLE;
-		return length > NAME_MOST ? HELLO_UNKNOWN_NAME : reader_expect(reader, 0, FIELD_NAME, length);
+		return length > NAME_MAX_BYTES ? HELLO_UNKNOWN_NAME : reader_expect(reader, 0, FIELD_NAME, length);
 	default:
 		return HELLO_ROUTED;
 	}
@@ -101,13 +111,13 @@ static __always_inline int read_record_header(struct hello_reader *reader, __u8 
 	__u32 index = reader->header++;
 
 	if ((index == 0 && byte != RECORD_HANDSHAKE) || (index == 1 && byte != RECORD_MAJOR_VERSION))
-		return reader->at <= RECORD_HEADER ? HELLO_NOT_TLS : HELLO_UNREADABLE;
-	reader->record = reader->record << 8 | byte; /* the last two stay */
-	return index == RECORD_HEADER - 1 && (!reader->record || reader->record > RECORD_MOST) ? HELLO_UNREADABLE :
-												 READ_ON;
+		return reader->at - reader->start <= RECORD_HEADER ? HELLO_NOT_TLS : HELLO_UNREADABLE;
+	reader->record = reader->record << 8 | byte; /* the last two bytes are the length */
+	return index == RECORD_HEADER - 1 && (!reader->record || reader->record > RECORD_MAX_BYTES) ? HELLO_UNREADABLE :
+												      READ_ON;
 }
 
-/* False for what no name has: a zero would cut it short, and a star would be taken for a route's. */
+/* False for a byte that no name has. A zero would cut the name short, and a star would match a wildcard route. */
 static __always_inline bool read_name(struct hello *hello, __u8 byte)
 {
 	struct hello_reader *reader = &hello->reader;
@@ -122,7 +132,7 @@ static __always_inline bool read_name(struct hello *hello, __u8 byte)
 	return true;
 }
 
-/* One byte, or one jump. Global functions: the verifier looks at each once, not for each turn of the loop above it. */
+/* Reads one byte, or skips some. These are global functions, so the verifier checks each once and not for each turn of the loops. */
 __noinline int read_step(struct hello *hello)
 {
 	struct hello_reader *reader;
@@ -135,6 +145,8 @@ __noinline int read_step(struct hello *hello)
 	if (reader->at >= hello->spans[0].to)
 		return reader->at >= HELLO_ROOM ? HELLO_UNREADABLE : READ_MORE;
 	byte = hello->bytes[at_most(reader->at, HELLO_ROOM)];
+	if (reader->field == FIELD_PROXY_HEADER)
+		return read_proxy_header(reader, hello->bytes[0], byte);
 	if (reader->header < RECORD_HEADER) {
 		reader->at++;
 		return read_record_header(reader, byte);
@@ -166,7 +178,7 @@ __noinline int read_steps(struct hello *hello)
 	return result;
 }
 
-/* Reads on as far as the hello has come: an enum hello_outcome, or READ_MORE. */
+/* Reads all bytes that have arrived without a gap. Returns an enum hello_outcome, or READ_MORE. */
 __noinline int hello_read(struct hello *hello)
 {
 	int result = READ_ON;
@@ -177,33 +189,42 @@ __noinline int hello_read(struct hello *hello)
 	return result;
 }
 
-/* By words; there are enough zeros behind the name. */
+/* Whether the client has sent anything but a whole PROXY header, which a balancer in front sends even for a silent client. */
+static __always_inline bool hello_has_begun(const struct hello *hello)
+{
+	__u32 beyond_gaps = 0;
+
+	for (int i = 1; i < HELLO_SPANS; i++)
+		beyond_gaps |= hello->spans[i].to;
+	return beyond_gaps || hello->spans[0].to != hello->reader.start;
+}
+
+/* Copies whole words. The name is followed by enough zeros. */
 static __always_inline void name_copy(struct sni_key *key, const struct hello *hello, __u8 from)
 {
 	__builtin_memcpy((__u64 *)key->name, (const __u64 *)(hello->name + from), NAME_ROOM);
 }
 
-/* Puts the route of a name that was read into the scratch memory: its own, else that for any first label. 0: there is none. */
-__noinline int sni_route_find(struct hello *hello)
+/* Finds the route of the exact name, or else the wildcard route for its first label, and stores it in binding. False: there is none. */
+__noinline bool sni_route_find(struct hello *hello, struct hello_scratch *binding)
 {
-	struct hello_scratch *work = hello_scratch_find();
 	const struct route *route;
 
-	if (!hello || !work)
-		return 0;
-	work->name.proxy = hello->proxy;
-	work->name.pad = 0;
-	name_copy(&work->name, hello, 0);
-	route = bpf_map_lookup_elem(&sni_routes, &work->name);
+	if (!hello || !binding)
+		return false;
+	binding->name.proxy = hello->proxy;
+	binding->name.pad = 0;
+	name_copy(&binding->name, hello, 0);
+	route = bpf_map_lookup_elem(&sni_routes, &binding->name);
 	if (!route && hello->reader.first_label) {
-		name_copy(&work->name, hello, hello->reader.first_label - 1);
-		work->name.name[0] = '*';
-		route = bpf_map_lookup_elem(&sni_routes, &work->name);
+		name_copy(&binding->name, hello, hello->reader.first_label - 1);
+		binding->name.name[0] = '*';
+		route = bpf_map_lookup_elem(&sni_routes, &binding->name);
 	}
 	if (!route)
-		return 0;
-	work->route = *route;
-	return 1;
+		return false;
+	binding->route = *route;
+	return true;
 }
 
 #endif

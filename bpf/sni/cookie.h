@@ -1,31 +1,39 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * SYN cookies (RFC 4987 section 3.6): the first sequence number that a client is told proves its handshake and holds the options of its
- * SYN. So a SYN takes no memory, and a flood of them pushes nobody out.
+ * SYN cookies (RFC 4987 section 3.6). The sequence number of the SYN-ACK proves the client's handshake and holds the options of its
+ * SYN. So a SYN takes no place in the table, and a SYN flood evicts nobody.
  *
- *   bits 31 to 8: a keyed hash of the ends, the time and bits 7 to 0, plus the client's first sequence number
- *   bits 7 to 5: its MSS, rounded down    bit 4: it takes SACK    bits 3 to 0: the scale of its windows
+ *   bits 31 to 8: a keyed hash of the addresses, the ports, the time and bits 7 to 0, plus the client's first sequence number
+ *   bits 7 to 5: the client's MSS, rounded down    bit 4: SACK was agreed    bits 3 to 0: the client's window scale
  *
- * Because of the sum, any segment that acknowledges a cookie tells how far behind the client's first byte it begins.
+ * Because of the sum, each segment that acknowledges a cookie tells its offset in the client's stream.
  */
 #ifndef WEIR_SNI_COOKIE_H
 #define WEIR_SNI_COOKIE_H
 
 #include "abi/hello_maps.h"
+#include "mode/splice.h"
+#include "packet/compiler.h"
 #include "packet/hash.h"
 
-#define COOKIE_SECONDS 32 /* one is good for this time at least, and for twice that at most */
+#define COOKIE_SECONDS 32
 #define COOKIE_SACK 16
-#define NO_SCALE 15
-#define MSS_LEAST 536 /* RFC 9293 section 3.7.1 */
 
-/* Ethernet's for both families, those of common tunnels, and of jumbo frames. In words, since a table would be one more map. */
+/*
+ * Eight sizes, packed into constants because a table would be one more map. The first is the least that Linux sends. They only count
+ * when the exact MSS is lost, see exact_mss_slot().
+ */
 static __always_inline __u32 cookie_mss(__u32 cookie)
 {
-	const __u64 small = MSS_LEAST | 1200ULL << 16 | 1300ULL << 32 | 1360ULL << 48;
-	const __u64 large = 1400 | 1440ULL << 16 | 1460ULL << 32 | 8940ULL << 48;
+	const __u64 small = 48 | 512ULL << 16 | 1140ULL << 32 | 1220ULL << 48;
+	const __u64 large = 1340 | 1400ULL << 16 | 1440ULL << 32 | 1460ULL << 48;
 
 	return (__u16)((cookie & 128 ? large : small) >> 16 * (cookie >> 5 & 3));
+}
+
+static __always_inline bool cookie_sack(__u32 cookie)
+{
+	return cookie & COOKIE_SACK;
 }
 
 static __always_inline __u32 cookie_scale(__u32 cookie)
@@ -33,13 +41,19 @@ static __always_inline __u32 cookie_scale(__u32 cookie)
 	return cookie & 15;
 }
 
-static __always_inline __u32 cookie_epoch(const struct settings *settings)
+/*
+ * A cookie is valid in the period in which it was made, and in the next. A period is no shorter than the hello timeout, so that a
+ * silent client whose ACK was lost, or whose hello was evicted, has as much time as any other.
+ */
+static __always_inline __u32 cookie_period(__u32 hello_timeout, const struct settings *settings)
 {
-	return bpf_jiffies64() / (COOKIE_SECONDS * settings->hz);
+	__u32 least = COOKIE_SECONDS * settings->hz;
+
+	return hello_timeout > least ? hello_timeout : least;
 }
 
-/* Of a client's packets, by the cookies' secret. */
-__noinline int ends_hash(struct flow_key *key, __u32 salt)
+/* Hashes the addresses and ports of a client's packet with the cookies' secret. */
+__noinline int tuple_hash(struct flow_key *key, __u32 salt)
 {
 	const struct hello_state *state = hello_state_find();
 	struct siphash hash;
@@ -55,29 +69,52 @@ __noinline int ends_hash(struct flow_key *key, __u32 salt)
 
 static __always_inline __u32 cookie_hash(struct flow_key *key, __u32 epoch, __u8 options)
 {
-	return ends_hash(key, epoch << 8 | options);
+	return tuple_hash(key, epoch << 8 | options);
 }
 
-static __always_inline __u32 cookie_make(struct flow_key *key, const struct segment *syn,
-					 const struct settings *settings)
+/*
+ * A cookie has no room for the exact MSS, so that is cached beside the cookie's value in one word. A later SYN may overwrite it, which
+ * costs the connection no more than the rounding. It needs no lock.
+ */
+static __always_inline __u64 *exact_mss_slot(__u32 cookie)
 {
-	__u32 options = syn->scale | (syn->sack ? COOKIE_SACK : 0), size = 7;
+	struct hello_set *set = set_of(cookie >> 8);
+
+	return set ? &set->exact_mss[(cookie >> 8) / HELLO_SETS % HELLO_EXACT_MSS] : NULL;
+}
+
+/* The MSS in the SYN that this cookie has answered, or less. */
+static __always_inline __u32 cookie_client_mss(__u32 cookie)
+{
+	const __u64 *slot = exact_mss_slot(cookie);
+	__u64 cached = slot ? READ_ONCE(*slot) : 0;
+
+	return cached && cached >> 32 == cookie ? (__u16)cached : cookie_mss(cookie);
+}
+
+static __always_inline __u32 cookie_make(struct flow_key *key, const struct segment *syn, __u32 period)
+{
+	__u32 options = syn->scale | (syn->sack ? COOKIE_SACK : 0), size = 7, cookie;
+	__u64 *slot;
 
 	while (size && cookie_mss(size << 5) > syn->mss)
 		size--;
 	options |= size << 5;
-	return (cookie_hash(key, cookie_epoch(settings), options) + syn->sequence + 1) << 8 | options;
+	cookie = (cookie_hash(key, bpf_jiffies64() / period, options) + syn->sequence + 1) << 8 | options;
+	slot = cookie_client_mss(cookie) == syn->mss ? NULL : exact_mss_slot(cookie);
+	if (slot)
+		*slot = (__u64)cookie << 32 | syn->mss;
+	return cookie;
 }
 
-/* How far behind the client's first byte a segment begins. Without a good cookie it is any number below 2^24. */
-static __always_inline __u32 cookie_distance(struct flow_key *key, const struct segment *segment,
-					     const struct settings *settings)
+/* The offset of a segment in the client's stream. Without a valid cookie it is a random number below 2^24. */
+static __always_inline __u32 cookie_offset(struct flow_key *key, const struct segment *segment, __u32 period)
 {
-	__u32 cookie = segment->acknowledgment - 1, epoch = cookie_epoch(settings);
+	__u32 cookie = segment->acknowledgment - 1, epoch = bpf_jiffies64() / period;
 	__u32 base = segment->sequence - (cookie >> 8);
-	__u32 distance = (base + cookie_hash(key, epoch, cookie)) & 0xffffff;
+	__u32 offset = (base + cookie_hash(key, epoch, cookie)) & 0xffffff;
 
-	return distance ? min_u32(distance, (base + cookie_hash(key, epoch - 1, cookie)) & 0xffffff) : 0;
+	return offset ? min_u32(offset, (base + cookie_hash(key, epoch - 1, cookie)) & 0xffffff) : 0;
 }
 
 #endif

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Which SNI route a flow took, for lists of connections. No packet needs it and the record is full, so it is kept by the flow's place.
+ * Which SNI route a flow took, for lists of connections. No packet needs that and the record is full, so an array by flow id has it.
  *
- * A mark is the hash of the route's name, XOR the flow's offset. Marks are never cleared: with the offset of a later flow in that id,
- * a mark gives no route's hash. Later versions read marks, so the formula is fixed.
+ * A mark is the hash of the route's name, XOR the flow's sequence offset. Marks are never cleared: a later flow with the same id has
+ * another offset, with which the mark gives no route's hash. Later versions read marks, so the formula is fixed.
  */
 #ifndef WEIR_SNI_ROUTE_MARK_H
 #define WEIR_SNI_ROUTE_MARK_H
@@ -21,7 +21,7 @@ static __always_inline __u64 route_hash(const struct sni_key *key)
 	return hash;
 }
 
-/* Marks a half-open flow that has its offset. Its record keeps the place when it is confirmed. */
+/* Marks a half-open flow whose sequence offset is set. The flow keeps its id when it is confirmed. */
 static __always_inline void route_mark(struct flow_entry *entry, __u64 route)
 {
 	int id = flow_find(entry, DIRECTION_FORWARD, HALF_OPEN);

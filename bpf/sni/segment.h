@@ -1,23 +1,27 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * Reads the TCP segments of a connection that has no target yet, and writes those that this host sends in the name of either end. A
- * program cannot make a packet, so each is written into the buffer of the one that has come.
+ * program cannot allocate a packet, so each segment is written into the buffer of the one that has arrived.
  */
 #ifndef WEIR_SNI_SEGMENT_H
 #define WEIR_SNI_SEGMENT_H
 
+#include "hook/tc.h"
 #include "output/reject.h"
 #include "packet/tcp_options.h"
 #include "sni/cookie.h"
 
-#define SCALE_MOST 14 /* RFC 7323 section 2.3 */
+#define SCALE_MAX 14 /* RFC 7323 section 2.3 */
+#define MSS_DEFAULT_V4 536 /* RFC 9293 section 3.7.1 */
 #define MSS_DEFAULT_V6 1220
-#define SYN_OPTIONS 12 /* bytes */
-#define SUMMED_MOST 0x10000
+#define MSS_MIN \
+	256 /* the least that a target can ask for, and Linux's min_adv_mss; it bounds the segments of a replay */
+#define SYN_OPTION_BYTES 12 /* bytes */
+#define CHECKSUM_MAX_BYTES 0x10000
 
-static __always_inline __u32 mss_default(__u8 family)
+static __always_inline __u32 default_mss(__u8 family)
 {
-	return family == FAMILY_V4 ? MSS_LEAST : MSS_DEFAULT_V6;
+	return family == FAMILY_V4 ? MSS_DEFAULT_V4 : MSS_DEFAULT_V6;
 }
 
 static __always_inline __u32 mss_of(__u32 mtu, __u8 family)
@@ -25,7 +29,26 @@ static __always_inline __u32 mss_of(__u32 mtu, __u8 family)
 	return mtu - sizeof(struct tcphdr) - (family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr));
 }
 
-/* The last two bytes of an option of this length; -1 if there is none. */
+static __always_inline bool is_plain_ack(const struct segment *segment)
+{
+	return (segment->flags & (TCP_SYN | TCP_RST | TCP_ACK)) == TCP_ACK;
+}
+
+/* Parses the packet after a jump to this program, or after it was rewritten. False: it cannot be parsed. */
+__noinline bool parse_again(hook_context *context, struct packet *packet, bool egress)
+{
+	struct hello_scratch *binding = hello_scratch_find();
+
+	if (!packet || !binding)
+		return false;
+	tc_begin(context, packet, egress);
+	if (parse_any(context, packet))
+		return false;
+	binding->transport = packet->transport;
+	return true;
+}
+
+/* Returns the last two bytes of the option of this kind and length, or -1 if there is none. */
 __noinline int option_value(hook_context *context, __u32 transport, __u32 kind, __u32 length)
 {
 	__u32 found = option_find(context, transport, kind);
@@ -36,71 +59,71 @@ __noinline int option_value(hook_context *context, __u32 transport, __u32 kind, 
 	return bpf_ntohs(value);
 }
 
-/* 0: its header is longer than the packet. */
-__noinline int segment_read(hook_context *context, struct packet *packet, struct segment *segment)
+/* False: the TCP header is longer than the packet. */
+__noinline bool segment_read(hook_context *context, struct packet *packet, struct segment *segment)
 {
 	const struct tcphdr *tcp = packet ? packet_at(context, packet->transport, sizeof(*tcp)) : NULL;
 	__u32 end;
 	int value;
 
 	if (!tcp || !segment)
-		return 0;
+		return false;
 	*segment = (struct segment){
 		.sequence = bpf_ntohl(tcp->seq),
 		.acknowledgment = bpf_ntohl(tcp->ack_seq),
 		.window = bpf_ntohs(tcp->window),
 		.from = packet->transport + tcp->doff * 4,
-		/* A FIN stands behind the last fragment. */
+		/* A FIN counts only after the data of the last fragment. */
 		.flags = packet->tcp_flags & (packet->flags & PACKET_FIRST_FRAGMENT ? ~TCP_FIN : ~0),
 	};
 	end = packet->flags & PACKET_GSO ? hook_length(context) : packet->network + packet->bytes;
 	if (segment->from > end)
-		return 0;
+		return false;
 	segment->length = end - segment->from;
 	if (!(packet->tcp_flags & TCP_SYN))
-		return 1;
+		return true;
 	value = option_value(context, packet->transport, OPTION_MSS, 4);
-	segment->mss = value > 0 ? (__u32)value : mss_default(packet->family);
+	segment->mss = value > 0 ? (__u32)value : default_mss(packet->family);
 	value = option_value(context, packet->transport, OPTION_SCALE, 3);
-	segment->scale = value < 0 ? NO_SCALE : min_u32(value & 0xff, SCALE_MOST);
+	segment->scale = value < 0 ? NO_SCALE : min_u32(value & 0xff, SCALE_MAX);
 	segment->sack = option_value(context, packet->transport, OPTION_SACK_PERMITTED, 2) >= 0;
-	return 1;
+	return true;
 }
 
 __noinline int part_sum(hook_context *context, __u32 from, __u32 length)
 {
-	struct answer *room = answer_find();
+	struct answer *answer = answer_find();
 	__u64 part = at_most(length - 1, CHECKSUM_PART - 1) + 1;
 
-	if (!room || bpf_skb_load_bytes(context, from, room->packet, part))
+	if (!answer || bpf_skb_load_bytes(context, from, answer->packet, part))
 		return 0;
-	__builtin_memset(room->packet + part, 0, sizeof(__u32));
+	__builtin_memset(answer->packet + part, 0, sizeof(__u32));
 	return checksum_fold(
-		bpf_csum_diff(NULL, 0, (__be32 *)room->packet, at_most((part + 3) & ~3, CHECKSUM_PART), 0));
+		bpf_csum_diff(NULL, 0, (__be32 *)answer->packet, at_most((part + 3) & ~3, CHECKSUM_PART), 0));
 }
 
-/* The sum of so many bytes of the packet, not folded. */
+/* Returns the checksum of a range of the packet, not folded. */
 __noinline int bytes_sum(hook_context *context, __u32 from, __u32 length)
 {
 	__u32 sum = 0;
 
 #pragma clang loop unroll(disable)
-	for (__u32 done = 0; done < SUMMED_MOST && done < length; done += CHECKSUM_PART)
+	for (__u32 done = 0; done < CHECKSUM_MAX_BYTES && done < length; done += CHECKSUM_PART)
 		sum += part_sum(context, from + done, length - done);
 	return sum;
 }
 
 /*
- * Whether the checksum is right. What is kept leaves with a new one, so that the target could not tell any more. That of a fragment cannot
- * be checked, and those that a card has checked, or was to finish, need not.
+ * Buffered bytes leave with a new checksum, so the target could not notice damage. The checksum of a fragment cannot be checked. One that
+ * a card has checked, or that a card was to finish, need not be.
  */
-__noinline int segment_is_sound(hook_context *context, struct packet *packet)
+__noinline bool has_valid_checksum(hook_context *context, struct packet *packet)
 {
 	const struct tcphdr *tcp = packet ? packet_at(context, packet->transport, sizeof(*tcp)) : NULL;
 	__u32 length, pseudo;
 
 	if (!tcp)
-		return 0;
+		return false;
 	length = packet->network + packet->bytes - packet->transport;
 	pseudo = checksum_pseudo(&packet->key, length);
 	return packet->flags & (PACKET_GSO | PACKET_FIRST_FRAGMENT) || tcp->check == pseudo ||
@@ -108,8 +131,8 @@ __noinline int segment_is_sound(hook_context *context, struct packet *packet)
 	       checksum_fold(pseudo + bytes_sum(context, packet->transport, length)) == 0xffff;
 }
 
-/* Notes how a client's packet has come. */
-__noinline int arrival_note(hook_context *context, struct packet *packet, struct arrival *arrival)
+/* Stores the interface, the MACs and the VLAN tags with which a packet has arrived. */
+__noinline int arrival_store(hook_context *context, struct packet *packet, struct arrival *arrival)
 {
 	if (!packet || !arrival)
 		return 0;
@@ -141,10 +164,11 @@ static __always_inline bool tags_push(hook_context *context, const struct arriva
 }
 
 /*
- * Gives the buffer this length. The kernel forgets a checksum that a card is to finish as in answer_resize(). What is cut off is put back
- * here, because older kernels would not resize the buffer a second time; nor does any cut it before its transport header.
+ * Gives the buffer this length. As in answer_resize(), cutting off the start of the transport header makes the kernel forget a partial
+ * checksum. The room is added again at once, because older kernels would refuse a second resize. No kernel trims a buffer to less than
+ * the offset of its transport header.
  */
-__noinline int buffer_resize(hook_context *context, __u32 transport, __u32 length)
+__noinline bool buffer_resize(hook_context *context, __u32 transport, __u32 length)
 {
 	int cut = transport + 2;
 
@@ -157,35 +181,34 @@ __noinline int buffer_resize(hook_context *context, __u32 transport, __u32 lengt
 
 static __always_inline void syn_options_write(__be32 *words, const struct segment *syn)
 {
-	const __u32 nothing = OPTION_NOP * 0x01010101;
+	const __u32 nops = OPTION_NOP * 0x01010101;
 
 	words[0] = bpf_htonl(OPTION_MSS << 24 | 4 << 16 | syn->mss);
-	words[1] = bpf_htonl(syn->sack ? nothing << 16 | OPTION_SACK_PERMITTED << 8 | 2 : nothing);
-	words[2] =
-		bpf_htonl(syn->scale != NO_SCALE ? nothing << 24 | OPTION_SCALE << 16 | 3 << 8 | syn->scale : nothing);
+	words[1] = bpf_htonl(syn->sack ? nops << 16 | OPTION_SACK_PERMITTED << 8 | 2 : nops);
+	words[2] = bpf_htonl(syn->scale != NO_SCALE ? nops << 24 | OPTION_SCALE << 16 | 3 << 8 | syn->scale : nops);
 }
 
-/* All headers but for TCP's checksum; the offset of the data, or 0. back: to where the packet has come from. */
-__noinline int headers_write(hook_context *context, struct arrival *arrival, struct segment *segment, __u32 back)
+/* Writes all headers except for TCP's checksum. Returns the offset of the data, or 0 if the kernel has refused. */
+__noinline int headers_write(hook_context *context, struct arrival *arrival, struct segment *segment, bool is_answer)
 {
-	const struct hello_scratch *work = hello_scratch_find();
-	struct answer *room = answer_find();
+	const struct hello_scratch *binding = hello_scratch_find();
+	struct answer *answer = answer_find();
 	struct packet answered = {};
 	struct ethhdr ethernet;
 	struct tcphdr *tcp;
-	__u32 header, both;
+	__u32 header, headers;
 
-	if (!arrival || !segment || !room || !work)
+	if (!arrival || !segment || !answer || !binding)
 		return 0;
 	answered.family = arrival->family;
-	if (back)
+	if (is_answer)
 		answered.key = arrival->key;
 	else
 		key_reverse(&answered.key, &arrival->key);
-	header = sizeof(*tcp) + (segment->flags & TCP_SYN ? SYN_OPTIONS : 0);
-	both = answer_header_length(&answered) + header;
-	answer_ip_header(room, &answered, IPPROTO_TCP, header + segment->length);
-	tcp = (void *)(room->packet + answer_header_length(&answered));
+	header = sizeof(*tcp) + (segment->flags & TCP_SYN ? SYN_OPTION_BYTES : 0);
+	headers = answer_header_length(&answered) + header;
+	answer_ip_header(answer, &answered, IPPROTO_TCP, header + segment->length);
+	tcp = (void *)(answer->packet + answer_header_length(&answered));
 	*tcp = (struct tcphdr){
 		.source = answered.key.destination_port,
 		.dest = answered.key.source_port,
@@ -196,30 +219,33 @@ __noinline int headers_write(hook_context *context, struct arrival *arrival, str
 	};
 	((__u8 *)tcp)[13] = segment->flags;
 	syn_options_write((__be32 *)(tcp + 1), segment);
-	__builtin_memcpy(ethernet.h_dest, arrival->macs + (back ? ETH_ALEN : 0), ETH_ALEN);
-	__builtin_memcpy(ethernet.h_source, arrival->macs + (back ? 0 : ETH_ALEN), ETH_ALEN);
+	__builtin_memcpy(ethernet.h_dest, arrival->macs + (is_answer ? ETH_ALEN : 0), ETH_ALEN);
+	__builtin_memcpy(ethernet.h_source, arrival->macs + (is_answer ? 0 : ETH_ALEN), ETH_ALEN);
 	ethernet.h_proto = bpf_htons(arrival->family == FAMILY_V4 ? ETH_P_IP : ETH_P_IPV6);
-	if (!buffer_resize(context, work->transport, ETH_HLEN + both + segment->length) ||
+	if (!buffer_resize(context, binding->transport, ETH_HLEN + headers + segment->length) ||
 	    bpf_skb_store_bytes(context, 0, &ethernet, sizeof(ethernet), 0) ||
-	    bpf_skb_store_bytes(context, ETH_HLEN, room->packet, answer_bound(both), 0))
+	    bpf_skb_store_bytes(context, ETH_HLEN, answer->packet, answer_bound(headers), 0))
 		return 0;
-	return ETH_HLEN + both;
+	return ETH_HLEN + headers;
 }
 
-/* Makes the packet a segment of this connection. Its data are those of the hello, if it has any. 0: the kernel has refused. */
-__noinline int segment_write(hook_context *context, struct arrival *arrival, struct segment *segment, __u32 back,
-			     struct hello *hello)
+/*
+ * Rewrites the packet into a segment that goes the way of this arrival, or as an answer the opposite way. Its data come from the hello.
+ * False: the kernel has refused.
+ */
+__noinline bool segment_write(hook_context *context, struct arrival *arrival, struct segment *segment, bool is_answer,
+			      struct hello *hello)
 {
 	__u32 data, transport, length;
 	__u16 check;
 
 	if (!arrival || !segment)
-		return 0;
-	data = headers_write(context, arrival, segment, back);
+		return false;
+	data = headers_write(context, arrival, segment, is_answer);
 	if (!data || (hello && segment->length &&
 		      bpf_skb_store_bytes(context, data, hello->bytes + at_most(segment->from, HELLO_ROOM),
 					  at_most(segment->length - 1, HELLO_PART - 1) + 1, 0)))
-		return 0;
+		return false;
 	transport = ETH_HLEN + (arrival->family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr));
 	length = data + segment->length - transport;
 	check = ~checksum_fold(checksum_pseudo(&arrival->key, length) + (__u32)bytes_sum(context, transport, length));
@@ -228,30 +254,17 @@ __noinline int segment_write(hook_context *context, struct arrival *arrival, str
 	       tags_push(context, arrival);
 }
 
-/* Answers the packet by the segment in the scratch memory, by the interface and to the MAC that it has come from. A verdict. */
-__noinline int segment_answer(hook_context *context, struct packet *packet, __u32 reason)
+/* Sends binding->out back by the interface and to the MAC that the packet has come from. Returns the verdict. */
+__noinline int segment_answer(hook_context *context, struct packet *packet, struct hello_scratch *binding)
 {
-	struct hello_scratch *work = hello_scratch_find();
-
-	if (!packet || !work)
+	if (!packet || !binding)
+		return TC_ACT_SHOT;
+	arrival_store(context, packet, &binding->arrival);
+	if (!segment_write(context, &binding->arrival, &binding->out, true, NULL))
 		return drop(REASON_REWRITE_FAILED);
-	arrival_note(context, packet, &work->arrival);
-	if (!segment_write(context, &work->arrival, &work->out, true, NULL))
-		return drop(REASON_REWRITE_FAILED);
-	count_reason(reason);
+	count_reason(binding->reason);
 	mark_sent(context);
 	return bpf_redirect(packet->interface, packet->egress ? BPF_F_INGRESS : 0);
-}
-
-/*
- * Lets a segment come in as if the client had sent it. So it finds its way like every other, also to a target on this host or behind a
- * tunnel, and is counted.
- */
-static __always_inline void segment_feed(hook_context *context, struct hello *hello, struct segment *segment)
-{
-	if (!segment_write(context, &hello->arrival, segment, false, hello) ||
-	    bpf_clone_redirect(context, hello->arrival.interface, BPF_F_INGRESS))
-		count_reason(REASON_REWRITE_FAILED);
 }
 
 #endif

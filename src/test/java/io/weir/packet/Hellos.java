@@ -36,9 +36,9 @@ final class Hellos {
     private static final int WAYS = 16;
     private static final int COOKIE_SECONDS = 32;
     private static final Field WAITING = HelloLayouts.SET.field("waiting");
-    private static final Field TURNS = HelloLayouts.SET.field("turns");
+    private static final Field OPENED = HelloLayouts.SET.field("opened");
     private static final List<Field> TIMES =
-            Stream.of("since", "due", "nudged").map(HelloLayouts.HELLO::field).toList();
+            Stream.of("since", "due", "woken").map(HelloLayouts.HELLO::field).toList();
 
     /** enum hello_outcome, in its order. */
     enum Outcome {
@@ -141,7 +141,7 @@ final class Hellos {
         rewrite(hello -> HelloLayouts.HELLO.field("stage").set(hello, 0));
         BpfMap sets = objects.map(MapShape.HELLO_SETS);
         sets.forEach((key, set) -> {
-            if (TURNS.get(set) != 0) {
+            if (OPENED.get(set) != 0) {
                 zero(sets, key.get(JAVA_INT, 0));
             }
         });

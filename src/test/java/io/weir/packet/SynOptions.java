@@ -2,7 +2,6 @@ package io.weir.packet;
 
 import io.weir.model.IpAddress.Family;
 import java.nio.ByteBuffer;
-import java.util.stream.IntStream;
 
 /** What a SYN or SYN-ACK offers; {@link #ABSENT} for an option that it lacks. */
 record SynOptions(int mss, boolean sack, int scale) {
@@ -44,14 +43,10 @@ record SynOptions(int mss, boolean sack, int scale) {
                 .array();
     }
 
-    /** What a cookie keeps of a client's. */
+    /** What the target is told of a client's: without an MSS, the default of RFC 9293 section 3.7.1. */
     SynOptions remembered(Family family) {
-        int most = mss != ABSENT ? mss : family == Family.V4 ? 536 : 1220;
         return new SynOptions(
-                IntStream.of(1200, 1300, 1360, 1400, 1440, 1460, 8940)
-                        .filter(size -> size <= most)
-                        .max()
-                        .orElse(536),
+                mss != ABSENT ? mss : family == Family.V4 ? 536 : 1220,
                 sack,
                 scale);
     }
