@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The types of abi.h and the maps of maps.h and hello_maps.h, for the node: it reads this object's BTF, and never loads it into the kernel.
- * The programs' own BTF is not enough. clang writes there only what a map, a variable or a function that is not inlined names:
- * no enum, and not struct event.
+ * Describes the shared types and maps to the node, which reads this object's BTF and never loads it into the kernel. The BTF of the
+ * programs is not enough: clang emits only the types that a map, a variable or a function that is not inlined uses.
  */
 #include "abi/hello_maps.h"
 
-/* Every struct and enum of abi.h, each under its own name. The hash that names the directory of pins is taken in this order. */
+/* Every struct and enum of abi/abi.h, under its own name. The hash that names the directory of pins follows this order. */
 struct abi {
 	struct flow_key flow_key;
 	struct hop hop;

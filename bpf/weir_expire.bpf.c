@@ -1,22 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Expiry runs in the kernel, so that it continues when the node's process is dead. A timer walks the flow table in the order of its
- * memory, a slice at a time: a walk at once would block a CPU for its whole duration. Most records need a look at their time alone.
+ * Expiry runs in the kernel, so that it continues when the node's process is dead. A timer walks the flow table in memory order, one
+ * slice at a time, because a whole walk would block a CPU for too long.
  */
 #include <asm-generic/errno-base.h>
 #include <linux/pkt_cls.h>
 #include "flow/capacity.h"
 #include "flow/record.h"
 
-#define SLICE 128 /* buckets at once, of 30 flows each */
-#define ROUND_NS 5000000000LL /* every flow is passed once in this time, while the table is not huge */
-#define SHORTEST_NS 2000000LL
-#define LONGEST_NS 50000000LL
+#define SLICE 128 /* buckets in one run of the timer, with 30 flows each */
+#define ROUND_NS 5000000000LL /* the time for one walk of the table, unless that is huge */
+#define MIN_PAUSE_NS 2000000LL
+#define MAX_PAUSE_NS 50000000LL
 #define CLOCK_MONOTONIC 1
 
 /*
- * Whether flows that fell silent have to make room for others: from half of the table on. Datagrams alone, which may be forged, do not
- * push connections out.
+ * Whether silent flows must make room for others, which they do once half of the table is used. UDP flows may be forged, so they
+ * alone do not push TCP flows out.
  */
 static __always_inline bool is_under_pressure(const struct expiry *expiry, __u8 protocol,
 					      const struct settings *settings)
@@ -27,39 +27,41 @@ static __always_inline bool is_under_pressure(const struct expiry *expiry, __u8 
 					 flows - expiry->datagrams >= half || flows >= settings->high_watermark;
 }
 
-/* Whether the RST of a client is believed, to make room. Datagrams do not count: whoever forges both would end connections. */
+/* Whether a client's RST is trusted, to make room. UDP flows do not count, or forged datagrams and RSTs could end connections. */
 static __always_inline bool is_above_high_watermark(const struct expiry *expiry, const struct settings *settings)
 {
 	return expiry->flows - expiry->datagrams >= settings->high_watermark;
 }
 
 /*
- * How long a flow is remembered without packets. The timeouts are what it is granted when room is short. While there is room, a
- * flow stays for as long as RFC 5382 and RFC 4787 ask: a target may work on its answer for longer than the timeout. A client's RST
- * may be forged. So it only takes away what is more than the timeout; and that as well once connections crowd the table.
+ * How long the record of an idle flow is kept. Under pressure, that is the configured timeout. Otherwise it is as long as RFC 5382
+ * and RFC 4787 ask, because a target may work on its answer for longer than the timeout.
+ *
+ * A client's RST may be forged. So it only shortens the time to the configured timeout, or above the high watermark to the closing
+ * timeout.
  */
 static __always_inline __u32 retention_of(__u64 word, __u8 protocol, const struct settings *settings,
 					  const struct expiry *expiry)
 {
-	__u32 granted = flow_timeout(settings, state_of(word), protocol);
-	__u32 memory = protocol == IPPROTO_UDP ? settings->udp_retention : settings->tcp_retention;
+	__u32 timeout = flow_timeout(settings, state_of(word), protocol);
+	__u32 retention = protocol == IPPROTO_UDP ? settings->udp_retention : settings->tcp_retention;
 
 	if (flags_of(word) & FLOW_RESET)
-		return is_above_high_watermark(expiry, settings) ? settings->closing_timeout : granted;
-	return state_of(word) == FLOW_CLOSING || memory < granted || is_under_pressure(expiry, protocol, settings) ?
-		       granted :
-		       memory;
+		return is_above_high_watermark(expiry, settings) ? settings->closing_timeout : timeout;
+	return state_of(word) == FLOW_CLOSING || retention < timeout || is_under_pressure(expiry, protocol, settings) ?
+		       timeout :
+		       retention;
 }
 
-/* How long a flow without packets counts as open: a client's RST is believed that much. */
+/* How long an idle flow counts as active. A client's RST shortens this, which does no harm if it was forged. */
 static __always_inline __u32 active_timeout(__u64 word, __u8 protocol, const struct settings *settings)
 {
-	__u32 granted = flow_timeout(settings, state_of(word), protocol);
+	__u32 timeout = flow_timeout(settings, state_of(word), protocol);
 
-	return flags_of(word) & FLOW_RESET && settings->closing_timeout < granted ? settings->closing_timeout : granted;
+	return flags_of(word) & FLOW_RESET && settings->closing_timeout < timeout ? settings->closing_timeout : timeout;
 }
 
-/* A flow that is half open, and over its time: a handshake that was not completed counts against its target. */
+/* Frees a half-open flow that has timed out. An incomplete handshake is counted against its target. */
 static __always_inline void half_open_expire(__u32 id, const struct flow *flow, __u64 word, __u32 seen)
 {
 	struct target_counters *counters = counters_of(flow->target);
@@ -71,7 +73,7 @@ static __always_inline void half_open_expire(__u32 id, const struct flow *flow, 
 	counters->handshake_timeouts += late;
 }
 
-/* The end of a flow, or what is left of one that has ended before. */
+/* Ends a flow unless it has ended already, and frees its record. */
 static __always_inline void flow_expire(__u32 id, struct flow *flow, __u64 word, struct expiry *expiry)
 {
 	__u8 protocol = flow->protocol;
@@ -86,13 +88,13 @@ static __always_inline void flow_expire(__u32 id, struct flow *flow, __u64 word,
 	count_flows(expiry, protocol, -1);
 }
 
-/* Not static: the verifier looks at a global function once, not for each record of a bucket. */
-__noinline int flow_examine(__u32 id, __u32 now)
+/* Applies the timeouts to a record. It is a global function, so the verifier checks it once and not for each way of a bucket. */
+__noinline int flow_examine(__u32 id)
 {
 	const struct settings *settings = settings_find();
 	struct expiry *expiry = expiry_find();
 	struct flow *flow = flow_at(id);
-	__u32 seen, idle, presence;
+	__u32 now = jiffies(), seen, idle, active_for;
 	__u8 protocol;
 	__u64 word;
 
@@ -100,7 +102,7 @@ __noinline int flow_examine(__u32 id, __u32 now)
 		return 0;
 	word = flow_word(flow);
 	protocol = flow->protocol;
-	/* After the state, see note_close(); and once, so that a record which is renewed from now on stays. */
+	/* The time is read after the state, see note_close(). It is read only once, so that a record that is refreshed later is kept. */
 	seen = *(const volatile __u32 *)load_after(word, &flow->seen);
 	idle = elapsed(seen, now);
 	if (is_in(HALF_OPEN, state_of(word))) {
@@ -112,24 +114,24 @@ __noinline int flow_examine(__u32 id, __u32 now)
 		    idle > settings->tcp_retention)
 			flow_expire(id, flow, word, expiry);
 	} else if (is_in(CONFIRMED, state_of(word))) {
-		presence = active_timeout(word, protocol, settings);
+		active_for = active_timeout(word, protocol, settings);
 		if (idle > retention_of(word, protocol, settings, expiry))
 			flow_expire(id, flow, word, expiry);
-		else if (idle <= presence)
-			flow_change(id, word, ON_ACTIVE, 0); /* a packet came while it fell silent */
+		else if (idle <= active_for)
+			flow_change(id, word, ON_ACTIVE, 0); /* a packet arrived just as it became silent */
 		else if (state_of(word) == FLOW_ESTABLISHED)
 			flow_change(id, word, ON_IDLE, 0);
 	}
 	return 0;
 }
 
-#define OLDEST 0x70000000u /* jiffies: below half of what they count to, where a time would be taken for one to come */
+#define MAX_AGE 0x70000000u /* jiffies; a greater age would soon wrap around and look like a time in the future */
 
-/* The flows of a bucket. Most are simply established and in use. Ways without a record are not read: most are free. */
-__noinline int bucket_examine(__u32 number, __u32 now)
+/* Examines the flows of a bucket. Free ways are not read, and an active established flow needs only a check of its time. */
+__noinline int bucket_examine(__u32 number)
 {
 	const struct settings *settings = settings_find();
-	__u32 index = number, timeout;
+	__u32 index = number, now = jiffies(), timeout;
 	struct flow_bucket *bucket = bpf_map_lookup_elem(&flows, &index);
 
 	if (!bucket || !settings)
@@ -141,25 +143,25 @@ __noinline int bucket_examine(__u32 number, __u32 now)
 
 		if (bucket->tag[way] <= TAG_SECOND)
 			continue;
-		if (now - flow->created > OLDEST && is_in(CONFIRMED | SHADOWED, flow->state))
-			flow->created = now - OLDEST;
+		if (now - flow->created > MAX_AGE && is_in(CONFIRMED | SHADOWED, flow->state))
+			flow->created = now - MAX_AGE;
 		if (flow_word(flow) >> 48 != FLOW_ESTABLISHED || elapsed(flow->seen, now) > timeout)
-			flow_examine(flow_id(index, way), now);
+			flow_examine(flow_id(index, way));
 	}
 	return 0;
 }
 
 static __always_inline __u64 pause(const struct settings *settings)
 {
-	__s64 pause = settings->buckets ? ROUND_NS * SLICE / settings->buckets : LONGEST_NS;
+	__s64 pause = settings->buckets ? ROUND_NS * SLICE / settings->buckets : MAX_PAUSE_NS;
 
-	return pause < SHORTEST_NS ? SHORTEST_NS : pause > LONGEST_NS ? LONGEST_NS : pause;
+	return pause < MIN_PAUSE_NS ? MIN_PAUSE_NS : pause > MAX_PAUSE_NS ? MAX_PAUSE_NS : pause;
 }
 
-static int slice(void *map, __u32 *key, struct expiry *expiry)
+static int expire_slice(void *map, __u32 *key, struct expiry *expiry)
 {
 	const struct settings *settings = settings_find();
-	__u32 now = bpf_jiffies64();
+	__u32 now = jiffies();
 
 	(void)map;
 	(void)key;
@@ -168,7 +170,7 @@ static int slice(void *map, __u32 *key, struct expiry *expiry)
 	expiry->jiffies = now;
 	expiry->slices++;
 	for (__u32 i = 0; i < SLICE && i < settings->buckets && !is_expiry_paused(settings, now); i++) {
-		bucket_examine(expiry->cursor++, now);
+		bucket_examine(expiry->cursor++);
 		if (expiry->cursor >= settings->buckets) {
 			expiry->cursor = 0;
 			expiry->half_open = expiry->counting;
@@ -181,8 +183,8 @@ static int slice(void *map, __u32 *key, struct expiry *expiry)
 }
 
 /*
- * Run once by the node after every load: the timer holds this very program from then on. 0, or the errno: a timer that is new
- * takes memory that can't be waited for here, and one that fires on another CPU can't always be changed.
+ * The node runs this once after each load, to make the timer call this version of the program. Returns 0 or an errno. It can fail
+ * because a new timer needs memory without waiting, or because the timer is firing on another CPU.
  */
 SEC("tc")
 int weir_expire(struct __sk_buff *context)
@@ -193,14 +195,14 @@ int weir_expire(struct __sk_buff *context)
 	(void)context;
 	if (!expiry)
 		return ENOENT;
-	expiry->jiffies = bpf_jiffies64();
+	expiry->jiffies = jiffies();
 	error = bpf_timer_init(&expiry->timer, &expiry_state, CLOCK_MONOTONIC);
-	if (error == -EBUSY) /* an earlier program made it */
+	if (error == -EBUSY) /* an earlier program has created the timer */
 		error = 0;
 	if (!error)
-		error = bpf_timer_set_callback(&expiry->timer, slice);
+		error = bpf_timer_set_callback(&expiry->timer, expire_slice);
 	if (!error)
-		error = bpf_timer_start(&expiry->timer, SHORTEST_NS, 0);
+		error = bpf_timer_start(&expiry->timer, MIN_PAUSE_NS, 0);
 	return -error;
 }
 

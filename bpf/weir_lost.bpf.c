@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Frames that XDP redirected and the outgoing card did not take: the kernel drops them after the program has ended, and tells
- * tracepoints alone. A card that refuses all gets no more of them: TC sends there from now on.
+ * Counts the frames that XDP redirected and the outgoing card did not accept. The kernel drops them after the program has returned,
+ * and reports that only to tracepoints. If a card refuses all frames, TC sends to it from then on.
  */
 #include <linux/bpf.h>
 #include <asm-generic/errno.h>
@@ -21,7 +21,7 @@ struct net_device {
 	possible_net_t nd_net;
 } __attribute__((preserve_access_index));
 
-static __always_inline __u32 number_of(__u64 device)
+static __always_inline __u32 ifindex_of(__u64 device)
 {
 	struct net_device *known = (void *)device;
 
@@ -29,33 +29,33 @@ static __always_inline __u32 number_of(__u64 device)
 }
 
 /* Tracepoints report events of all network namespaces, and each namespace numbers its interfaces from 1. */
-static __always_inline bool is_here(__u64 device, const struct settings *said)
+static __always_inline bool is_in_our_namespace(__u64 device, const struct settings *config)
 {
 	struct net_device *known = (void *)device;
 
-	return BPF_CORE_READ(known, nd_net.net, net_cookie) == said->namespace;
+	return BPF_CORE_READ(known, nd_net.net, net_cookie) == config->namespace;
 }
 
-/* Whether a driver says that it takes no frames at all; a full queue, or a link that is down, is another matter. */
+/* Whether an error means that the driver accepts no XDP frames at all, unlike a full queue or a link that is down. */
 static __always_inline bool is_refusal(int error)
 {
 	return error == -ENXIO || error == -EOPNOTSUPP || error == -EINVAL;
 }
 
-/* from: the interface's struct net_device; to: a number. */
-static __always_inline void lose(__u64 from, __u32 to, int frames, int error)
+/* from is the address of the incoming interface's struct net_device, and to is the index of the outgoing one. */
+static __always_inline void count_lost(__u64 from, __u32 to, int frames, int error)
 {
 	__u32 reason = REASON_REDIRECT_LOST, zero = 0;
-	struct settings *said = bpf_map_lookup_elem(&settings, &zero);
+	struct settings *config = bpf_map_lookup_elem(&settings, &zero);
 	__u64 *counter = bpf_map_lookup_elem(&verdicts, &reason);
 	struct link *link = bpf_map_lookup_elem(&links, &to);
 
-	if (!said || !counter || !is_here(from, said) || !interface_has(number_of(from), LINK_OURS))
+	if (!config || !counter || !is_in_our_namespace(from, config) || !interface_has(ifindex_of(from), LINK_OURS))
 		return;
 	*counter += frames;
 	if (is_refusal(error) && link && link->flags & LINK_REDIRECT) {
 		link->flags &= ~LINK_REDIRECT;
-		said->generation++; /* so that flows look up their next hops again */
+		config->generation++; /* so that flows look up their next hops again */
 	}
 }
 
@@ -66,7 +66,7 @@ int weir_lost(struct bpf_raw_tracepoint_args *context)
 	int dropped = context->args[3];
 
 	if (dropped > 0)
-		lose(context->args[0], number_of(context->args[1]), dropped, context->args[4]);
+		count_lost(context->args[0], ifindex_of(context->args[1]), dropped, context->args[4]);
 	return 0;
 }
 
@@ -74,7 +74,7 @@ int weir_lost(struct bpf_raw_tracepoint_args *context)
 SEC("raw_tp/xdp_redirect_err")
 int weir_refused(struct bpf_raw_tracepoint_args *context)
 {
-	lose(context->args[0], context->args[6], 1, context->args[3]);
+	count_lost(context->args[0], context->args[6], 1, context->args[3]);
 	return 0;
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Per-CPU counters: 2.6 ns each, summed by the reader. */
+/* Updates the counters. Most are per CPU: an update takes 2.6 ns, and the reader sums them. */
 #ifndef WEIR_ABI_COUNTERS_H
 #define WEIR_ABI_COUNTERS_H
 
@@ -19,8 +19,8 @@ static __always_inline struct target_counters *counters_of(__u32 target)
 }
 
 /*
- * Confirmed flows of a proxy at a target: so many more in all, and so many more that have not ended. Atomic although they are this
- * CPU's own: where the node runs a program, a packet may come in between.
+ * Adds to the counts of a proxy's opened and active flows at a target. The counters are per CPU, but the additions are atomic,
+ * because a packet may interrupt a program that the node runs.
  */
 __noinline int count_connections(__u32 proxy, __u32 target, __u64 opened, __s64 active)
 {

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Every map, its sizes as loaded without a node (the node sets max_entries from :max-connections before it
- * loads), and its one user-space writer while packets pass. "data path" means no user-space writer at all, but for the
- * copy of an earlier data path's maps before and while its programs are switched.
- * All are pinned by name, so that all objects, and the next process, share them.
+ * All maps, each with its only writer. The node sets max_entries from :max-connections before it loads the programs, so the sizes
+ * here are defaults. "Writer: data path" means that user space writes the map only during an upgrade, when it copies the maps of an
+ * earlier data path. All maps are pinned by name, so that all objects and the next process share them.
  */
 #ifndef WEIR_ABI_MAPS_H
 #define WEIR_ABI_MAPS_H
@@ -17,8 +16,8 @@
 #define WEIR_GROUPS 32768
 
 /*
- * Every flow, see table.h. Writer: data path, also for the node, which gives it orders. The flag lets it begin at a
- * page, so that a record fills one cache line instead of parts of two. Nobody maps it into memory.
+ * The flow table, see flow/table.h. Writer: data path; the node changes it through orders. Nobody maps it into memory, but
+ * BPF_F_MMAPABLE aligns it to a page, so that no record straddles two cache lines.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
@@ -69,7 +68,7 @@ struct {
 	__type(value, struct waiting_line);
 } waiting_lines SEC(".maps");
 
-/* weir_hello, once there are SNI routes. Writer: the node. */
+/* Holds weir_hello once there are SNI routes. Writer: the node. */
 struct {
 	__uint(type, BPF_MAP_TYPE_PROG_ARRAY);
 	__uint(max_entries, 1);
@@ -85,7 +84,7 @@ struct {
 	__type(value, struct hello_state);
 } hello_state SEC(".maps");
 
-/* Writer: the engine's thread, like all that follow up to the counters. */
+/* Writer of this map and the following ones, up to the counters: the engine's thread. */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
 	__uint(map_flags, BPF_F_NO_PREALLOC);
@@ -128,8 +127,8 @@ struct {
 } groups SEC(".maps");
 
 /*
- * Target indices, four to an element: one takes 8 bytes, however small its value. Memory-mapped by the node, which fills a slice
- * before a group points at it. Read with slot_target().
+ * The Maglev tables: indices of targets, four to an element, because an array's element takes at least 8 bytes. The node maps it
+ * into memory, and fills a slice before a group points to it. Read it with slot_target().
  */
 #define SLOTS_IN_WORD 4
 struct {
@@ -140,7 +139,7 @@ struct {
 	__type(value, __u64);
 } slots SEC(".maps");
 
-/* The targets of each table, see member.h. Written with the table. */
+/* The targets of each Maglev table, see select/members.h. Written together with the table. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(map_flags, BPF_F_MMAPABLE);
@@ -180,7 +179,7 @@ struct {
 	__type(value, struct link);
 } links SEC(".maps");
 
-/* Every station of this host; settings.local_macs has most of them. */
+/* The MACs of this host. settings.local_macs caches most of them. */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
 	__uint(map_flags, BPF_F_NO_PREALLOC);
@@ -197,7 +196,7 @@ struct {
 	__type(value, __u32);
 } own_addresses SEC(".maps");
 
-/* See guard.h. Writer: the engine's thread; of the last the data path. */
+/* For output/guard.h: the targets' addresses, the interfaces of clients, and the pinholes. The data path writes the pinholes. */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
 	__uint(map_flags, BPF_F_NO_PREALLOC);
@@ -245,7 +244,7 @@ struct {
 	__type(value, struct client_hop);
 } client_hops SEC(".maps");
 
-/* Cleared by the engine's thread when it gives an index to a target: one that no flow counts at. */
+/* The engine's thread clears an element when it gives an unused index to a new target. */
 struct {
 	__uint(type, BPF_MAP_TYPE_PERCPU_ARRAY);
 	__uint(max_entries, WEIR_TARGETS);
@@ -267,7 +266,7 @@ struct {
 	__type(value, struct answer);
 } answers SEC(".maps");
 
-/* Confirmed flows by proxy and target. Writer: data path; the node removes those without any, whose proxy or target has gone. */
+/* Confirmed flows by proxy and target. Writer: data path; the node removes idle elements whose proxy or target is gone. */
 struct {
 	__uint(type, BPF_MAP_TYPE_PERCPU_HASH);
 	__uint(map_flags, BPF_F_NO_PREALLOC);
@@ -285,10 +284,7 @@ struct {
 	__type(value, struct hello_counts);
 } hello_counts SEC(".maps");
 
-/*
- * Limits of new connections, see limit.h: when a bucket will be full again. A client that was not seen for longer than so many
- * others has a full one. Writer: data path.
- */
+/* The token buckets of select/limit.h. Writer: data path. */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
 	__uint(max_entries, 65536);
@@ -311,7 +307,7 @@ struct {
 	__type(value, struct shadow_state);
 } shadow_state SEC(".maps");
 
-/* By number. Writer: the node. */
+/* By the owner's number. Writer: the node. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, SHADOW_OWNERS);
@@ -319,7 +315,7 @@ struct {
 	__type(value, struct shadow_owner);
 } shadow_owners SEC(".maps");
 
-/* What weir_order is to do with its next run; few enough that its CPU is not kept from packets for long. Writer: the node. */
+/* The orders for the next run of weir_order. They are few, so that a run does not hold up packets for long. Writer: the node. */
 #define FLOW_ORDERS 128
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
@@ -329,7 +325,7 @@ struct {
 	__type(value, struct flow_order);
 } flow_orders SEC(".maps");
 
-/* The scratch of weir_order: a packet may come in between on its CPU, and has the other one. */
+/* The scratch memory of weir_order. A packet may interrupt that program, and uses the per-CPU one. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, 1);
@@ -337,7 +333,7 @@ struct {
 	__type(value, struct scratch);
 } order_scratch SEC(".maps");
 
-/* Events for the node: never woken by a packet (765 ns), the node looks every few milliseconds. */
+/* Events for the node. Waking it would cost a packet 765 ns, so it polls every few milliseconds. */
 struct {
 	__uint(type, BPF_MAP_TYPE_RINGBUF);
 	__uint(max_entries, 4194304);
@@ -350,7 +346,7 @@ struct {
 	__type(value, __u64);
 } events_lost SEC(".maps");
 
-/* The maps of one element. */
+/* Accessors for the maps that have one element. */
 static __always_inline const struct settings *settings_find(void)
 {
 	__u32 zero = 0;

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/*
- * Flows that peers carry, and what the node wants done about single flows.
- * A part of abi.h, which has the rules.
- */
+/* The owners of shadows, and the orders by which the node changes single flows. abi.h has the rules. */
 #ifndef WEIR_ABI_ORDER_H
 #define WEIR_ABI_ORDER_H
 
@@ -12,42 +9,42 @@
 
 #define SHADOW_OWNERS 256
 
-/* The peer that has a number, for the next process of the node. Written before the first of its flows is put. */
+/* Names the peer behind an owner's number, so that the node's next process knows it. It is written before the peer's first shadow. */
 struct shadow_owner {
-	__u64 table;   /* the peer's flow table that they are from, by the number that it told; 0: not known */
-	__u8 name[64]; /* zeros after its end; all zeros: the number is nobody's */
+	__u64 table;   /* the id that the peer reports for its flow table; 0: not known */
+	__u8 name[64]; /* padded with zeros; empty if the number is free */
 };
 WEIR_ASSERT_SIZE(struct shadow_owner, 72);
 
-/* Counts of peers' flows, exact at any time. */
+/* The numbers of shadows, in all and by owner. They are exact at any time. */
 struct shadow_state {
 	__s64 all;
 	__s64 owned[SHADOW_OWNERS];
-	__u32 jiffies; /* when weir_order ran last, for readers without a clock of this kind */
+	__u32 jiffies; /* when weir_order ran last; user space cannot read jiffies itself */
 	__u32 pad;
 };
 WEIR_ASSERT_SIZE(struct shadow_state, 2064);
 
 enum order_work {
-	ORDER_NOTHING = 0, /* the orders end here */
-	ORDER_PUT = 1,	   /* a peer carries this flow */
-	ORDER_REMOVE = 2,  /* this owner's flow has ended */
-	ORDER_CLAIM = 3,   /* this owner is dead, the flow this node's own from now on */
-	ORDER_TURN = 4,    /* another peer carries this owner's flow as well: it becomes that one's */
-	ORDER_END = 5,	   /* an operator ends this flow of the node's own */
-	ORDER_ADOPT = 6,   /* this node's own flow comes from an earlier data path */
+	ORDER_NOTHING = 0, /* ends the list of orders */
+	ORDER_PUT = 1,	   /* stores a peer's flow as a shadow */
+	ORDER_REMOVE = 2,  /* removes a shadow whose flow has ended */
+	ORDER_CLAIM = 3,   /* makes the shadow of a dead owner this node's own flow */
+	ORDER_TURN = 4,    /* transfers a shadow to another peer that carries the flow too */
+	ORDER_END = 5,	   /* ends one of this node's flows for an operator */
+	ORDER_ADOPT = 6,   /* inserts a flow that an earlier data path carried */
 };
 
 enum order_result {
-	ORDER_ABSENT = 0,  /* there is no such flow of this owner */
+	ORDER_ABSENT = 0,  /* this owner has no such flow */
 	ORDER_DONE = 1,
-	ORDER_KEPT = 2,    /* not put: this node carries the flow; or not claimed: it did so already, and the peer's is gone */
-	ORDER_REFUSED = 3, /* no room; a flow that was to be claimed stays the peer's */
-	ORDER_UNKNOWN = 4, /* put, but this node has no such target; or for that not claimed */
-	ORDER_OUTDATED = 5, /* not put: another peer carries a later connection of the same client's port */
+	ORDER_KEPT = 2,    /* this node carries the flow already; after ORDER_CLAIM the shadow is removed */
+	ORDER_REFUSED = 3, /* there is no room; after ORDER_CLAIM the flow stays a shadow */
+	ORDER_UNKNOWN = 4, /* this node has no such target: the shadow is stored, but cannot be claimed */
+	ORDER_OUTDATED = 5, /* not stored, because another peer carries a later connection of the client's port */
 };
 
-/* What the node wants done about one flow. */
+/* An order about one flow, which weir_order carries out. */
 struct flow_order {
 	__be32 client[4];
 	__be32 vip[4];
@@ -63,9 +60,9 @@ struct flow_order {
 	__u8 proxy[3];
 	__u8 work;     /* enum order_work */
 	__u8 result;   /* enum order_result, written by the program */
-	__u8 heir;     /* whose it is after an ORDER_TURN */
-	__u8 scales;   /* as in struct flow: if not 0, "acknowledgment" counts for every work */
-	/* Of an ORDER_ADOPT: */
+	__u8 heir;     /* the new owner for ORDER_TURN */
+	__u8 scales;   /* as in struct flow; if not 0, acknowledgment is the sequence offset, in orders of any kind */
+	/* The rest is for ORDER_ADOPT. */
 	__u8 state;
 	__u8 flags;
 	__u8 answered;

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/*
- * Which listener a packet is for, and which group its connection goes to.
- * A part of abi.h, which has the rules.
- */
+/* Listeners, routes and groups, which select the Maglev table for a new flow. abi.h has the rules. */
 #ifndef WEIR_ABI_SERVICE_H
 #define WEIR_ABI_SERVICE_H
 
@@ -10,7 +7,7 @@
 
 /* clang-format off */
 
-/* address and interface select a listener: (VIP, 0) or (zero, interface). The port is last, so that ranges can be prefixes. */
+/* A listener has either a VIP or an interface. The port comes last, so that a range of ports can be written as prefixes. */
 struct service_key {
 	__be32 address[4];
 	__u32 interface; /* 0 for a VIP */
@@ -20,9 +17,9 @@ struct service_key {
 };
 WEIR_ASSERT_SIZE(struct service_key, 24);
 
-/* Ports with the same first bits, of a listener for a range: at most 30 of these are a range. */
+/* A prefix of ports. A listener's port range consists of at most 30 of them. */
 struct range_key {
-	__u32 prefix_length; /* RANGE_BITS + the port's first bits */
+	__u32 prefix_length; /* RANGE_BITS + the length of the port's prefix */
 	struct service_key listener;
 };
 WEIR_ASSERT_SIZE(struct range_key, 28);
@@ -32,8 +29,8 @@ WEIR_ASSERT_SIZE(struct range_key, 28);
 enum service_flag {
 	SERVICE_ROUTES = 1,	/* has source routes */
 	SERVICE_PERSISTENT = 2, /* the client's address alone chooses the target */
-	SERVICE_PICK_UP = 4,	/* adopt connections that began elsewhere (listeners with a VIP) */
-	SERVICE_SAME_PORT = 8,	/* has several ports, and maybe targets without one: these get the port that the client asked for */
+	SERVICE_PICK_UP = 4,	/* picks up connections that began elsewhere; set for listeners with a VIP */
+	SERVICE_SAME_PORT = 8,	/* has several ports; a target without a port gets the one that the client asked for */
 	SERVICE_REJECT = 16,	/* :when-no-target :reject */
 	SERVICE_SNI = 32,	/* TCP, and has SNI routes */
 	SERVICE_REJECT_UNNAMED = 64, /* :when-no-name :reject */
@@ -47,7 +44,7 @@ struct service {
 };
 WEIR_ASSERT_SIZE(struct service, 16);
 
-/* One trie for all proxies and both families: the fixed part is proxy * 2 + (IPv6 ? 1 : 0). */
+/* The key of a source route. All proxies and both families share one trie, so scope is proxy * 2, plus 1 for IPv6. */
 struct route_key {
 	__u32 prefix_length; /* 32 bits of scope + the route's own prefix */
 	__be32 scope;
@@ -61,7 +58,7 @@ struct route {
 };
 WEIR_ASSERT_SIZE(struct route, 8);
 
-/* A slice of the slots. Group g has the IPv4 slice at index 2 g and the IPv6 slice at 2 g + 1. Written in one 8-byte store. */
+/* A Maglev table, as a slice of the map "slots". Group g has that for IPv4 at index 2 g, and that for IPv6 at 2 g + 1. */
 struct group {
 	__u32 offset;
 	__u32 size; /* 0: no target of this family */
@@ -70,17 +67,17 @@ WEIR_ASSERT_SIZE(struct group, 8);
 
 #define ANSWER_LENGTHS 2048
 
-/* Per CPU: what a client is told whom no target can take, see answer.h. */
+/* The per-CPU buffer in which an RST or an ICMP error is built, see output/reject.h. */
 struct answer {
-	__u64 full_at; /* of the limit of ICMP errors */
-	__u8 packet[ANSWER_LENGTHS + 120]; /* IP header and what follows: 1,280 bytes at most, but the verifier only sees masks */
+	__u64 full_at; /* the token bucket that limits ICMP errors, see select/limit.h */
+	__u8 packet[ANSWER_LENGTHS + 120]; /* the IP packet; it has at most 1,280 bytes, but the verifier only sees a mask */
 };
 WEIR_ASSERT_SIZE(struct answer, 2176);
 
 /*
- * Four bits a port, sixteen ports a word: word = port / 16, bits = 4 * (port % 16). A packet of ours has a
- * listener's port as destination or a target's port as source; all others leave after this look. Port 0 has the bits of targets
- * without a port of their own.
+ * The port filter has four bits for each port, in word port / 16 from bit 4 * (port % 16). A packet can be ours only if it goes to a
+ * listener's port or comes from a target's port, so all others need no further lookup. Port 0 has the bits of targets that have no
+ * port of their own.
  */
 enum port_bit {
 	PORT_LISTENER_TCP = 1,

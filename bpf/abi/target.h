@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/*
- * Targets: where they are, the way there, and what was counted of them.
- * A part of abi.h, which has the rules.
- */
+/* Targets, with their next hops and counters. abi.h has the rules. */
 #ifndef WEIR_ABI_TARGET_H
 #define WEIR_ABI_TARGET_H
 
@@ -10,7 +7,7 @@
 
 /* clang-format off */
 
-/* hop.interface is the number of an interface. With one of these bits, only TC can send there. */
+/* hop.interface is the index of an interface. If one of these bits is set, only TC can send there. */
 #define HOP_BY_TC 0x40000000u	     /* the interface takes no XDP frames */
 #define HOP_NO_NEIGHBOUR 0x80000000u /* the MAC is not known: the kernel resolves it, and the next packet looks again */
 #define HOP_NUMBER 0x3fffffffu
@@ -57,8 +54,8 @@ struct target_key {
 WEIR_ASSERT_SIZE(struct target_key, 20);
 
 /*
- * Per CPU, in two lines: what each packet touches, and the rest. Sums over CPUs are exact; active and half_open may be negative on
- * one CPU.
+ * Per CPU. The first cache line has what each packet touches. The sums over all CPUs are exact, but active and half_open may be
+ * negative on a single one.
  */
 struct target_counters {
 	__u64 packets[2]; /* by enum direction */
@@ -77,7 +74,7 @@ struct target_counters {
 };
 WEIR_ASSERT_SIZE(struct target_counters, 128);
 
-/* Whose new connections are counted together: an IPv4 address, an IPv6 /64. */
+/* The key of a client's rate limit: an IPv4 address, or the /64 of an IPv6 address. */
 struct source_key {
 	__be32 prefix[2];
 	__u32 family;
@@ -90,7 +87,7 @@ struct connection_key {
 };
 WEIR_ASSERT_SIZE(struct connection_key, 8);
 
-/* Per CPU, of a proxy at a target. Sums over CPUs are exact; active may be negative on one CPU. */
+/* The flows of a proxy at a target, per CPU. The sums over all CPUs are exact, but active may be negative on a single one. */
 struct connection_counts {
 	__u64 opened; /* confirmed flows */
 	__s64 active; /* confirmed - ended */

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * What is not for a listener goes on to the kernel, which routes it. So clients would reach every port of the targets, and by
- * route_localnet every service on this host's loopback addresses. Here is what they may not. At TC alone, which sees all that XDP
- * leaves.
+ * Protects the targets and this host's loopback addresses. The kernel routes all packets that no listener takes. So clients could
+ * reach every port of the targets, and with route_localnet every service on a loopback address. These checks run only at TC, which
+ * sees all packets that XDP passes.
  *
- * Targets may still open connections of their own by way of this host. Of TCP only the SYN is dropped: that needs no memory, and
- * connections go on when another node takes over. Of UDP and the rest, what a target has sent makes way for the answers.
+ * Targets may still open their own connections through this host. For TCP only a client's SYN is dropped, which needs no state, so
+ * connections survive a failover. For other protocols, a target's packet opens a pinhole for the answers.
  */
 #ifndef WEIR_OUTPUT_GUARD_H
 #define WEIR_OUTPUT_GUARD_H
@@ -13,7 +13,7 @@
 #include "output/reverse_path.h"
 #include "packet/parse.h"
 
-/* Requests of ICMP. All others are answers or errors. */
+/* The ICMP types that are requests. All others are replies or errors. */
 #define ICMP_ECHO 8
 #define ICMP_TIMESTAMP 13
 #define ICMP_INFORMATION 15
@@ -22,8 +22,8 @@
 #define ICMPV6_NODE_INFORMATION 139
 
 /*
- * Whether a packet has a loopback address that can only be forged: on the wire there are none (RFC 1122 section 3.2.1.3). The kernel
- * drops these too, unless route_localnet is set for targets on this host.
+ * Whether a packet from the wire has a loopback address, which must be forged (RFC 1122 section 3.2.1.3). The kernel drops these
+ * too, unless route_localnet is set for targets on this host.
  */
 static __always_inline bool is_loopback_martian(const struct packet *packet)
 {
@@ -35,10 +35,10 @@ static __always_inline bool is_loopback_martian(const struct packet *packet)
 #define VLAN_NUMBER 0x0fff
 
 /*
- * Whether a packet lies under more tags than parse() reads, all of them without a VLAN's number. The kernel takes off any number of
- * those (IEEE 802.1p), and then the packet is this interface's own, with whatever address it has. No host sends it by chance.
+ * Whether a packet has more VLAN tags than parse() reads, and those that it reads are priority tags (VLAN 0, IEEE 802.1p). The
+ * kernel strips any number of those, so they could hide a loopback address. No host sends such a packet by accident.
  */
-__noinline int has_excess_priority_tags(hook_context *context, struct packet *packet, int reason)
+__noinline bool has_excess_priority_tags(hook_context *context, struct packet *packet, enum reason reason)
 {
 	const struct vlan_header *tag;
 
@@ -63,31 +63,32 @@ static __always_inline bool is_target_host(__u8 family, const __be32 *address)
 }
 
 /*
- * Whether a packet is a target's: by its address, and because it came from where the route to the target leads. Else clients could
- * forge it. A global function: it has a large part of the stack, and two callers.
+ * Whether a packet has a target's address and passes the reverse path check, without which clients could forge it. It is a global
+ * function because it needs much stack and has two callers.
  */
-__noinline int is_from_target_host(hook_context *context, struct packet *packet)
+__noinline bool is_from_target_host(hook_context *context, struct packet *packet)
 {
-	__u32 arrival, way;
+	__u32 arrival, expected;
 
 	if (!packet || !is_target_host(packet->family, packet->key.source))
-		return 0;
+		return false;
 	arrival = packet->egress ? bond_of(context->ingress_ifindex) : packet->interface;
 	if (!arrival)
-		return 1; /* a target on this host */
-	way = route_to_source(context, packet, arrival);
-	return way == arrival || (packet->egress && way == HOP_UNRESOLVED);
+		return true; /* a target on this host */
+	expected = route_to_source(context, packet, arrival);
+	return expected == arrival || (packet->egress && expected == HOP_UNRESOLVED);
 }
 
-/* Notes what a target sends, by the key that an answer would have. */
+/* Opens a pinhole for the answers to a target's packet. */
 static __always_inline void guard_note_outbound(hook_context *context, struct packet *packet,
-						const struct settings *settings, __u32 now)
+						const struct settings *settings)
 {
 	struct flow_key answer = {
 		.source_port = packet->key.destination_port,
 		.destination_port = packet->key.source_port,
 		.protocol = packet->key.protocol,
 	};
+	__u32 now = jiffies();
 	const __u32 *seen;
 
 	__builtin_memcpy(answer.source, packet->key.destination, sizeof(answer.source));
@@ -97,16 +98,16 @@ static __always_inline void guard_note_outbound(hook_context *context, struct pa
 		bpf_map_update_elem(&invitations, &answer, &now, BPF_ANY);
 }
 
-/* Whether it answers what the target has sent, for as long as a NAT would let it through (RFC 4787). */
-static __always_inline bool is_solicited(const struct packet *packet, const struct settings *settings, __u32 now)
+/* Whether a packet has a pinhole. That stays open for as long as a NAT's mapping would (RFC 4787). */
+static __always_inline bool is_solicited(const struct packet *packet, const struct settings *settings)
 {
 	struct flow_key key = packet->key;
 	const __u32 *seen = bpf_map_lookup_elem(&invitations, &key);
 
-	return seen && elapsed(*seen, now) <= settings->udp_retention;
+	return seen && elapsed(*seen, jiffies()) <= settings->udp_retention;
 }
 
-/* A SYN hides in fragments, and behind a header that ends too early. */
+/* Whether a packet may be a SYN. Fragments and truncated headers could hide one. */
 static __always_inline bool opens_tcp(const struct packet *packet)
 {
 	return packet->flags & (PACKET_FIRST_FRAGMENT | PACKET_LATER_FRAGMENT) ||
@@ -119,7 +120,7 @@ static __always_inline bool is_icmp_request(hook_context *context, const struct 
 	const struct icmp_header *icmp = packet_at(context, packet->transport, sizeof(*icmp));
 
 	if (packet->flags & PACKET_LATER_FRAGMENT)
-		return false; /* of no use without the first */
+		return false; /* it is harmless without the first fragment */
 	if (!icmp || !packet->transport)
 		return true;
 	if (packet->family == FAMILY_V6)
@@ -128,31 +129,31 @@ static __always_inline bool is_icmp_request(hook_context *context, const struct 
 	       icmp->type == ICMP_ADDRESS_MASK;
 }
 
-/* Whether a client's packet, which no listener takes, may not go on to a target. */
-__noinline int guard_refuses(hook_context *context, struct packet *packet)
+/* Whether a packet that no listener takes must be dropped, because it goes from a client straight to a target. */
+__noinline bool guard_refuses(hook_context *context, struct packet *packet)
 {
 	const struct settings *settings = settings_find();
-	__u32 interface, now = bpf_jiffies64();
+	__u32 interface;
 
 	if (!packet || !settings || !(settings->flags & SETTINGS_PROTECT))
-		return 0;
+		return false;
 	interface = packet->interface;
 	if (!bpf_map_lookup_elem(&client_links, &interface))
-		return 0;
+		return false;
 	if (packet->egress) {
 		if (packet->key.protocol != IPPROTO_TCP && is_target_host(packet->family, packet->key.source))
-			guard_note_outbound(context, packet, settings, now);
-		return 0;
+			guard_note_outbound(context, packet, settings);
+		return false;
 	}
-	/* What is for this host itself is its firewall's. */
+	/* Packets for this host itself are left to its firewall. */
 	if (!is_target_host(packet->family, packet->key.destination) ||
 	    is_own_address(packet->family, packet->key.destination) || is_from_target_host(context, packet))
-		return 0;
+		return false;
 	if (packet->key.protocol == IPPROTO_TCP)
 		return opens_tcp(packet);
 	if (packet->key.protocol == (packet->family == FAMILY_V4 ? IPPROTO_ICMP : IPPROTO_ICMPV6))
 		return is_icmp_request(context, packet);
-	return !is_solicited(packet, settings, now);
+	return !is_solicited(packet, settings);
 }
 
 #endif

@@ -15,14 +15,14 @@
 #define ADDRESS_FAMILY_INET 2
 #define ADDRESS_FAMILY_INET6 10
 
-static __always_inline void hop_to_stack(struct hop *hop, __u16 reason)
+static __always_inline void hop_to_stack(struct hop *hop, enum reason reason)
 {
 	hop->interface = HOP_STACK;
 	hop->reason = reason;
 }
 
-/* The kernel has one answer for "nowhere" and for "here". */
-static __always_inline __u16 fib_failure_reason(long result, const struct bpf_fib_lookup *fib, __u8 family)
+/* Maps a failed lookup to a reason. The kernel gives the same result for a local address as for a missing route. */
+static __always_inline enum reason fib_failure_reason(long result, const struct bpf_fib_lookup *fib, __u8 family)
 {
 	switch (result) {
 	case BPF_FIB_LKUP_RET_NOT_FWDED:
@@ -62,7 +62,7 @@ static __always_inline bool is_mac(const __u8 *mac)
 	return mac[0] | mac[1] | mac[2] | mac[3] | mac[4] | mac[5];
 }
 
-/* Stores the result of the routing table. Kernels before March 2023 report success also for a neighbour without a MAC. */
+/* Stores the result of a lookup. Kernels before March 2023 report success also for a neighbour without a MAC. */
 static __always_inline void hop_from_fib(hook_context *context, struct hop *hop, const struct bpf_fib_lookup *fib,
 					 bool is_resolved)
 {
@@ -75,7 +75,7 @@ static __always_inline void hop_from_fib(hook_context *context, struct hop *hop,
 	}
 	hop->interface |= HOP_NO_NEIGHBOUR;
 	hop->mtu = interface_mtu(context, fib->ifindex);
-	hop->generation--; /* never fresh: the next packet asks again */
+	hop->generation--; /* makes the hop stale, so the next packet looks it up again */
 }
 
 /* Fills the parameters of the lookup for a packet as it will be after its rewrite. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Obstacles that prevent a translated packet from being sent directly, and what happens to it instead. Only at TC. */
+/* An obstacle is a reason why a packet cannot be redirected straight to its next hop. It decides how TC sends the packet. */
 #ifndef WEIR_OUTPUT_OBSTACLE_H
 #define WEIR_OUTPUT_OBSTACLE_H
 
@@ -11,24 +11,24 @@ static __always_inline bool exceeds_mtu(const struct packet *packet, __u32 mtu)
 }
 
 /*
- * Whether a tag stands in the frame itself. The outermost one stands beside a packet here, and comes off when that is sent; what
- * else has one belongs to a device of the kernel's.
+ * Whether the frame still contains a VLAN tag. At TC the outermost tag has been moved to the socket buffer, so this is a second one.
+ * Such a packet belongs to a VLAN device, and is left to the kernel.
  */
 static __always_inline bool has_inner_vlan_tag(const struct packet *packet)
 {
 	return packet->network != ETH_HLEN;
 }
 
-/* The stack knows a link-local address only on the interface a packet came by: what needs the stack must not get there. */
-static __always_inline int link_local_obstacle(const struct packet *packet, const struct hop *hop)
+/* The stack would look for a link-local address on the incoming interface. So a packet that needs the stack is dropped. */
+static __always_inline enum reason link_local_obstacle(const struct packet *packet, const struct hop *hop)
 {
 	if (exceeds_mtu(packet, hop->mtu) || has_inner_vlan_tag(packet) || packet->flags & PACKET_OPTIONS)
 		return REASON_LINK_UNREACHABLE;
 	return packet->ttl <= 1 ? REASON_TTL_EXCEEDED : REASON_LINK_LOCAL;
 }
 
-/* REASON_NONE when the packet can leave as any other. */
-static __always_inline int hop_obstacle(const struct packet *packet, const struct hop *hop)
+/* Returns REASON_NONE if the packet can be redirected to this hop. */
+static __always_inline enum reason hop_obstacle(const struct packet *packet, const struct hop *hop)
 {
 	if (hop->interface == HOP_LINK)
 		return link_local_obstacle(packet, hop);
@@ -47,9 +47,11 @@ static __always_inline int hop_obstacle(const struct packet *packet, const struc
 }
 
 /*
- * Whether a target's packet that the stack has to carry is left as it is. It is translated where it leaves, if weir_egress is
- * there and finds no tunnel's header before it. Where the VIP is this host's own address there is no other way: the kernel takes
- * whatever else speaks for it for forged. What it will not carry at all it answers, and the answer is for the target.
+ * Whether a reply that needs the stack enters it untranslated.
+ *
+ * If the stack will not forward the reply, its ICMP error must go to the target. Otherwise weir_egress translates the reply,
+ * provided that it runs on the outgoing interface and no tunnel header hides the packet. If the VIP is an address of this host,
+ * there is no choice: the kernel would drop a translated reply as a martian.
  */
 static __always_inline bool is_translated_at_egress(const struct packet *packet, const struct rewrite *rewrite,
 						    const struct hop *hop)
@@ -60,9 +62,9 @@ static __always_inline bool is_translated_at_egress(const struct packet *packet,
 	       is_own_address(packet->family, rewrite->source.address);
 }
 
-/* The obstacle for a target's packet, as one of the reasons for replies. */
-static __always_inline int reply_obstacle(const struct packet *packet, const struct rewrite *rewrite,
-					  const struct hop *hop, int obstacle)
+/* Maps an obstacle to the reason that applies to a reply. */
+static __always_inline enum reason reply_obstacle(const struct packet *packet, const struct rewrite *rewrite,
+						  const struct hop *hop, enum reason obstacle)
 {
 	switch (obstacle) {
 	case REASON_NONE:
@@ -76,19 +78,21 @@ static __always_inline int reply_obstacle(const struct packet *packet, const str
 		if (packet->flags & PACKET_DONT_FRAGMENT)
 			return REASON_REPLY_MTU_EXCEEDED;
 		break;
+	default:
+		break;
 	}
 	return is_translated_at_egress(packet, rewrite, hop) ? REASON_REPLY_BY_STACK : obstacle;
 }
 
-/* Whether the packet goes on as it came. */
-static __always_inline bool stays_untranslated(int obstacle)
+/* Whether the packet is passed to the stack unchanged. */
+static __always_inline bool stays_untranslated(enum reason obstacle)
 {
 	return obstacle == REASON_REPLY_TTL_EXCEEDED || obstacle == REASON_REPLY_MTU_EXCEEDED ||
 	       obstacle == REASON_REPLY_BY_STACK;
 }
 
-/* Whether the packet leaves from here all the same, the kernel finding the neighbour. */
-static __always_inline bool needs_neighbour_lookup(int obstacle)
+/* Whether the packet is still redirected, but the kernel must resolve the neighbour's MAC. */
+static __always_inline bool needs_neighbour_lookup(enum reason obstacle)
 {
 	return obstacle == REASON_NO_NEIGHBOUR || obstacle == REASON_REPLY_NO_NEIGHBOUR ||
 	       obstacle == REASON_LINK_LOCAL;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * With :when-no-target :reject, a client whose connection no target can take is told at once: by an RST for TCP, by "port
- * unreachable" for UDP. The answer is written in memory and takes the packet's place in its buffer, which goes back by the
- * interface and to the MAC it came from. Only at TC: XDP leaves such packets to it.
+ * Tells a refused client at once: with an RST for TCP, and with "port unreachable" for UDP. select/rejection.h decides who is told.
+ * The answer is built in a per-CPU buffer and then replaces the packet, which is sent back to the interface and the MAC that it came
+ * from. XDP leaves such packets to TC.
  */
 #ifndef WEIR_OUTPUT_REJECT_H
 #define WEIR_OUTPUT_REJECT_H
@@ -12,9 +12,9 @@
 #include "select/limit.h"
 
 #define ANSWER_TTL 64
-#define ICMP_ERROR_MAX_BYTES 576 /* bytes of an ICMP error: RFC 1812 section 4.3.2.3 */
-#define ICMPV6_ERROR_MAX_BYTES 1280 /* and RFC 4443 section 2.4 (c) */
-/* ICMP errors a second and CPU, and as many at once. An RST needs no limit: it is no larger than what it answers. */
+#define ICMP_ERROR_MAX_BYTES 576 /* RFC 1812 section 4.3.2.3 */
+#define ICMPV6_ERROR_MAX_BYTES 1280 /* RFC 4443 section 2.4 (c) */
+/* ICMP errors per second and CPU, and also their burst. An RST needs no limit, because it is no larger than what it answers. */
 #define ANSWER_RATE 1000
 #define ICMP_PORT_UNREACHABLE 3
 #define ICMP_FRAGMENTATION_NEEDED 4
@@ -30,7 +30,7 @@ static __always_inline struct answer *answer_find(void)
 	return bpf_map_lookup_elem(&answers, &zero);
 }
 
-/* Whether an address is that of one host which can be reached from this interface (RFC 1122 section 3.2.2). */
+/* Whether the source is a single host that can be reached from this interface (RFC 1122 section 3.2.2). */
 static __always_inline bool has_unicast_source(const struct packet *packet)
 {
 	const __be32 *source = packet->key.source;
@@ -43,7 +43,7 @@ static __always_inline bool has_unicast_source(const struct packet *packet)
 	return first != 0xff && (source[0] | source[1] | source[2] | source[3]);
 }
 
-/* What must never be answered, so that no answer causes another, or one packet many. */
+/* Excludes the packets whose answer could cause a loop or a storm of answers. */
 static __always_inline bool may_answer(hook_context *context, const struct packet *packet)
 {
 	return !(packet->flags & PACKET_LATER_FRAGMENT) && !(packet->tcp_flags & TCP_RST) &&
@@ -51,8 +51,8 @@ static __always_inline bool may_answer(hook_context *context, const struct packe
 }
 
 /*
- * The same length, of at least an IPv4 header, as kernels before 6.3 want to see it: they forget a comparison when a register is
- * copied, and follow a mask and a sum.
+ * Returns a length unchanged, but with bounds that verifiers before 6.3 can see. They forget a comparison when a register is copied,
+ * but they follow a mask and an addition. The length must be at least that of an IPv4 header.
  */
 static __always_inline __u32 answer_bound(__u32 length)
 {
@@ -68,7 +68,7 @@ static __always_inline __u32 answer_header_length(const struct packet *packet)
 	return packet->family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr);
 }
 
-/* The IP header of an answer with so many bytes behind it. */
+/* Writes the IP header of an answer whose payload has this length. */
 static __always_inline void answer_ip_header(struct answer *answer, const struct packet *packet, __u8 protocol,
 					     __u32 length)
 {
@@ -96,9 +96,9 @@ static __always_inline void answer_ip_header(struct answer *answer, const struct
 	__builtin_memcpy(&ip6->daddr, packet->key.source, sizeof(ip6->daddr));
 }
 
-#define CHECKSUM_PART 508 /* whole words below 512, the most that the helper takes at once */
+#define CHECKSUM_PART 508 /* bpf_csum_diff() takes whole words, and fewer than 512 bytes in one call */
 
-/* The checksum of the so many bytes behind the answer's IP header. Behind them stand zeros up to a whole word. */
+/* The checksum of the answer's payload, which must be padded with zeros to a whole word. */
 __noinline int answer_checksum(struct packet *packet, __u32 protocol, __u32 length)
 {
 	struct answer *answer = answer_find();
@@ -108,7 +108,7 @@ __noinline int answer_checksum(struct packet *packet, __u32 protocol, __u32 leng
 		return 0;
 	if (protocol != IPPROTO_ICMP) { /* ICMP of IPv4 has no pseudo header */
 		sum = (__u64)bpf_htonl(length) + bpf_htonl(protocol);
-		for (int i = 0; i < 4; i++) /* of an IPv4 address the last three words are zero */
+		for (int i = 0; i < 4; i++) /* the unused words of an IPv4 address are zero */
 			sum += (__u64)packet->key.source[i] + packet->key.destination[i];
 	}
 	length = (length + 3) & ~3u;
@@ -124,43 +124,43 @@ __noinline int answer_checksum(struct packet *packet, __u32 protocol, __u32 leng
 	return (__u16)~checksum_fold(sum);
 }
 
-/* RFC 9293 section 3.10.7.1; the length of the answer, 0 if there is none. */
+/* Builds the RST for a packet (RFC 9293 section 3.10.7.1). Returns its length, or 0 if there is none. */
 __noinline int answer_tcp(hook_context *context, struct packet *packet)
 {
 	struct answer *answer = answer_find();
-	const struct tcphdr *asked;
+	const struct tcphdr *request;
 	struct tcphdr *reset;
 	__u32 header, data;
 
 	if (!answer || !packet)
 		return 0;
-	asked = packet_at(context, packet->transport, sizeof(*asked));
-	if (!asked)
+	request = packet_at(context, packet->transport, sizeof(*request));
+	if (!request)
 		return 0;
 	header = answer_header_length(packet);
-	/* A segmented packet may be longer than its header can say. */
+	/* The length in the IP header of a GSO packet may be too small (BIG TCP). */
 	data = (packet->flags & PACKET_GSO ? hook_length(context) : packet->network + packet->bytes) -
-	       packet->transport - asked->doff * 4;
+	       packet->transport - request->doff * 4;
 	answer_ip_header(answer, packet, IPPROTO_TCP, sizeof(*reset));
 	reset = (void *)(answer->packet + header);
 	__builtin_memset(reset, 0, sizeof(*reset));
-	reset->source = asked->dest;
-	reset->dest = asked->source;
+	reset->source = request->dest;
+	reset->dest = request->source;
 	reset->doff = sizeof(*reset) / 4;
 	reset->rst = 1;
-	if (asked->ack) {
-		reset->seq = asked->ack_seq;
+	if (request->ack) {
+		reset->seq = request->ack_seq;
 	} else {
 		reset->ack = 1;
-		reset->ack_seq = bpf_htonl(bpf_ntohl(asked->seq) + data + asked->syn + asked->fin);
+		reset->ack_seq = bpf_htonl(bpf_ntohl(request->seq) + data + request->syn + request->fin);
 	}
 	reset->check = answer_checksum(packet, IPPROTO_TCP, sizeof(*reset));
 	return header + sizeof(*reset);
 }
 
 /*
- * "Port unreachable", or with an MTU "too big", with as much of the packet as may be quoted; the length of the answer, 0 if there is
- * none.
+ * Builds "port unreachable", or "packet too big" if an MTU is given, and quotes as much of the packet as is allowed. Returns the
+ * length of the answer, or 0 if there is none.
  */
 __noinline int answer_icmp(hook_context *context, struct packet *packet, __u32 mtu)
 {
@@ -198,31 +198,31 @@ __noinline int answer_icmp(hook_context *context, struct packet *packet, __u32 m
 	return header + sizeof(*icmp) + quoted;
 }
 
-/* An Ethernet header's tag, which bpf_skb_vlan_push takes as it is. */
+/* A VLAN tag, in the form that bpf_skb_vlan_push() takes. */
 struct answer_tag {
 	__be16 protocol;
 	__u16 tag;
 };
 
 /*
- * Takes the outermost tag off, if the next one stands in the frame itself: the helpers that resize a packet want the IP header
- * right behind Ethernet's. The kernel moves the next one beside the packet.
+ * Pops the outermost VLAN tag if the frame still contains one. The helpers that resize a packet need the IP header right after the
+ * Ethernet header. Each pop moves the next tag from the frame to the socket buffer.
  */
-static __always_inline bool answer_untag(hook_context *context, struct answer_tag *off)
+static __always_inline bool answer_untag(hook_context *context, struct answer_tag *popped)
 {
 	const struct ethhdr *ethernet = packet_at(context, 0, sizeof(*ethernet) + sizeof(struct vlan_header));
 	const struct vlan_header *inside = (const void *)(ethernet + 1);
 
 	if (!ethernet || (ethernet->h_proto != bpf_htons(ETH_P_8021Q) && ethernet->h_proto != bpf_htons(ETH_P_8021AD)))
 		return true;
-	off->protocol = context->vlan_present ? context->vlan_proto : ethernet->h_proto;
-	off->tag = context->vlan_present ? context->vlan_tci : bpf_ntohs(inside->tag);
+	popped->protocol = context->vlan_present ? context->vlan_proto : ethernet->h_proto;
+	popped->tag = context->vlan_present ? context->vlan_tci : bpf_ntohs(inside->tag);
 	return !bpf_skb_vlan_pop(context);
 }
 
 /*
- * The packet's buffer, with room for so many bytes behind Ethernet's header. Whatever the kernel knew of its checksum must be
- * forgotten: that a card is to finish it most of all. It forgets that when the place where it begins is cut off.
+ * Resizes the packet to this length after the Ethernet header. The kernel must also forget a pending checksum offload. It does so
+ * when the start of the checksummed data is cut off, so the packet first grows and then loses its front.
  */
 static __always_inline bool answer_resize(hook_context *context, __u32 length)
 {
@@ -230,7 +230,7 @@ static __always_inline bool answer_resize(hook_context *context, __u32 length)
 	       !bpf_skb_adjust_room(context, -HEADERS_MAX, BPF_ADJ_ROOM_MAC, 0);
 }
 
-/* Puts the answer into the packet's place and sends it back; 0: this can't be done. */
+/* Replaces the packet with the answer and sends it back. Returns the verdict, or 0 if that fails. */
 __noinline int answer_send(hook_context *context, __u32 length)
 {
 	struct answer_tag outer = {}, inner = {};
@@ -257,8 +257,8 @@ __noinline int answer_send(hook_context *context, __u32 length)
 	return bpf_redirect(context->ifindex, 0);
 }
 
-/* Answers a packet that is dropped for this reason; what gets no answer is dropped all the same. */
-__noinline int reject(hook_context *context, struct packet *packet, __u32 reason)
+/* Answers a packet that is refused for this reason, and returns the verdict. If it gets no answer, it is just dropped. */
+__noinline int reject(hook_context *context, struct packet *packet, enum reason reason)
 {
 	int length, verdict;
 

@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Whether a packet with a target's address comes from the direction of that target.
+ * A reverse path check for packets that have a target's address as their source.
  *
- * Anyone can forge an address. A flood of forged SYNs, each followed by a forged SYN-ACK and ACK, would fill the flow table,
- * and a forged FIN or RST would end flows. So a target's packet changes its flow only if it arrives by the interface of the
- * route to the target. Otherwise it is only translated and sent on. This is checked for handshakes, FIN and RST, but not for
- * data.
+ * Anyone can forge an address. A flood of forged SYNs, each followed by a forged SYN-ACK and ACK, would fill the flow table, and a
+ * forged FIN or RST would end flows. So a target's packet changes its flow only if it arrives by the interface of the route to the
+ * target. Otherwise it is only translated and sent on. This is checked for handshakes, FIN and RST, but not for data.
  *
- * A packet with a VLAN tag belongs to another interface than the one where it arrived: a VLAN device or a bridge, to which
- * nothing is redirected. If the route to the target leads to such a device, a packet with a tag is believed. If it leads to a
- * port, a tag proves nothing.
+ * A packet with a VLAN tag belongs to another interface than the one where it arrived: a VLAN device or a bridge, to which nothing
+ * is redirected. If the route to the target leads to such a device, a packet with a tag is believed. If it leads to a port, a tag
+ * proves nothing.
  *
  * If targets and clients share an interface, this check cannot distinguish them. Then the network's edge must drop packets from
  * outside with a target's address.
@@ -19,10 +18,10 @@
 
 #include "output/next_hop.h"
 
-/* The interface of the route to the target; HOP_UNRESOLVED if there is none to compare with. */
+/* The interface of the route to a packet's source. HOP_STACK if there is no route, HOP_UNRESOLVED if the lookup cannot tell. */
 static __always_inline __u32 route_to_source(hook_context *context, const struct packet *packet, __u32 arrival)
 {
-	/* tot_len 1: do not refuse for the path's MTU. */
+	/* With a length of 1, the lookup never fails for the path's MTU. */
 	struct bpf_fib_lookup fib = {
 		.tot_len = 1,
 		.ifindex = arrival,
@@ -38,40 +37,40 @@ static __always_inline __u32 route_to_source(hook_context *context, const struct
 	return result == BPF_FIB_LKUP_RET_SUCCESS || result == BPF_FIB_LKUP_RET_NO_NEIGH ? fib.ifindex : HOP_STACK;
 }
 
-/* Whether what comes from where this way leads may have come by another interface, with a tag. */
-static __always_inline bool may_be_tagged(const struct packet *packet, __u32 way)
+/* Whether the packet has a VLAN tag, and the expected interface is a device on top of others, which may receive it. */
+static __always_inline bool may_be_tagged(const struct packet *packet, __u32 expected)
 {
-	return packet->flags & PACKET_VLAN && !packet->egress && interface_has(way, LINK_STACKED);
+	return packet->flags & PACKET_VLAN && !packet->egress && interface_has(expected, LINK_STACKED);
 }
 
-/* A global function: the verifier looks at it once, and its stack is free again when the rest goes on. */
-__noinline int is_from_target(hook_context *context, struct packet *packet, __u32 index)
+/* Whether a packet passes the check for the target with this index. A failure is counted. */
+__noinline bool is_from_target(hook_context *context, struct packet *packet, __u32 index)
 {
 	const struct settings *settings = settings_find();
 	const struct target_counters *known;
 	const struct target *target;
-	__u32 arrival, way;
+	__u32 arrival, expected;
 
 	if (!packet || !settings)
-		return 0;
+		return false;
 	arrival = bond_of(context->ingress_ifindex);
 	/* Packets that this host sends did not arrive on an interface. */
 	if (!arrival || arrival == LOOPBACK_INTERFACE)
-		return 1;
+		return true;
 	target = bpf_map_lookup_elem(&targets, &index);
 	known = counters_of(index);
 	if (!target || !known)
-		return 0;
+		return false;
 	if (target->interface)
-		way = target->interface;
+		expected = target->interface;
 	else if (known->hop.interface != HOP_STACK && hop_is_current(&known->hop, settings))
-		way = known->hop.interface & HOP_NUMBER;
+		expected = known->hop.interface & HOP_NUMBER;
 	else
-		way = route_to_source(context, packet, arrival);
-	if (way == HOP_UNRESOLVED || way == arrival || may_be_tagged(packet, way))
-		return 1;
+		expected = route_to_source(context, packet, arrival);
+	if (expected == HOP_UNRESOLVED || expected == arrival || may_be_tagged(packet, expected))
+		return true;
 	count_reason(REASON_REPLY_UNPROVEN);
-	return 0;
+	return false;
 }
 
 #endif

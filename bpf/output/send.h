@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* How a translated packet leaves at TC: by its hop, by way of a neighbour that the kernel asks for, or by the stack. */
+/* Sends a translated packet at TC: directly to its next hop, through the kernel's neighbour resolution, or through the stack. */
 #ifndef WEIR_OUTPUT_SEND_H
 #define WEIR_OUTPUT_SEND_H
 
@@ -7,11 +7,11 @@
 #include "output/obstacle.h"
 
 /*
- * Marks a packet as sent from here for weir_egress, which would otherwise look for its flow again, by addresses that are
- * already translated. The control buffer is passed from hook to hook. The stack overwrites it, and so do queues.
+ * This mark in the control buffer (skb->cb) tells weir_egress that a packet is translated already, which saves a lookup. The control
+ * buffer survives from one TC hook to the next, but the stack and queues overwrite it.
  */
 #define SENT_MARK_0 0x77656972
-#define SENT_MARK_1 0xffffffff /* no IP options that the stack notes there are that long */
+#define SENT_MARK_1 0xffffffff /* the stack stores lengths of IP options here, and none is that large */
 
 static __always_inline void mark_sent(hook_context *context)
 {
@@ -35,7 +35,7 @@ static __always_inline int drop(enum reason reason)
 	return TC_ACT_SHOT;
 }
 
-/* By the interface of the target's zone; the kernel finds the neighbour there and writes the MACs. */
+/* Sends to a link-local target through the interface of its zone. The kernel resolves the neighbour and writes the MACs. */
 __noinline int send_link_local(struct rewrite *rewrite)
 {
 	struct bpf_redir_neigh next = { .nh_family = ADDRESS_FAMILY_INET6 };
@@ -67,7 +67,7 @@ __noinline int send_to_neighbour(hook_context *context, struct packet *packet, s
 	fib_parameters(&fib, packet, rewrite);
 	result = bpf_fib_lookup(context, &fib, sizeof(fib), 0);
 	if (result != BPF_FIB_LKUP_RET_SUCCESS && result != BPF_FIB_LKUP_RET_NO_NEIGH) {
-		count_reason(REASON_NO_ROUTE); /* it has gone since it was found */
+		count_reason(REASON_NO_ROUTE); /* the route was removed since the first lookup */
 		return TC_ACT_UNSPEC;
 	}
 	next.nh_family = fib.family;
@@ -76,9 +76,9 @@ __noinline int send_to_neighbour(hook_context *context, struct packet *packet, s
 }
 
 /*
- * Whether a packet for this host has to come in by the loopback interface. Linux takes 127.0.0.0/8 from another interface when
- * route_localnet is set, but ::1 never (RFC 4291 section 2.5.3). Nor does it take a packet with one of its own addresses as the
- * source: the VIP, where this host itself is the client.
+ * Whether a packet for this host must be redirected to the loopback interface. With route_localnet, Linux accepts 127.0.0.0/8 from
+ * other interfaces, but it never accepts ::1 (RFC 4291 section 2.5.3). It also refuses a packet whose source is one of its own
+ * addresses, as the VIP is when this host is the client.
  */
 static __always_inline bool needs_loopback(const struct packet *packet, const struct rewrite *rewrite)
 {
@@ -104,8 +104,8 @@ static __always_inline int deliver_locally(hook_context *context, const struct p
 }
 
 /*
- * Whether the kernel may have to cut other pieces of a datagram again, for a smaller MTU ahead. Where it tracks connections, it puts
- * the datagram together before, and needs them all.
+ * Whether other fragments of this datagram may be too large for the next hop. Then all of them must go through the stack: with
+ * conntrack, the kernel reassembles the datagram before it fragments it again.
  */
 static __always_inline bool may_be_refragmented(hook_context *context, const struct packet *packet, __u32 mtu)
 {
@@ -114,13 +114,13 @@ static __always_inline bool may_be_refragmented(hook_context *context, const str
 }
 
 /*
- * What a packet meets on its way: nothing at egress, where the stack has found the way already. A global function: the verifier
- * looks at it once.
+ * Returns the reason why a packet cannot be redirected to its next hop, or REASON_NONE. At egress there is none, because the stack
+ * has routed the packet.
  */
-__noinline int obstacle_of(hook_context *context, struct packet *packet, struct rewrite *rewrite)
+__noinline enum reason obstacle_of(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
 	const struct hop *hop;
-	int obstacle;
+	enum reason obstacle;
 
 	if (!packet || !rewrite)
 		return REASON_REWRITE_FAILED;
@@ -132,19 +132,21 @@ __noinline int obstacle_of(hook_context *context, struct packet *packet, struct 
 	return rewrite->direction == DIRECTION_REPLY ? reply_obstacle(packet, rewrite, hop, obstacle) : obstacle;
 }
 
-/* Whether a packet is sent on from here, as a router sends it: one hop less, and new MACs. */
-static __always_inline bool is_routed(const struct packet *packet, int obstacle)
+/* Whether this program forwards the packet itself. Then it decrements the TTL and writes the MACs, as a router does. */
+static __always_inline bool is_routed(const struct packet *packet, enum reason obstacle)
 {
 	return !packet->egress && (!obstacle || needs_neighbour_lookup(obstacle));
 }
 
-/* A packet that leaves from here goes without the tag it came with: the way out has its own, or none. */
+/* Removes the VLAN tag of a packet that is forwarded. The outgoing interface adds its own, if it has one. */
 static __always_inline bool pop_vlan_tag(hook_context *context, const struct packet *packet)
 {
 	return !(packet->flags & PACKET_VLAN) || !bpf_skb_vlan_pop(context);
 }
 
-static __always_inline int tc_send(hook_context *context, struct packet *packet, struct rewrite *rewrite, int obstacle)
+/* Returns the verdict for a translated packet. */
+static __always_inline int tc_send(hook_context *context, struct packet *packet, struct rewrite *rewrite,
+				   enum reason obstacle)
 {
 	if (packet->egress)
 		return TC_ACT_UNSPEC;

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* One's complement arithmetic of RFC 1624: a delta is the sum of new - old, whatever the byte order. */
+/* Incremental checksum updates (RFC 1624). A delta is the one's complement sum of new - old, which works in either byte order. */
 #ifndef WEIR_PACKET_CHECKSUM_H
 #define WEIR_PACKET_CHECKSUM_H
 
 #include "packet/packet.h"
 
-/* What a TTL one smaller does to the word of TTL and protocol. */
+/* The delta for decrementing the TTL of IPv4. */
 #define TTL_DELTA ((__u16)~bpf_htons(0x0100))
 
-/* The same for the hop limit of IPv6, which no checksum of the packet covers. */
+/* The delta for decrementing the hop limit of IPv6. Only a card's checksum of the whole packet covers that. */
 #define HOP_LIMIT_DELTA ((__u16)~bpf_htons(0x0001))
 
 static __always_inline __u16 checksum_fold(__u64 sum)
@@ -20,7 +20,7 @@ static __always_inline __u16 checksum_fold(__u64 sum)
 	return sum;
 }
 
-/* The delta for an address of so many words. It is folded to 20 bits, so that several can be added. */
+/* The delta for replacing an address of 1 or 4 words. It is folded to 20 bits, so that several deltas can be added. */
 static __always_inline __u32 checksum_address_delta(const __be32 *from, const __be32 *to, int words)
 {
 	__u64 sum = 0;
@@ -31,13 +31,13 @@ static __always_inline __u32 checksum_address_delta(const __be32 *from, const __
 	return (sum & 0xffff) + (sum >> 16);
 }
 
-/* The checksum field of TCP or UDP, as an offset in its header. */
+/* The offset of the checksum in the header of TCP or UDP. */
 static __always_inline __u32 checksum_offset(__u8 protocol)
 {
 	return protocol == IPPROTO_UDP ? offsetof(struct udphdr, check) : offsetof(struct tcphdr, check);
 }
 
-/* The sum of the pseudo header for so many bytes. Of an IPv4 address the last three words are zero. */
+/* The sum of the pseudo header for this transport length. It serves IPv4 too, whose unused address words are zero. */
 static __always_inline __u16 checksum_pseudo(const struct flow_key *key, __u32 length)
 {
 	__u64 sum = (__u64)bpf_htons(key->protocol) + bpf_htons(length);
@@ -48,7 +48,7 @@ static __always_inline __u16 checksum_pseudo(const struct flow_key *key, __u32 l
 	return checksum_fold(sum);
 }
 
-/* HC' = ~(~HC + delta). delta may hold the sum of a few deltas. */
+/* Applies a delta, or the sum of a few: HC' = ~(~HC + delta). */
 static __always_inline __u16 checksum_apply(__u16 checksum, __u32 delta)
 {
 	__u32 sum = (__u16)~checksum + delta;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The first fragment of a datagram carries the ports and leaves them for the rest, whether or not the datagram is ours: then what is
- * unknown has come early, or its first fragment went another way.
+ * Only the first fragment of a datagram has the ports, so they are stored for the later ones. This is done for all datagrams, also
+ * for those that are not ours. So if a fragment is unknown, it has overtaken the first one, or that took another path.
  */
 #ifndef WEIR_PACKET_FRAGMENT_H
 #define WEIR_PACKET_FRAGMENT_H
@@ -9,7 +9,7 @@
 #include "abi/counters.h"
 #include "packet/packet.h"
 
-/* RFC 8200 section 4.5 gives a datagram 60 s to be whole; a sender may use an identification again after that. */
+/* Reassembly times out after 60 s (RFC 8200 section 4.5). After that, a sender may reuse the identification. */
 #define FRAGMENT_SECONDS 60
 
 static __always_inline struct fragment_key fragment_key_of(const struct packet *packet)
@@ -25,7 +25,7 @@ static __always_inline struct fragment_key fragment_key_of(const struct packet *
 	return key;
 }
 
-/* Global functions: their stack is free again when the packet goes on. */
+/* This and the other global functions here keep the large key off the stack of their callers. */
 __noinline int fragment_store_ports(struct packet *packet)
 {
 	struct fragment fragment = { .seen = jiffies() };
@@ -41,7 +41,7 @@ __noinline int fragment_store_ports(struct packet *packet)
 	return 0;
 }
 
-/* The first fragment did not come in time: the rest of the datagram need not wait for it. No datagram is for port 0. */
+/* Notes that the first fragment did not arrive in time, so that the others do not wait for it. Port 0 marks that. */
 static __always_inline void fragment_give_up(struct packet *packet)
 {
 	packet->key.source_port = 0;
@@ -55,20 +55,20 @@ static __always_inline struct fragment *fragment_find(const struct packet *packe
 	struct fragment_key key = fragment_key_of(packet);
 	struct fragment *fragment = bpf_map_lookup_elem(&fragments, &key);
 
-	return fragment && settings && elapsed(fragment->seen, bpf_jiffies64()) <= FRAGMENT_SECONDS * settings->hz ?
+	return fragment && settings && elapsed(fragment->seen, jiffies()) <= FRAGMENT_SECONDS * settings->hz ?
 		       fragment :
 		       NULL;
 }
 
-__noinline int fragment_is_given_up(struct packet *packet)
+__noinline bool fragment_is_given_up(struct packet *packet)
 {
 	const struct fragment *fragment = packet ? fragment_find(packet) : NULL;
 
 	return fragment && !fragment->destination_port;
 }
 
-/* Gives a later fragment its ports. */
-__noinline int fragment_load_ports(struct packet *packet)
+/* Copies the stored ports into the key of a later fragment. */
+__noinline enum reason fragment_load_ports(struct packet *packet)
 {
 	const struct fragment *fragment = packet ? fragment_find(packet) : NULL;
 

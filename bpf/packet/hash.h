@@ -1,20 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Hash functions. The node, or its tests, have the same in Java. */
+/* Hash functions. The node and its tests implement the same ones in Java. */
 #ifndef WEIR_PACKET_HASH_H
 #define WEIR_PACKET_HASH_H
 
 #include "packet/compiler.h"
 
-/* Multiplier and finalizer of splitmix64 (Steele, Lea, Flood 2014). */
+/* Mixes a word into a hash, with a multiplier of splitmix64 (Steele, Lea, Flood 2014). */
 static __always_inline __u64 hash_mix(__u64 hash, __u64 word)
 {
 	hash = (hash ^ word) * 0xbf58476d1ce4e5b9ULL;
 	return hash ^ (hash >> 32);
 }
 
-/*
- * SipHash-1-3 (Aumasson and Bernstein 2012): who does not know the key cannot tell which inputs have the same hash.
- */
+/* SipHash-1-3 (Aumasson and Bernstein 2012). Without the key, nobody can predict which inputs collide. */
 
 struct siphash {
 	__u64 v[4];

@@ -26,7 +26,7 @@ static __always_inline bool icmp_is_error(hook_context *context, const struct pa
 	       icmp->type >= ICMPV6_FIRST_ERROR && icmp->type <= ICMPV6_LAST_ERROR;
 }
 
-static __always_inline int parse_quoted_ipv4(hook_context *context, struct quote *quote)
+static __always_inline enum reason parse_quoted_ipv4(hook_context *context, struct quote *quote)
 {
 	struct iphdr *ip = packet_at(context, quote->network, sizeof(*ip));
 
@@ -41,7 +41,7 @@ static __always_inline int parse_quoted_ipv4(hook_context *context, struct quote
 	return REASON_NONE;
 }
 
-/* The protocol behind the extension headers of a quoted packet, to which *transport moves, or a negative reason. */
+/* Advances *transport past the extension headers of a quoted packet. Returns the next protocol, or a negated enum reason. */
 static __always_inline int skip_quoted_extensions(hook_context *context, __u16 *transport, int next)
 {
 	for (int i = 0; i < EXTENSION_HEADERS; i++) {
@@ -64,7 +64,7 @@ static __always_inline int skip_quoted_extensions(hook_context *context, __u16 *
 	return next;
 }
 
-static __always_inline int parse_quoted_ipv6(hook_context *context, struct quote *quote)
+static __always_inline enum reason parse_quoted_ipv6(hook_context *context, struct quote *quote)
 {
 	struct ipv6hdr *ip = packet_at(context, quote->network, sizeof(*ip));
 	int protocol;
@@ -81,10 +81,10 @@ static __always_inline int parse_quoted_ipv6(hook_context *context, struct quote
 	return REASON_NONE;
 }
 
-static __always_inline int parse_quote(hook_context *context, const struct packet *packet, struct quote *quote)
+static __always_inline enum reason parse_quote(hook_context *context, const struct packet *packet, struct quote *quote)
 {
 	struct udphdr *ports;
-	int reason;
+	enum reason reason;
 
 	quote->network = packet->transport + sizeof(struct icmp_header);
 	reason = packet->family == FAMILY_V4 ? parse_quoted_ipv4(context, quote) : parse_quoted_ipv6(context, quote);
@@ -101,7 +101,7 @@ static __always_inline int parse_quote(hook_context *context, const struct packe
 	return same_address(quote->key.destination, packet->key.destination) ? REASON_NONE : REASON_ICMP_UNMATCHED;
 }
 
-/* Where the quoted packet's ports stand. Bounded here as well: kernels before 6.2 forget what packet_at() has checked. */
+/* The offset of the quoted transport header. It is masked because verifiers before 6.2 forget the bound that packet_at() checks. */
 static __always_inline __u32 quoted_transport(const struct quote *quote)
 {
 	__u32 transport = quote->transport;
@@ -110,7 +110,7 @@ static __always_inline __u32 quoted_transport(const struct quote *quote)
 	return transport;
 }
 
-/* The quoted transport checksum, where the quote reaches that far; tells whether it was there. */
+/* Updates the quoted transport checksum. Returns false if the quote has none, for example because it ends before it. */
 static __always_inline bool quote_fix_transport(hook_context *context, const struct packet *packet,
 						const struct quote *quote, __u32 delta)
 {
@@ -124,7 +124,7 @@ static __always_inline bool quote_fix_transport(hook_context *context, const str
 	return true;
 }
 
-/* pseudo_delta: of what ICMPv6 counts of the outer header. */
+/* Updates the ICMP checksum. pseudo_delta is the change of the outer addresses, which only the checksum of ICMPv6 covers. */
 static __always_inline bool icmp_fix_checksum(hook_context *context, const struct packet *packet, __u32 delta,
 					      __u32 pseudo_delta)
 {

@@ -1,20 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* What the node knows of this host's interfaces and addresses, and the kernel tells no program. */
+/* Facts about this host's interfaces and addresses. BPF programs cannot ask the kernel for them, so the node writes them to maps. */
 #ifndef WEIR_PACKET_INTERFACE_H
 #define WEIR_PACKET_INTERFACE_H
 
 #include "abi/maps.h"
 #include "packet/packet.h"
 
-/* flag: one of enum link_flag. */
-static __always_inline bool interface_has(__u32 interface, __u32 flag)
+static __always_inline bool interface_has(__u32 interface, enum link_flag flag)
 {
 	const struct link *link = bpf_map_lookup_elem(&links, &interface);
 
 	return link && link->flags & flag;
 }
 
-/* What few interfaces have is only looked for where it may be. */
+/* Whether an interface may be a member of a bond or may strip VLAN tags. This filter saves all others a lookup. */
 static __always_inline bool is_special_interface(__u32 interface)
 {
 	const struct settings *settings = settings_find();
@@ -22,7 +21,10 @@ static __always_inline bool is_special_interface(__u32 interface)
 	return settings && settings->special_interfaces >> (interface & 31) & 1;
 }
 
-/* Whose packets come in by an interface: at XDP a bond's members are named, while addresses, routes and listeners are the bond's. */
+/*
+ * The bond that an interface is a member of, or else the interface itself. XDP reports the member, but addresses, routes and
+ * listeners belong to the bond.
+ */
 static __always_inline __u32 bond_of(__u32 interface)
 {
 	const struct link *link = is_special_interface(interface) ? bpf_map_lookup_elem(&links, &interface) : NULL;
@@ -38,9 +40,9 @@ static __always_inline bool is_own_address(__u8 family, const __be32 *address)
 	return bpf_map_lookup_elem(&own_addresses, &key);
 }
 
-__noinline int is_local_mac(__u64 station)
+__noinline bool is_local_mac(__u64 mac_key)
 {
-	__u64 key = station; /* kernels before 6.2 take no map key from a global function's argument */
+	__u64 key = mac_key; /* kernels before 6.2 take no map key from a global function's argument */
 
 	return bpf_map_lookup_elem(&local_macs, &key) != NULL;
 }
@@ -56,9 +58,9 @@ static __always_inline __u64 local_mac_key(const void *frame, __u32 interface)
  */
 static __always_inline bool is_for_this_host(const void *frame, __u32 interface, const struct settings *settings)
 {
-	__u64 station = local_mac_key(frame, interface);
+	__u64 key = local_mac_key(frame, interface);
 
-	return settings->local_macs[interface % LOCAL_MAC_SLOTS] == station || is_local_mac(station);
+	return settings->local_macs[interface % LOCAL_MAC_SLOTS] == key || is_local_mac(key);
 }
 
 #endif

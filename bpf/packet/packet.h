@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Questions about a parsed packet and its addresses. */
+/* Accessors and predicates for a parsed packet and its addresses. */
 #ifndef WEIR_PACKET_PACKET_H
 #define WEIR_PACKET_PACKET_H
 
@@ -28,14 +28,14 @@ enum packet_flag {
 	PACKET_FIRST_FRAGMENT = 4,
 	PACKET_LATER_FRAGMENT = 8, /* has no ports of its own */
 	PACKET_DONT_FRAGMENT = 32, /* must not be fragmented on its way: IPv6, or IPv4 with DF */
-	PACKET_GSO = 16, /* stands for many smaller ones (GSO), of at most packet.segment bytes */
+	PACKET_GSO = 16, /* will be cut into segments of at most packet.segment bytes */
 	PACKET_MULTI_BUFFER = 128, /* lies in several buffers */
 };
 
-/* Where the headers may end: beyond that a packet is not worth following. */
+/* Packets whose headers are longer than this are not parsed. */
 #define HEADERS_MAX 1024
 
-/* size bytes at an offset found by parsing, or NULL. */
+/* A pointer to size bytes at an offset in the packet; NULL if they are out of bounds. */
 static __always_inline void *packet_at(const hook_context *context, __u32 offset, __u32 size)
 {
 	void *at = (void *)(long)context->data;
@@ -52,7 +52,7 @@ static __always_inline bool same_address(const __be32 *left, const __be32 *right
 	return left[0] == right[0] && left[1] == right[1] && left[2] == right[2] && left[3] == right[3];
 }
 
-/* fe80::/10: alike on every link, so that an address without its interface leads nowhere (RFC 4291 section 2.5.6). */
+/* fe80::/10 exists on every link, so such an address cannot be routed without an interface (RFC 4291 section 2.5.6). */
 static __always_inline bool address_is_link_local(__u8 family, const __be32 *address)
 {
 	return family == FAMILY_V6 && (bpf_ntohl(address[0]) & 0xffc00000) == 0xfe800000;

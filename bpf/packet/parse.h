@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/*
- * Parses the headers into a struct packet. Each function returns REASON_NONE, or the reason why the packet is left alone.
- */
+/* Parses the headers into a struct packet. A result other than REASON_NONE says why the packet is left to the kernel. */
 #ifndef WEIR_PACKET_PARSE_H
 #define WEIR_PACKET_PARSE_H
 
@@ -15,13 +13,13 @@
 #define VLAN_TAGS 2
 #define EXTENSION_HEADERS 6
 
-/* A place in the packet. */
+/* The parser's position in the packet. */
 struct cursor {
 	void *at;
 	void *end;
 };
 
-/* The first eight bytes of both ICMP versions; <linux/icmp.h> would drag in the C library. */
+/* The header of ICMP and ICMPv6. Including <linux/icmp.h> would pull in the C library. */
 struct icmp_header {
 	__u8 type;
 	__u8 code;
@@ -36,7 +34,7 @@ struct vlan_header {
 
 struct ipv6_extension {
 	__u8 next;
-	__u8 length; /* in 8 bytes, without the first 8 */
+	__u8 length; /* in units of 8 bytes, without the first 8 */
 	__u8 data[6];
 };
 
@@ -47,13 +45,13 @@ struct ipv6_fragment {
 	__be32 identification;
 };
 
-/* Whether size bytes at an offset reach beyond the IP packet: a frame may be padded behind it. */
+/* Whether size bytes at an offset end after the IP packet. The frame may be longer, because Ethernet pads it. */
 static __always_inline bool exceeds_ip_length(const struct packet *packet, __u32 offset, __u32 size)
 {
 	return offset + size > packet->network + packet->bytes && !(packet->flags & PACKET_GSO);
 }
 
-static __always_inline int parse_transport(struct packet *packet, struct cursor cursor)
+static __always_inline enum reason parse_transport(struct packet *packet, struct cursor cursor)
 {
 	struct tcphdr *tcp = cursor.at;
 	struct udphdr *udp = cursor.at;
@@ -89,7 +87,7 @@ static __always_inline int parse_transport(struct packet *packet, struct cursor 
 	}
 }
 
-static __always_inline int parse_ipv4(struct packet *packet, struct cursor *cursor)
+static __always_inline enum reason parse_ipv4(struct packet *packet, struct cursor *cursor)
 {
 	struct iphdr *ip = cursor->at;
 	__u32 header;
@@ -135,7 +133,7 @@ static __always_inline bool is_transport(__u8 protocol)
 	return protocol == IPPROTO_TCP || protocol == IPPROTO_UDP || protocol == IPPROTO_ICMPV6;
 }
 
-/* One extension header (RFC 8200 section 4): moves behind it and returns the next protocol, or a negative reason. */
+/* Skips one extension header (RFC 8200 section 4). Returns the next protocol, or a negated enum reason. */
 static __always_inline int parse_extension(struct packet *packet, struct cursor *cursor, __u8 protocol)
 {
 	struct ipv6_extension *extension = cursor->at;
@@ -145,7 +143,7 @@ static __always_inline int parse_extension(struct packet *packet, struct cursor 
 		return protocol == IPPROTO_AH ? -REASON_EXTENSION_HEADER : -REASON_PROTOCOL;
 	if ((void *)(extension + 1) > cursor->end)
 		return -REASON_TRUNCATED;
-	/* Segments left: the address in the header is not yet the destination. */
+	/* While segments are left, the destination address is not the final one. */
 	if (protocol == IPPROTO_ROUTING && extension->data[1] != 0)
 		return -REASON_EXTENSION_HEADER;
 	if (protocol == IPPROTO_HOPOPTS)
@@ -159,7 +157,7 @@ static __always_inline int parse_extension(struct packet *packet, struct cursor 
 	return extension->next;
 }
 
-static __always_inline int parse_ipv6(struct packet *packet, struct cursor *cursor)
+static __always_inline enum reason parse_ipv6(struct packet *packet, struct cursor *cursor)
 {
 	struct ipv6hdr *ip = cursor->at;
 	int next;
@@ -187,13 +185,13 @@ static __always_inline int parse_ipv6(struct packet *packet, struct cursor *curs
 	return REASON_NONE;
 }
 
-/* Any packet, as parse(). A global function: the verifier looks at it once. */
-__noinline int parse_any(hook_context *context, struct packet *packet)
+/* The general parser, for all packets that parse_plain() declines. It is a global function, so the verifier checks it once. */
+__noinline enum reason parse_any(hook_context *context, struct packet *packet)
 {
 	struct cursor cursor = { (void *)(long)context->data, (void *)(long)context->data_end };
 	struct ethhdr *ethernet = cursor.at;
 	__be16 protocol;
-	int reason;
+	enum reason reason;
 
 	if (!packet || (void *)(ethernet + 1) > cursor.end)
 		return REASON_TRUNCATED;
@@ -222,14 +220,14 @@ __noinline int parse_any(hook_context *context, struct packet *packet)
 	packet->transport = cursor.at - (void *)ethernet;
 	if (packet->transport + sizeof(struct tcphdr) > HEADERS_MAX)
 		return REASON_EXTENSION_HEADER;
-	/* Data after the first buffer needs a call, so it is read only if it matters. */
+	/* hook_length() may call a helper, so it is asked only if the packet does not end in the first buffer. */
 	if ((void *)ethernet + packet->network + packet->bytes > cursor.end &&
 	    packet->network + packet->bytes > hook_length(context))
 		return REASON_TRUNCATED;
 	return parse_transport(packet, cursor);
 }
 
-/* An IPv4 header of five words: its first byte. */
+/* The first byte of an IPv4 header without options: version 4, five words. */
 #define IPV4_WITHOUT_OPTIONS 0x45
 
 static __always_inline bool parse_plain_ipv4(struct packet *packet, const struct iphdr *ip)
@@ -248,7 +246,7 @@ static __always_inline bool parse_plain_ipv4(struct packet *packet, const struct
 
 static __always_inline bool parse_plain_ipv6(struct packet *packet, const struct ipv6hdr *ip)
 {
-	/* ::/32 has the loopback address, and none of a host. */
+	/* ::/32 contains the loopback address, and no address of a real host. */
 	if (ip->version != 6 || !ip->saddr.in6_u.u6_addr32[0] || !ip->daddr.in6_u.u6_addr32[0])
 		return false;
 	packet->family = FAMILY_V6;
@@ -312,8 +310,8 @@ static __always_inline bool parse_plain(hook_context *context, struct packet *pa
 	       (parse_plain_family(context, packet, FAMILY_V4) || parse_plain_family(context, packet, FAMILY_V6));
 }
 
-/* Fills a packet whose interface, egress and flags of the hook are set, and the rest zero. */
-static __always_inline int parse(hook_context *context, struct packet *packet)
+/* Parses any packet. The caller has set its interface, egress and the hook's flags, and has zeroed the rest. */
+static __always_inline enum reason parse(hook_context *context, struct packet *packet)
 {
 	return parse_plain(context, packet) ? REASON_NONE : parse_any(context, packet);
 }

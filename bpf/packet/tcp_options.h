@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* The options of a TCP header (RFC 9293 section 3.1). */
+/* Finds options in a TCP header (RFC 9293 section 3.1). */
 #ifndef WEIR_PACKET_TCP_OPTIONS_H
 #define WEIR_PACKET_TCP_OPTIONS_H
 
@@ -17,8 +17,8 @@ enum option_kind {
 };
 
 /*
- * Where the option behind this one begins; the same, negative, if this one is of that kind. 0: the options end here, or are broken. A
- * global function: the verifier looks at it once, not for each way through the options before.
+ * Returns the offset of the next option, negated if the current one has this kind. Returns 0 if the options end here or are
+ * malformed. It is a global function, so the verifier checks it once and not for each path through the earlier options.
  */
 __noinline int option_next(hook_context *context, __u32 at, __u32 end, __u32 kind)
 {
@@ -33,7 +33,7 @@ __noinline int option_next(hook_context *context, __u32 at, __u32 end, __u32 kin
 	return option[0] == kind ? -(at + option[1]) : at + option[1];
 }
 
-/* The offset of an option in the packet, and in the lowest byte its length. 0: there is none. */
+/* Finds an option. Returns its offset in the packet << 8 | its length, or 0 if the header has none of this kind. */
 __noinline int option_find(hook_context *context, __u32 transport, __u32 kind)
 {
 	const struct tcphdr *tcp = packet_at(context, at_most(transport, HEADERS_MAX), sizeof(*tcp));

@@ -1,41 +1,41 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Limits of new connections, a token bucket for each client and each target. A bucket is one number, so that two CPUs share it
- * by an atomic exchange: the time at which it will be full again. Time is counted in jiffies times the rate; a connection then
- * costs as much as there are jiffies in a second, the room for a burst is that many times the burst, and nothing is divided
- * or rounded. (That is the virtual scheduling of ITU-T I.371, annex A.)
+ * Rate limits for new connections: a token bucket for each client and each target. A bucket is stored as one number, the time at
+ * which it will be full again, so CPUs share it by compare-and-swap (the virtual scheduling of ITU-T I.371, annex A). Time is
+ * counted in jiffies times the rate. A connection then costs HZ, the capacity is HZ times the burst, and nothing is divided or
+ * rounded.
  *
- * Asked for a flow that begins, not for one that is half open already or was picked up, and only with a limit in the settings.
- * Anyone can forge that, and use up the bucket of another. So the settings may have only completed handshakes count: then what begins
- * is refused if the bucket is empty, and takes nothing from it. At a listener with SNI routes, a client always pays with its
- * completed handshake, before it gets a place for its hello.
+ * Only a new flow is charged, not one that is half open already or was picked up. Anyone can forge a first packet and empty another
+ * client's bucket. So with SETTINGS_PROVEN_*, only completed handshakes are charged: a SYN is refused if the bucket is empty, but
+ * takes no token. At a listener with SNI routes, a client is always charged for its completed handshake, before its hello is stored.
  */
 #ifndef WEIR_SELECT_LIMIT_H
 #define WEIR_SELECT_LIMIT_H
 
 #include "packet/packet.h"
 
-#define LIMIT_TRIES 8 /* each one lost is a connection another CPU let through */
+#define LIMIT_TRIES 8 /* each one that fails has lost against a connection on another CPU */
 
 enum limit_action {
-	LIMIT_TAKE, /* one connection */
-	LIMIT_PEEK, /* whether there is one left */
+	LIMIT_TAKE, /* takes a token */
+	LIMIT_PEEK, /* only checks that a token is left */
 };
 
 /*
- * Takes one connection from a bucket, if it has one. If a bucket is fuller than a burst allows, it was filled at another rate,
- * and starts again. The clock is read after the bucket: by an earlier time, one that another CPU has just emptied would look the same.
+ * Takes a token from a bucket, and returns false if it is empty. A time further ahead than the capacity allows was written at
+ * another rate, and the bucket starts full again. The clock is read after the bucket: with an older time, a bucket that another CPU
+ * has just emptied would look like that too.
  */
-static __always_inline bool limit_take(__u64 *full_at, __u64 rate, __u64 cost, __u64 room, enum limit_action ask)
+static __always_inline bool limit_take(__u64 *full_at, __u64 rate, __u64 cost, __u64 capacity, enum limit_action action)
 {
 	for (int i = 0; i < LIMIT_TRIES; i++) {
 		__u64 before = *(volatile __u64 *)full_at;
 		__u64 now = bpf_jiffies64() * rate;
-		__u64 from = before > now && before - now <= room ? before : now;
+		__u64 from = before > now && before - now <= capacity ? before : now;
 
-		if (from - now + cost > room)
+		if (from - now + cost > capacity)
 			return false;
-		if (ask == LIMIT_PEEK || __sync_val_compare_and_swap(full_at, before, from + cost) == before)
+		if (action == LIMIT_PEEK || __sync_val_compare_and_swap(full_at, before, from + cost) == before)
 			return true;
 	}
 	return false;
@@ -52,48 +52,48 @@ static __always_inline struct source_key source_key_of(const struct flow_entry *
 	return key;
 }
 
-/* One of a table's clients gives way to one that is new; who comes again then finds his bucket full. */
+/* The buckets of clients are in an LRU map. A client that was evicted returns with a full bucket. */
 static __always_inline bool limit_source(const struct flow_entry *entry, const struct settings *settings,
-					 enum limit_action ask)
+					 enum limit_action action)
 {
 	__u64 rate = settings->source_rate;
 	__u64 cost = settings->hz;
-	__u64 room = cost * settings->source_burst;
+	__u64 capacity = cost * settings->source_burst;
 	struct source_key key = source_key_of(entry);
 	__u64 *full_at = bpf_map_lookup_elem(&source_limits, &key);
 	__u64 first = bpf_jiffies64() * rate + cost;
 
 	if (!full_at) {
-		if (ask == LIMIT_PEEK || !bpf_map_update_elem(&source_limits, &key, &first, BPF_NOEXIST))
+		if (action == LIMIT_PEEK || !bpf_map_update_elem(&source_limits, &key, &first, BPF_NOEXIST))
 			return true;
 		full_at = bpf_map_lookup_elem(&source_limits, &key);
 	}
 	/* If there is no memory, or the entry was removed at once, the connection is allowed. */
-	return !full_at || limit_take(full_at, rate, cost, room, ask);
+	return !full_at || limit_take(full_at, rate, cost, capacity, action);
 }
 
-static __always_inline bool limit_target(__u32 target, const struct settings *settings, enum limit_action ask)
+static __always_inline bool limit_target(__u32 target, const struct settings *settings, enum limit_action action)
 {
 	__u64 cost = settings->hz;
 	__u64 *full_at = bpf_map_lookup_elem(&target_limits, &target);
 
-	return !full_at || limit_take(full_at, settings->target_rate, cost, cost * settings->target_burst, ask);
+	return !full_at || limit_take(full_at, settings->target_rate, cost, cost * settings->target_burst, action);
 }
 
-/* What is asked of a limit when a flow begins. Only TCP can prove that its client is real, so the rest has no such limit. */
+/* Checks the client's or the target's limit for a new flow. UDP has no handshake, so it is exempt where only those are charged. */
 static __always_inline bool limit_allows_new(bool source, const struct flow_entry *entry,
 					     const struct settings *settings)
 {
 	__u32 proven = settings->flags & (source ? SETTINGS_PROVEN_SOURCES : SETTINGS_PROVEN_TARGETS);
-	enum limit_action ask = proven ? LIMIT_PEEK : LIMIT_TAKE;
+	enum limit_action action = proven ? LIMIT_PEEK : LIMIT_TAKE;
 
 	if (proven && entry->flow.protocol != IPPROTO_TCP)
 		return true;
-	return source ? limit_source(entry, settings, ask) : limit_target(entry->flow.target, settings, ask);
+	return source ? limit_source(entry, settings, action) : limit_target(entry->flow.target, settings, action);
 }
 
 /*
- * The reason why a new flow must not begin. A client that is over its limit takes nothing from the target's bucket.
+ * Returns the limit that refuses a new flow, or REASON_NONE. A client that is over its limit takes no token of the target.
  * source_has_paid: the client was charged when it made its handshake with this host.
  */
 __noinline enum reason limit_check_new(struct flow_entry *entry, bool source_has_paid)
@@ -110,8 +110,8 @@ __noinline enum reason limit_check_new(struct flow_entry *entry, bool source_has
 }
 
 /*
- * The reason why a handshake must not be completed yet. The client's acknowledgment is dropped; it, or the target's answer, is sent
- * again, and then there may be room.
+ * Returns the limit that refuses to complete a handshake, or REASON_NONE. The client's ACK is then dropped. It or the target's
+ * SYN-ACK is retransmitted, and may find a token then.
  */
 __noinline enum reason limit_check_handshake(struct flow_entry *entry, bool source_has_paid)
 {
@@ -128,8 +128,8 @@ __noinline enum reason limit_check_handshake(struct flow_entry *entry, bool sour
 	return REASON_NONE;
 }
 
-/* The same for a flow that goes to another target instead. */
-__noinline int limit_refuses_reselect(struct flow_entry *entry)
+/* Whether the limit of the entry's new target refuses a flow that is moved there. */
+__noinline bool limit_refuses_reselect(struct flow_entry *entry)
 {
 	const struct settings *settings = settings_find();
 

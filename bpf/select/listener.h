@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Is this packet any of our business, and which listener takes it. */
+/* Filters out packets that cannot be ours, and finds the listener of a request. */
 #ifndef WEIR_SELECT_LISTENER_H
 #define WEIR_SELECT_LISTENER_H
 
 #include "packet/interface.h"
 
+/* The enum port_bit flags of a port. */
 static __always_inline __u32 port_bits(__be16 port)
 {
 	__u32 number = bpf_ntohs(port);
@@ -44,10 +45,7 @@ static __always_inline bool may_be_request(const struct settings *settings, cons
 	return !cannot_be_vip(settings, key->destination) && to_listener_port(key);
 }
 
-/*
- * Whether a port may be one of a listener with several. Hosts without such listeners pay no more than this, nor do listeners whose
- * ports are far from theirs.
- */
+/* Whether a port may belong to a listener's port range. This filter saves all other ports a lookup in the trie. */
 static __always_inline bool may_be_in_range(__be16 port)
 {
 	const struct settings *settings = settings_find();
@@ -56,8 +54,8 @@ static __always_inline bool may_be_in_range(__be16 port)
 }
 
 /*
- * By VIP first; then by interface, where a tagged packet belongs to another interface than the one it came by. A listener for this
- * port alone goes before one for a range.
+ * Looks for a listener by VIP, and then by interface. The latter is skipped for a packet with a VLAN tag, which belongs to another
+ * interface than the one where it arrived. A listener for a single port wins over one for a range.
  */
 static __always_inline struct service *listener_find(const struct packet *packet)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Choice of a target for a new flow: a pure function of the flow's addresses and of tables that are the same on every node. */
+/* Selects the target of a new flow. It depends only on the flow's key and on Maglev tables, so all nodes select the same. */
 #ifndef WEIR_SELECT_MAGLEV_H
 #define WEIR_SELECT_MAGLEV_H
 
@@ -33,8 +33,8 @@ static __always_inline __u32 flow_hash(__u32 seed, __u8 family, const struct flo
 	return (hash * 0x94d049bb133111ebULL) >> 32;
 }
 
-/* The same by the key of the settings. A global function: few hosts have one. */
-__noinline int keyed_hash(struct packet *packet, int client_only)
+/* The same as flow_hash(), keyed with :hash-seed. Few hosts have one, so this is not inlined. */
+__noinline int keyed_hash(struct packet *packet, bool client_only)
 {
 	const struct settings *settings = settings_find();
 	const struct flow_key *key;
@@ -61,7 +61,7 @@ __noinline int keyed_hash(struct packet *packet, int client_only)
 	return siphash_end(&hash) >> 32;
 }
 
-/* Which part of its group's table a packet's flow stands in. */
+/* The hash that selects a flow's slot in the Maglev table. */
 static __always_inline __u32 slot_hash(const struct packet *packet, const struct settings *settings, bool client_only)
 {
 	return settings->flags & SETTINGS_KEYED ? (__u32)keyed_hash((struct packet *)packet, client_only) :
@@ -80,7 +80,7 @@ static __always_inline struct route *route_find(__u32 proxy, const struct packet
 	return bpf_map_lookup_elem(&routes, &key);
 }
 
-/* The slice is switched by the node in one 8-byte store, so it is read in one load. */
+/* A group's Maglev table, as a slice of the map "slots". The node replaces it with one 8-byte store, so it is read with one load. */
 static __always_inline struct group group_slice(__u32 group, __u8 family)
 {
 	__u32 index = group * 2 + (family == FAMILY_V6);
@@ -101,15 +101,15 @@ static __always_inline int slot_target(__u32 slot)
 	return word ? (__u16)(*word >> 16 * (slot % SLOTS_IN_WORD)) : -1;
 }
 
-/* The slots a flow's target stands in, and the flow's own among them. */
+/* The Maglev table of a flow's group, and the flow's slot in it. */
 struct choice {
 	struct group slice;
-	__u32 slot; /* counted from the slice's first */
+	__u32 slot; /* relative to slice.offset */
 };
 
 /* Fills *choice, or returns the reason why there is no target. */
-static __always_inline int select_slot(const struct packet *packet, const struct service *service,
-				       const struct settings *settings, struct choice *choice)
+static __always_inline enum reason select_slot(const struct packet *packet, const struct service *service,
+					       const struct settings *settings, struct choice *choice)
 {
 	__u32 flags = service->flags, number = service->group;
 	const struct route *route = hook_route();
@@ -129,18 +129,18 @@ static __always_inline int select_slot(const struct packet *packet, const struct
 	return REASON_NONE;
 }
 
-/* The target of a slot counted from the slice's first, all around; -1: none. For the verifier it is any number. */
-__noinline int nth_slot_target(__u32 offset, __u32 size, __u32 turn)
+/* The target in slot n of a table, wrapping around; -1 if there is none. It is a global function, so loops can call it cheaply. */
+__noinline int nth_slot_target(__u32 offset, __u32 size, __u32 n)
 {
-	return size ? slot_target(offset + turn % size) : -1;
+	return size ? slot_target(offset + n % size) : -1;
 }
 
-/* Writes a target's index to *target, or returns the reason why there is none. */
-static __always_inline int select_target(const struct packet *packet, const struct service *service,
-					 const struct settings *settings, __u32 *target)
+/* Writes the index of a flow's target to *target, or returns the reason why there is none. */
+static __always_inline enum reason select_target(const struct packet *packet, const struct service *service,
+						 const struct settings *settings, __u32 *target)
 {
 	struct choice choice;
-	int reason = select_slot(packet, service, settings, &choice);
+	enum reason reason = select_slot(packet, service, settings, &choice);
 	int index;
 
 	if (reason)

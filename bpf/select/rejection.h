@@ -6,20 +6,20 @@
 #include "select/maglev.h"
 
 /*
- * Whether a packet that is dropped for this reason is answered. A connection whose own target is gone is not: while others take new
- * ones, this node may only know less than the peer that carried it.
+ * Whether a packet that is dropped for this reason gets an RST or an ICMP error. If only a connection's own target is missing while
+ * the group has others, it gets none: this node may just know fewer targets than the peer that carried the connection.
  */
-__noinline int is_rejected(struct packet *packet, int reason)
+__noinline bool is_rejected(struct packet *packet, enum reason reason)
 {
 	const struct settings *settings = settings_find();
 	const struct service *service;
 	struct choice choice;
 
 	if (reason == REASON_ENDED || reason == REASON_CONNECTION_UNKNOWN)
-		return 1;
+		return true;
 	if (!packet || !settings ||
 	    (reason != REASON_NO_TARGET && reason != REASON_NO_TARGET_OF_FAMILY && reason != REASON_OWN_CLIENT))
-		return 0;
+		return false;
 	service = listener_find(packet);
 	return service && service->flags & SERVICE_REJECT &&
 	       (reason == REASON_OWN_CLIENT || select_slot(packet, service, settings, &choice));
