@@ -1,0 +1,163 @@
+package io.weir;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.testing.Clang;
+import io.weir.testing.Run;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** The folders of {@code bpf/}, and which others each may use. */
+final class DataPathArchitectureTest {
+
+    /** A file may include those of its own layer and of the layers before it. */
+    private static final List<String> LAYERS = List.of(
+            "abi/.*",
+            "hook/(hook|step)\\.h",
+            "packet/.*",
+            "select/.*",
+            "flow/.*",
+            "mode/.*",
+            "output/.*",
+            "hook/.*|sni/.*",
+            "[^/]*");
+
+    private static final Set<String> ONLY_AT_XDP = Set.of("hook/xdp.h", "fast_path.h");
+    private static final Pattern MAY_NAME_MODES = Pattern.compile("mode/.*|sni/.*|weir_hello\\.bpf\\.c");
+    private static final List<String> FIRST_STATES =
+            List.of("FLOW_NONE", "FLOW_SYN_SENT", "FLOW_PICKED_UP", "FLOW_UDP_NEW", "FLOW_SHADOWED");
+
+    private static final Pattern INCLUDE = Pattern.compile("#include \"(.+)\"");
+    private static final Pattern FUNCTION = Pattern.compile("(?m)^(?:static|__noinline) [^(]*\\b(\\w+)\\(");
+    private static final Pattern CALL = Pattern.compile("(\\w+)\\(");
+    /** The fast path also builds a word, but only as the key of a lookup. */
+    private static final Pattern STATE_WRITE =
+            Pattern.compile("((?:\\.|->)state\\s+=\\s[^;]*|(?<!key\\.word = )word_with\\([^;]*)");
+
+    private static final Pattern STATE = Pattern.compile("\\b(FLOW_\\w+)");
+
+    /** The code without comments, by its path below {@code bpf/}. */
+    private static final Map<String, String> SOURCES = new TreeMap<>();
+
+    @BeforeAll
+    static void read() throws IOException {
+        Path root = Path.of("bpf");
+        try (Stream<Path> files = Files.walk(root)) {
+            for (Path file :
+                    files.filter(path -> path.toString().matches(".*\\.[ch]")).toList()) {
+                SOURCES.put(
+                        root.relativize(file).toString(), Files.readString(file).replaceAll("(?s)/\\*.*?\\*/", ""));
+            }
+        }
+    }
+
+    @Test
+    void each_header_compiles_alone() {
+        List<String> headers = SOURCES.keySet().stream()
+                .filter(file -> file.endsWith(".h") && !ONLY_AT_XDP.contains(file))
+                .toList();
+        assertThat(headers).contains("balance.h", "hook/tc.h");
+        compile(headers, "-UHOOK_XDP");
+        compile(List.copyOf(ONLY_AT_XDP), "-DHOOK_XDP");
+    }
+
+    @Test
+    void includes_follow_the_layers() {
+        List<String> against = SOURCES.keySet().stream()
+                .flatMap(file -> includes(file).stream()
+                        .filter(included -> layer(included) > layer(file))
+                        .map(included -> file + " includes " + included))
+                .toList();
+        assertThat(against).isEmpty();
+    }
+
+    @Test
+    void no_header_includes_itself_through_others() {
+        assertThat(reachedFrom("balance.h", new TreeSet<>())).contains("abi/base.h");
+        assertThat(SOURCES.keySet())
+                .filteredOn(file -> reachedFrom(file, new TreeSet<>()).contains(file))
+                .isEmpty();
+    }
+
+    @Test
+    void the_pipeline_reaches_the_modes_only_through_mode_h() {
+        List<String> ofModes = SOURCES.keySet().stream()
+                .filter(file -> file.startsWith("mode/") && !file.equals("mode/mode.h"))
+                .flatMap(file -> found(FUNCTION, SOURCES.get(file)))
+                .toList();
+        assertThat(ofModes).contains("nat_rewrite", "splice_packet");
+        List<String> calls = SOURCES.keySet().stream()
+                .filter(MAY_NAME_MODES.asMatchPredicate().negate())
+                .flatMap(file -> found(CALL, SOURCES.get(file))
+                        .filter(ofModes::contains)
+                        .map(function -> file + " calls " + function))
+                .toList();
+        assertThat(calls).isEmpty();
+    }
+
+    @Test
+    void outside_state_h_a_flow_is_only_given_its_first_state() {
+        assertThat(statesWritten("open_flow.h")).contains("FLOW_SYN_SENT");
+        List<String> derived = SOURCES.keySet().stream()
+                .filter(file -> !file.equals("flow/state.h"))
+                .flatMap(file -> statesWritten(file)
+                        .filter(state -> !FIRST_STATES.contains(state))
+                        .map(state -> file + " writes " + state + " instead of applying an event"))
+                .toList();
+        assertThat(derived).isEmpty();
+    }
+
+    /** A header need not call its own functions, and those of {@code hook/hook.h} are defined later. */
+    private static void compile(List<String> headers, String hook) {
+        List<String> words = new ArrayList<>(List.of(Clang.compiler(), hook, "-target", "bpf", "-fsyntax-only"));
+        words.addAll(List.of("-Wall", "-Wextra", "-Werror", "-Wno-unused-function", "-Wno-undefined-internal"));
+        words.addAll(
+                List.of("-Ibpf", "-I/usr/include/" + Run.command("uname", "-m").strip() + "-linux-gnu", "-xc"));
+        headers.forEach(header -> words.add("bpf/" + header));
+        Run.command(words.toArray(String[]::new));
+    }
+
+    private static int layer(String file) {
+        return IntStream.range(0, LAYERS.size())
+                .filter(layer -> file.matches(LAYERS.get(layer)))
+                .findFirst()
+                .orElseThrow(() -> new AssertionError(file + " is in no layer: add its folder to LAYERS"));
+    }
+
+    private static List<String> includes(String file) {
+        List<String> included = found(INCLUDE, SOURCES.get(file)).toList();
+        assertThat(included)
+                .as("includes of %s, by their paths below bpf/", file)
+                .isSubsetOf(SOURCES.keySet());
+        return included;
+    }
+
+    private static Set<String> reachedFrom(String file, Set<String> reached) {
+        for (String included : includes(file)) {
+            if (reached.add(included)) {
+                reachedFrom(included, reached);
+            }
+        }
+        return reached;
+    }
+
+    private static Stream<String> statesWritten(String file) {
+        return found(STATE_WRITE, SOURCES.get(file)).flatMap(write -> found(STATE, write));
+    }
+
+    private static Stream<String> found(Pattern pattern, String text) {
+        return pattern.matcher(text).results().map(match -> match.group(1));
+    }
+}
