@@ -11,5 +11,5 @@ int sweep_slice(struct __sk_buff *context)
 	struct expiry *expiry = expiry_find();
 
 	(void)context;
-	return expiry ? slice(NULL, NULL, expiry) : TC_ACT_SHOT;
+	return expiry ? expire_slice(NULL, NULL, expiry) : TC_ACT_SHOT;
 }

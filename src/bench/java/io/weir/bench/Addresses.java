@@ -7,7 +7,7 @@ import java.net.UnknownHostException;
  * The addresses of the benchmarks' flows. Flow n has the client address of flow 0 plus n / 2^14, and the client port 1024 plus n
  * modulo 2^14. The BPF side (plan.h) computes the same.
  *
- * @param family FAMILY_V4 or FAMILY_V6 of abi.h
+ * @param family FAMILY_V4 or FAMILY_V6 of bpf/abi/abi.h
  */
 record Addresses(int family, byte[] client, byte[] vip, byte[] target) {
 
@@ -41,7 +41,10 @@ record Addresses(int family, byte[] client, byte[] vip, byte[] target) {
     }
 
     static int word(byte[] bytes, int at) {
-        return (bytes[at] & 0xff) << 24 | (bytes[at + 1] & 0xff) << 16 | (bytes[at + 2] & 0xff) << 8 | bytes[at + 3] & 0xff;
+        return (bytes[at] & 0xff) << 24
+                | (bytes[at + 1] & 0xff) << 16
+                | (bytes[at + 2] & 0xff) << 8
+                | bytes[at + 3] & 0xff;
     }
 
     static byte[] bytes(String address) {

@@ -197,19 +197,19 @@ final class WeirTables implements AutoCloseable {
         for (int word = 0; word < NodeAbi.Settings.NO_VIPS.count(); word++) {
             NodeAbi.Settings.NO_VIPS.set(settings, word, filter.word(word));
         }
-        writeStation(settings, wire.clientSide(), wire.clientSideMac());
-        writeStation(settings, wire.serverSide(), wire.serverSideMac());
+        writeLocalMac(settings, wire.clientSide(), wire.clientSideMac());
+        writeLocalMac(settings, wire.serverSide(), wire.serverSideMac());
         map(MapShape.SETTINGS).update(number(0), settings);
     }
 
-    private void writeStation(MemorySegment settings, int interfaceIndex, byte[] mac) {
+    private void writeLocalMac(MemorySegment settings, int interfaceIndex, byte[] mac) {
         long bits = ByteBuffer.allocate(Long.BYTES)
                 .order(ByteOrder.LITTLE_ENDIAN)
                 .put(mac)
                 .getLong(0);
-        long station = NodeAbi.station(interfaceIndex, bits);
-        NodeAbi.Settings.LOCAL_MACS.set(settings, NodeAbi.stationSlot(interfaceIndex), station);
-        map(MapShape.LOCAL_MACS).update(arena.allocateFrom(ValueLayout.JAVA_LONG, station), number(1));
+        long macKey = NodeAbi.localMacKey(interfaceIndex, bits);
+        NodeAbi.Settings.LOCAL_MACS.set(settings, NodeAbi.localMacSlot(interfaceIndex), macKey);
+        map(MapShape.LOCAL_MACS).update(arena.allocateFrom(ValueLayout.JAVA_LONG, macKey), number(1));
     }
 
     private void writeLinks() {

@@ -384,10 +384,10 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
     private boolean note(Endpoint target) {
         boolean ipv6 = target.address().family() == IpAddress.Family.V6;
         boolean loopback = !ipv6 && target.address().isLoopback();
-        boolean news = (ipv6 && !balancesIpv6) || (loopback && !balancesLoopback);
+        boolean isNewKind = (ipv6 && !balancesIpv6) || (loopback && !balancesLoopback);
         balancesIpv6 |= ipv6;
         balancesLoopback |= loopback;
-        return news;
+        return isNewKind;
     }
 
     @Override

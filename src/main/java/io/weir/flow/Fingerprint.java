@@ -32,8 +32,8 @@ final class Fingerprint {
                 | flow.vip().port();
         long identity = add(add(mix(secret + small), flow.client()), flow.vip()) & ~REST;
         Endpoint target = flow.target();
-        long way = mix(add(secret ^ identity, target.address()) + target.port() + splice(flow)) & REST & ~1;
-        long both = identity | way;
+        long destination = mix(add(secret ^ identity, target.address()) + target.port() + splice(flow)) & REST & ~1;
+        long both = identity | destination;
         return both == 0 ? REST + 1 : both; // zero means "no flow"
     }
 

@@ -46,7 +46,7 @@ final class FailureClassifier {
     }
 
     /**
-     * Makes a {@link LocalFault} of a failed connection if this host has no way to the destination. The error alone does not tell:
+     * Makes a {@link LocalFault} of a failed connection if this host has no route to the destination. The error alone does not tell:
      * a link without carrier gives the same timeout as a dead target.
      */
     static CheckResult blame(CheckResult.Failed failed, InetSocketAddress destination) {

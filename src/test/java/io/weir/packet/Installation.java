@@ -54,7 +54,7 @@ final class Installation {
         try (Arena arena = Arena.ofConfined()) {
             settings(setup, arena);
             links(arena);
-            stations(arena);
+            localMacs(arena);
             addresses(arena);
             targets(arena);
             groups(setup, arena);
@@ -141,12 +141,12 @@ final class Installation {
     }
 
     /** Each interface accepts the MACs of all others, because in some rows a packet arrives on the wrong interface. */
-    private void stations(Arena arena) {
+    private void localMacs(Arena arena) {
         for (Side at : Side.values()) {
             for (Side side : Side.values()) {
-                MemorySegment station =
-                        arena.allocateFrom(ValueLayout.JAVA_LONG, side.mac().station(surroundings.index(at)));
-                map(MapShape.LOCAL_MACS).update(station, number(1, arena));
+                MemorySegment macKey =
+                        arena.allocateFrom(ValueLayout.JAVA_LONG, side.mac().localMacKey(surroundings.index(at)));
+                map(MapShape.LOCAL_MACS).update(macKey, number(1, arena));
             }
         }
     }

@@ -15,9 +15,9 @@ public record Mac(long bits) {
         return bytes;
     }
 
-    /** The key of the address on an interface, as in {@code abi.h}. */
-    long station(int interfaceIndex) {
-        return NodeAbi.station(interfaceIndex, Long.reverseBytes(bits) >>> 16);
+    /** The key of the address on an interface, as in {@code bpf/abi/abi.h}. */
+    long localMacKey(int interfaceIndex) {
+        return NodeAbi.localMacKey(interfaceIndex, Long.reverseBytes(bits) >>> 16);
     }
 
     @Override

@@ -6,7 +6,7 @@ import io.weir.model.Protocol;
 import java.util.Optional;
 
 /**
- * The Java version of {@code bpf/select.h}: computes the slot of a new flow. All words are numbers in network byte order, so both
+ * The Java version of {@code bpf/select/maglev.h}: computes the slot of a new flow. All words are numbers in network byte order, so both
  * sides compute the same on any machine.
  */
 public final class FlowHash {

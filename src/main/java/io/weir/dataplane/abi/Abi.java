@@ -3,8 +3,8 @@ package io.weir.dataplane.abi;
 import io.weir.libbpf.Btf;
 
 /**
- * The Java side of {@code bpf/abi.h}. Each struct that Java reads or writes has a class with the fields that it uses, grouped by
- * subject. Offsets and sizes come from {@link #TYPES}; {@code abi.h} explains the fields.
+ * The Java side of {@code bpf/abi/abi.h}. Each struct that Java reads or writes has a class with the fields that it uses, grouped by
+ * subject. Offsets and sizes come from {@link #TYPES}; {@code bpf/abi/abi.h} explains the fields.
  */
 public final class Abi {
 

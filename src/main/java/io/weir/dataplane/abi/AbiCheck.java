@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
  */
 public final class AbiCheck {
 
-    /** Every struct and enum of {@code abi.h}, in the order of {@code weir_abi.bpf.c}. */
+    /** Every struct and enum of {@code bpf/abi/abi.h}, in the order of {@code weir_abi.bpf.c}. */
     static final List<String> NAMES =
             Layout.of("abi").fields().stream().map(Field::name).toList();
 

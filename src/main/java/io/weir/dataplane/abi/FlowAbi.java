@@ -2,7 +2,7 @@ package io.weir.dataplane.abi;
 
 import java.lang.foreign.MemorySegment;
 
-/** The structs of {@code bpf/abi.h} for flows and their keys. */
+/** The structs of {@code bpf/abi/abi.h} for flows and their keys. */
 public final class FlowAbi {
 
     public static final int DIRECTION_FORWARD = 0;

@@ -4,7 +4,7 @@ import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 
 /**
- * The bucket in which a client's flows stand, as {@code spot_of} of {@code table.h} reckons it.
+ * The bucket in which a client's flows stand, as {@code flow_home} of {@code bpf/flow/table.h} computes it.
  *
  * @param buckets in the table
  * @param key the secret of the table
@@ -27,7 +27,7 @@ public record FlowPlaces(int buckets, long key) {
         return (int) ((hash * FINISH >>> 32) * buckets >>> 32);
     }
 
-    /** As {@code hash_mix} of {@code hash.h}. */
+    /** As {@code hash_mix} of {@code bpf/packet/hash.h}. */
     public static long mix(long hash, long word) {
         long mixed = (hash ^ word) * MIX;
         return mixed ^ mixed >>> 32;

@@ -1,6 +1,6 @@
 package io.weir.dataplane.abi;
 
-/** {@code enum flow_state}; the order is that of {@code abi.h}. */
+/** {@code enum flow_state}; the order is that of {@code bpf/abi/abi.h}. */
 public enum FlowState {
     NONE,
     SYN_SENT,
@@ -28,7 +28,7 @@ public enum FlowState {
         return this == ESTABLISHED || this == CLOSING || this == SILENT;
     }
 
-    /** Whether a flow in this state gives way to others. */
+    /** Whether this is a half-open flow or a guest. Only those may be evicted. */
     public boolean isHalfOpen() {
         return switch (this) {
             case SYN_SENT, SYN_RECEIVED, PICKED_UP, UDP_NEW, UDP_ANSWERED, PICKED_UP_FIN, GUEST, GUEST_CLOSING -> true;

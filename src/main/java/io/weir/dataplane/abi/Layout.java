@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A C struct of {@code abi.h} as the compiler made it.
+ * A C struct of {@code bpf/abi/abi.h} as the compiler made it.
  *
  * @param name of the struct in C
  * @param size bytes

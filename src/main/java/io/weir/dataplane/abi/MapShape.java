@@ -3,7 +3,7 @@ package io.weir.dataplane.abi;
 import io.weir.libbpf.Btf;
 import java.util.List;
 
-/** The maps of {@code bpf/maps.h}: their names, which their pins have too, and their shapes as they were compiled. */
+/** The maps of {@code bpf/abi/maps.h}: their names, which their pins have too, and their shapes as they were compiled. */
 public final class MapShape {
 
     public static final String FLOWS = "flows";
@@ -52,10 +52,10 @@ public final class MapShape {
     public static final String LEAST_MSS = "least_mss";
     public static final String HELLO_SCRATCH = "hello_scratch";
 
-    /** The maps of hello_maps.h, which only a data path with SNI routes has. */
+    /** The maps of bpf/abi/hello_maps.h, which only a data path with SNI routes has. */
     static final List<String> OF_HELLOS = List.of(HELLO_SETS, HELLOS, ROUTE_MARKS, LEAST_MSS, HELLO_SCRATCH);
 
-    /** Every map of maps.h, in its order. */
+    /** Every map of bpf/abi/maps.h, in its order. */
     public static final List<Btf.MapDeclaration> ALL = Abi.TYPES.maps().stream()
             .filter(map -> !OF_HELLOS.contains(map.name()))
             .toList();

@@ -1,6 +1,6 @@
 package io.weir.dataplane.abi;
 
-/** The structs of {@code bpf/abi.h} for settings, events and the state of the host. */
+/** The structs of {@code bpf/abi/abi.h} for settings, events and the state of the host. */
 public final class NodeAbi {
 
     public static final int SETTINGS_EVENTS = 1;
@@ -32,12 +32,12 @@ public final class NodeAbi {
      *
      * @param mac its six bytes, the first one in the lowest byte
      */
-    public static long station(int interfaceIndex, long mac) {
+    public static long localMacKey(int interfaceIndex, long mac) {
         return mac | (long) interfaceIndex << 48;
     }
 
-    /** The slot of an interface in {@code settings.stations}. */
-    public static int stationSlot(int interfaceIndex) {
+    /** The slot of an interface in {@code settings.local_macs}. */
+    public static int localMacSlot(int interfaceIndex) {
         return interfaceIndex % Settings.LOCAL_MACS.count();
     }
 

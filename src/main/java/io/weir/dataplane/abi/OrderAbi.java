@@ -1,6 +1,6 @@
 package io.weir.dataplane.abi;
 
-/** The structs of {@code bpf/abi.h} for orders of the node, and for flows that peers carry. */
+/** The structs of {@code bpf/abi/abi.h} for orders of the node, and for flows that peers carry. */
 public final class OrderAbi {
 
     public static final int SHADOW_OWNERS = ShadowState.OWNED.count();

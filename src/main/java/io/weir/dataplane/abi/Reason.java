@@ -2,7 +2,7 @@ package io.weir.dataplane.abi;
 
 import java.util.Locale;
 
-/** {@code enum reason}: why a packet was not plainly forwarded; the order is that of {@code abi.h}. */
+/** {@code enum reason}: why a packet was not plainly forwarded; the order is that of {@code bpf/abi/abi.h}. */
 public enum Reason {
     NONE(Verdict.FORWARDED),
     NOT_IP(Verdict.PASSED),

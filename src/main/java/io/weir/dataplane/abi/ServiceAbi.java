@@ -1,6 +1,6 @@
 package io.weir.dataplane.abi;
 
-/** The structs of {@code bpf/abi.h} that select the group for a new connection. */
+/** The structs of {@code bpf/abi/abi.h} that select the group for a new connection. */
 public final class ServiceAbi {
 
     public static final int SERVICE_ROUTES = 1;

@@ -19,7 +19,7 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
 
     private static final int WAYS = FlowAbi.FlowBucket.FLOWS.count();
 
-    /** A flow stands in one of so many buckets: {@code BUCKETS_TRIED} of {@code table.h}. */
+    /** A flow stands in one of so many buckets: {@code BUCKETS_TRIED} of {@code bpf/flow/table.h}. */
     public static final int NEIGHBOURS = 16;
 
     private static final int MIN_BUCKETS = 256;

@@ -10,7 +10,7 @@ import java.util.function.Predicate;
 /** A record of the flow table, read from a copy of its bucket. One object serves all records of a walk, and each only during the call. */
 public final class StoredFlow {
 
-    /** The way's bits in the number of a place, see {@code table.h}. */
+    /** The way's bits in the number of a place, see {@code bpf/flow/table.h}. */
     static final int WAY_BITS = 5;
 
     private static final Field WAYS = FlowAbi.FlowBucket.FLOWS;

@@ -1,6 +1,6 @@
 package io.weir.dataplane.abi;
 
-/** The structs of {@code bpf/abi.h} about targets: endpoints, next hops and counters. */
+/** The structs of {@code bpf/abi/abi.h} about targets: endpoints, next hops and counters. */
 public final class TargetAbi {
 
     private TargetAbi() {}

@@ -28,7 +28,7 @@ public final class WaitingLine {
     /** What goes round. */
     public enum Use {
         /**
-         * Later fragments, until the first one of their datagram has come: {@code bpf/wait.h}. More rounds would find that sooner,
+         * Fragments that wait for the first one, see {@code bpf/output/fragment_queue.h}. More rounds would find that sooner,
          * and cost more of a processor while none comes: one takes about 2 µs.
          */
         FRAGMENTS(
@@ -36,7 +36,7 @@ public final class WaitingLine {
                 20_000,
                 BpfObjects.WAIT,
                 "datagrams whose fragments arrive in another order than they were sent are lost"),
-        /** The tick of {@code bpf/tick.h}. */
+        /** The tick of {@code bpf/sni/tick.h}. */
         TICK(
                 WaitingInterfaces.TICK,
                 20,

@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
-/** The marks that tell which SNI route each flow took, see {@code bpf/route_mark.h}. For one thread. */
+/** The marks that tell which SNI route each flow took, see {@code bpf/sni/route_mark.h}. For one thread. */
 public final class RouteMarks {
 
     private final BpfMap marks;

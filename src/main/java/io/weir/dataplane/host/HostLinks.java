@@ -57,7 +57,7 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
         return links.values().stream().filter(link -> link.name().equals(name)).findFirst();
     }
 
-    /** LINK_* of abi.h. */
+    /** LINK_* of bpf/abi/abi.h. */
     public int flags(NetworkLink link) {
         XdpFeatures can = features.getOrDefault(link.index(), XdpFeatures.NONE);
         return (can.takesFrames() ? NodeAbi.LINK_REDIRECT : 0)
@@ -94,26 +94,26 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
     }
 
     /**
-     * The MAC addresses that frames at each interface may have as destination, in the form of {@code abi.h}: its own, and those
+     * The MAC addresses that frames at each interface may have as destination, in the form of {@code bpf/abi/abi.h}: its own, and those
      * of the interfaces on top of it.
      */
-    public Set<Long> stations() {
-        Set<Long> stations = new LinkedHashSet<>();
+    public Set<Long> localMacs() {
+        Set<Long> localMacs = new LinkedHashSet<>();
         for (NetworkLink link : links.values()) {
-            addStations(link.index(), link, stations, new HashSet<>());
+            addLocalMacs(link.index(), link, localMacs, new HashSet<>());
         }
-        return stations;
+        return localMacs;
     }
 
-    private void addStations(int at, NetworkLink link, Set<Long> stations, Set<Integer> seen) {
+    private void addLocalMacs(int at, NetworkLink link, Set<Long> localMacs, Set<Integer> seen) {
         if (!seen.add(link.index())) {
             return;
         }
         if (link.hardwareType() == Interfaces.ARPHRD_ETHER) {
-            stations.add(NodeAbi.station(at, link.mac()));
+            localMacs.add(NodeAbi.localMacKey(at, link.mac()));
         }
         links.values().stream()
                 .filter(upper -> upper.standsOn(link))
-                .forEach(upper -> addStations(at, upper, stations, seen));
+                .forEach(upper -> addLocalMacs(at, upper, localMacs, seen));
     }
 }

@@ -137,7 +137,7 @@ public final class BpfObjects implements AutoCloseable {
                 .toList();
     }
 
-    /** The map with this name in {@code maps.h}. Closed with this object. */
+    /** The map with this name in {@code bpf/abi/maps.h}. Closed with this object. */
     public BpfMap map(String name) {
         BpfMap map = maps.get(name);
         if (map == null) {

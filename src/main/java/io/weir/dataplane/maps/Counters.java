@@ -156,7 +156,7 @@ public final class Counters {
                 * maps.apply(MapShape.FLOWS).info().maxEntries();
         try (SettingsTable settings = new SettingsTable(maps.apply(MapShape.SETTINGS))) {
             return Map.of(
-                    "flows", new Table(2 * expiry.flows(), 2L * settings.full()),
+                    "flows", new Table(2 * expiry.flows(), 2L * settings.maxFlows()),
                     "half_open_flows", new Table(expiry.halfOpen(), places));
         }
     }

@@ -10,7 +10,7 @@ import java.security.SecureRandom;
 import java.util.Optional;
 
 /**
- * The part of the data path that reads hellos for SNI routes, see {@code bpf/bind.h}. It is loaded with the first such route, and
+ * The part of the data path that reads hellos for SNI routes, see {@code bpf/sni/bind.h}. It is loaded with the first such route, and
  * stays until the data path is removed.
  */
 public final class DelayedBinding {

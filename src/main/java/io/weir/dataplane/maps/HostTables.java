@@ -23,7 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 
-/** The maps {@code links}, {@code stations} and {@code own_addresses}, which describe this host to the data path. */
+/** The maps {@code links}, {@code local_macs} and {@code own_addresses}, which describe this host to the data path. */
 public final class HostTables {
 
     private static final byte[] PRESENT = {1, 0, 0, 0};
@@ -36,7 +36,7 @@ public final class HostTables {
     private final Map<Integer, Integer> written = new HashMap<>();
     private final Map<Integer, Refusal> refusals = new HashMap<>();
     private final BpfMap links;
-    private final BpfMap stations;
+    private final BpfMap localMacs;
     private final BpfMap addresses;
     private final BpfMap settings;
 
@@ -45,7 +45,7 @@ public final class HostTables {
 
     public HostTables(Function<String, BpfMap> maps) {
         this.links = maps.apply(MapShape.LINKS);
-        this.stations = maps.apply(MapShape.LOCAL_MACS);
+        this.localMacs = maps.apply(MapShape.LOCAL_MACS);
         this.addresses = maps.apply(MapShape.OWN_ADDRESSES);
         this.settings = maps.apply(MapShape.SETTINGS);
     }
@@ -61,7 +61,7 @@ public final class HostTables {
         written.keySet().retainAll(host.links().keySet());
         refusals.keySet().retainAll(host.links().keySet());
         writeLinks(host, attached, ours);
-        writeStations(host, ours);
+        writeLocalMacs(host, ours);
         writeAddresses();
     }
 
@@ -127,26 +127,26 @@ public final class HostTables {
     }
 
     /** Interfaces with our XDP program get the first slots. */
-    private void writeStations(HostLinks host, Set<String> ours) {
+    private void writeLocalMacs(HostLinks host, Set<String> ours) {
         Map<ByteBuffer, byte[]> wanted = new HashMap<>();
         long[] slots = new long[NodeAbi.Settings.LOCAL_MACS.count()];
-        int odd = 0;
+        int special = 0;
         try (Arena arena = Arena.ofConfined()) {
-            for (long station : host.stations()) {
-                wanted.put(key(arena.allocateFrom(JAVA_LONG, station)), PRESENT);
+            for (long macKey : host.localMacs()) {
+                wanted.put(key(arena.allocateFrom(JAVA_LONG, macKey)), PRESENT);
             }
         }
         for (NetworkLink link : host.links().values()) {
-            int slot = NodeAbi.stationSlot(link.index());
+            int slot = NodeAbi.localMacSlot(link.index());
             if (slots[slot] == 0 || isOurs(host, link, ours)) {
-                slots[slot] = NodeAbi.station(link.index(), link.mac());
+                slots[slot] = NodeAbi.localMacKey(link.index(), link.mac());
             }
-            boolean isOdd = host.bond(link) != 0 || (host.flags(link) & NodeAbi.LINK_UNTAGS) != 0;
-            odd |= isOdd ? 1 << link.index() : 0; // Java shifts modulo 32
+            boolean isSpecial = host.bond(link) != 0 || (host.flags(link) & NodeAbi.LINK_UNTAGS) != 0;
+            special |= isSpecial ? 1 << link.index() : 0; // Java shifts modulo 32
         }
-        replace(stations, wanted);
+        replace(localMacs, wanted);
         try (SettingsTable table = new SettingsTable(settings)) {
-            table.writeLinks(odd, slots);
+            table.writeLinks(special, slots);
         }
     }
 

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * The map {@code members}: for each table its targets in order, see {@code bpf/member.h}. Two numbers, those of the targets with a
- * slot and of those without one that keep their datagrams, and then the targets.
+ * The map {@code members}, see {@code bpf/select/members.h}. The list of a Maglev table has two counts, then its active targets, then
+ * the draining ones that keep their UDP flows.
  */
 final class MemberLists implements AutoCloseable {
 

@@ -41,7 +41,7 @@ public final class SettingsTable implements AutoCloseable {
      */
     public void begin(Jiffies jiffies, Sizes sizes, int buckets) {
         write(NodeAbi.Settings.HZ, jiffies.hz());
-        if (buckets == sizes.buckets() || full() == 0) {
+        if (buckets == sizes.buckets() || maxFlows() == 0) {
             writeHighWatermark(sizes.highWatermark());
             write(NodeAbi.Settings.MAX_FLOWS, sizes.maxConnections());
         }
@@ -54,8 +54,8 @@ public final class SettingsTable implements AutoCloseable {
         write(NodeAbi.Settings.BUCKETS, buckets);
     }
 
-    /** The number of connections that the table takes. */
-    public int full() {
+    /** The limit of confirmed flows. */
+    public int maxFlows() {
         return (int) read(NodeAbi.Settings.MAX_FLOWS);
     }
 
@@ -63,7 +63,7 @@ public final class SettingsTable implements AutoCloseable {
         return (int) read(NodeAbi.Settings.HIGH_WATERMARK);
     }
 
-    /** The number of flows from which on the table takes no more unproven ones; two thirds of it push silent ones out. */
+    /** With this many flows, UDP flows are no longer confirmed. At two thirds of it, silent flows are removed early. */
     public void writeHighWatermark(int flows) {
         write(NodeAbi.Settings.HIGH_WATERMARK, flows);
     }
@@ -79,13 +79,13 @@ public final class SettingsTable implements AutoCloseable {
      *
      * @param now jiffies
      */
-    public void rest(long now, Jiffies jiffies) {
+    public void pauseExpiry(long now, Jiffies jiffies) {
         write(
                 NodeAbi.Settings.EXPIRY_PAUSED_UNTIL,
                 now + (long) NodeAbi.EXPIRY_PAUSE_SECONDS * jiffies.hz() - 1 | 1); // never 0
     }
 
-    public void wake() {
+    public void resumeExpiry() {
         write(NodeAbi.Settings.EXPIRY_PAUSED_UNTIL, 0);
     }
 
@@ -179,11 +179,11 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * @param odd a bit for each interface that needs a lookup
-     * @param slots destination MACs; see {@link io.weir.dataplane.host.HostLinks#stations}
+     * @param special a bit for each interface that needs a lookup
+     * @param slots destination MACs; see {@link io.weir.dataplane.host.HostLinks#localMacs}
      */
-    void writeLinks(int odd, long[] slots) {
-        write(NodeAbi.Settings.SPECIAL_INTERFACES, odd);
+    void writeLinks(int special, long[] slots) {
+        write(NodeAbi.Settings.SPECIAL_INTERFACES, special);
         for (int slot = 0; slot < slots.length; slot++) {
             memory.writeLong(
                     0,

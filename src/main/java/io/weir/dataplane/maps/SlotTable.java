@@ -11,7 +11,7 @@ import java.util.Map;
 /** The maps {@code slots}, {@code members} and {@code groups}, all in memory. */
 final class SlotTable implements AutoCloseable {
 
-    /** Of two bytes each, as in {@code bpf/maps.h}. */
+    /** Of two bytes each, as in {@code bpf/abi/maps.h}. */
     private static final int SLOTS_IN_WORD = 4;
 
     private final MappedArray slots;

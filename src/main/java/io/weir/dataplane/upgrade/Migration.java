@@ -65,7 +65,7 @@ final class Migration {
     private static final Set<String> COUNTS =
             Set.of(MapShape.TARGET_COUNTERS, MapShape.CONNECTIONS, MapShape.HELLO_COUNTS, MapShape.EVENTS_LOST);
 
-    /** Fields of counters that are not copied: the new data path counts the flows, and asks for the ways to targets again. */
+    /** Fields of counters that are not copied: the new data path counts the flows, and looks up the next hops again. */
     private static final Set<String> ANEW = Set.of("active", "half_open", "hop", "hop_checked", "hop_arrival");
 
     private static final int FINS = FlowAbi.FLOW_FIN_CLIENT | FlowAbi.FLOW_FIN_TARGET;

@@ -24,7 +24,7 @@ final class SilentFlows {
     static void leave(Map<String, BpfMap> maps, int room) {
         Counters counters = new Counters(name -> Objects.requireNonNull(maps.get(name), name));
         try (SettingsTable settings = new SettingsTable(Objects.requireNonNull(maps.get(MapShape.SETTINGS)))) {
-            int crowded = settings.highWatermark();
+            int highWatermark = settings.highWatermark();
             settings.writeHighWatermark(0);
             Counters.Expiry before = counters.expiry();
             long until = System.nanoTime() + PATIENCE_NANOS;
@@ -33,7 +33,7 @@ final class SilentFlows {
                 LockSupport.parkNanos(PAUSE_NANOS);
                 now = counters.expiry();
             }
-            settings.writeHighWatermark(crowded);
+            settings.writeHighWatermark(highWatermark);
         }
     }
 }

@@ -125,13 +125,13 @@ public final class Takeover {
             steps.after(Step.MADE);
         }
         long began = now();
-        rest(sources, jiffies);
+        pauseExpiry(sources, jiffies);
         copy(sources, isNew, jiffies, orders);
         if (binds) {
             DelayedBinding.start(objects); // with the secret that was copied
         }
         begin(jiffies);
-        rest(sources, jiffies);
+        pauseExpiry(sources, jiffies);
         if (isNew) {
             steps.after(Step.COPIED);
             sets.announce();
@@ -141,15 +141,15 @@ public final class Takeover {
         attachments.replacePrograms(listening, () -> steps.after(Step.REPLACED));
         objects.startExpiry();
         steps.after(Step.EXPIRY);
-        rest(sources, jiffies);
+        pauseExpiry(sources, jiffies);
         migrations.forEach(migration -> migration.complete(since(began, jiffies)));
         migrations.forEach(migration -> migration.closeEnded(migrations, switched));
-        rest(sources, jiffies);
+        pauseExpiry(sources, jiffies);
         sources.forEach(source -> RouteMarks.copy(source.maps(), objects));
         steps.after(Step.COMPLETED);
         sets.retireOthers();
         steps.after(Step.RETIRED);
-        wake();
+        resumeExpiry();
         sets.enforce();
         steps.after(Step.ENFORCED);
         sets.tidy();
@@ -174,7 +174,7 @@ public final class Takeover {
     /** Whether the table stays, but is to take fewer connections. */
     private boolean isSmaller() {
         try (SettingsTable table = new SettingsTable(settings())) {
-            return buckets() == sizes.buckets() && sizes.maxConnections() < table.full();
+            return buckets() == sizes.buckets() && sizes.maxConnections() < table.maxFlows();
         }
     }
 
@@ -200,7 +200,7 @@ public final class Takeover {
             Migration whole = new Migration(flowsAlone.removeLast(), objects, orders);
             whole.copyMaps();
             begin(jiffies); // the copied settings are the old ones
-            rest(sources, jiffies);
+            pauseExpiry(sources, jiffies);
             whole.copyFlows();
             whole.copyCounts();
             migrations.add(whole);
@@ -224,26 +224,26 @@ public final class Takeover {
      * Pauses expiry again before each long step. Programs of another ABI may not support the pause; the flows that they end are
      * counted in their own maps.
      */
-    private void rest(List<MapSets.Opened> sources, Jiffies jiffies) {
+    private void pauseExpiry(List<MapSets.Opened> sources, Jiffies jiffies) {
         long now = now();
         if (!sources.isEmpty()) {
-            rest(settings(), now, jiffies);
+            pauseExpiry(settings(), now, jiffies);
         }
         sources.stream()
                 .filter(MapSets.Opened::isOwnAbi)
                 .flatMap(source -> Optional.ofNullable(source.maps().get(MapShape.SETTINGS)).stream())
-                .forEach(map -> rest(map, now, jiffies));
+                .forEach(map -> pauseExpiry(map, now, jiffies));
     }
 
-    private static void rest(BpfMap settings, long now, Jiffies jiffies) {
+    private static void pauseExpiry(BpfMap settings, long now, Jiffies jiffies) {
         try (SettingsTable table = new SettingsTable(settings)) {
-            table.rest(now, jiffies);
+            table.pauseExpiry(now, jiffies);
         }
     }
 
-    private void wake() {
+    private void resumeExpiry() {
         try (SettingsTable table = new SettingsTable(settings())) {
-            table.wake();
+            table.resumeExpiry();
         }
     }
 

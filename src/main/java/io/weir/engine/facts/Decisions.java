@@ -90,7 +90,7 @@ public final class Decisions {
     }
 
     /**
-     * Peers are not told of a circuit that opened while this host has no way to the target, or that closed because its breaker was
+     * Peers are not told of a circuit that opened while this host has no route to the target, or that closed because its breaker was
      * switched off here or its target was removed.
      */
     private static Optional<Decision> circuit(ProxyTarget target, Circuit before, Circuit after, State state) {

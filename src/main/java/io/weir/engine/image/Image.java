@@ -22,7 +22,7 @@ import java.util.Set;
  * @param groups slice of each group and family
  * @param services listeners
  * @param routes source routes and SNI routes
- * @param ports bit sets (PORT_* of abi.h) by port number
+ * @param ports bit sets (PORT_* of bpf/abi/abi.h) by port number
  * @param hooks how the data path is attached, by interface name
  * @param parameters timeouts and flags
  */

@@ -27,7 +27,7 @@ public sealed interface Write {
 
     record RemoveSniRoute(Image.SniKey key) implements Write {}
 
-    /** @param bits PORT_* of abi.h, 0 to clear */
+    /** @param bits PORT_* of bpf/abi/abi.h, 0 to clear */
     record PutPort(int port, int bits) implements Write {}
 
     record PutParameters(Image.Parameters parameters) implements Write {}

@@ -86,21 +86,22 @@ final class Installer {
      * @return new failures of hooks by interface, one line each
      * @throws DataplaneException if another write failed
      */
-    Map<String, String> bring(Image image, long now) {
+    Map<String, String> install(Image image, long now) {
         Image before = installed();
         installed = Optional.empty(); // unknown until all writes are done
         Map<String, Hook> hooks = new HashMap<>(image.hooks());
-        Map<String, String> news = new TreeMap<>();
+        Map<String, String> newFailures = new TreeMap<>();
         for (Write write : writes(before, image)) {
-            if (write instanceof Write.Detach detach && !news.isEmpty()) {
+            if (write instanceof Write.Detach detach && !newFailures.isEmpty()) {
                 // A command that replaced this interface may be undone, because the new one failed. Detach it at the
                 // next turn.
                 restore(hooks, detach.interfaceName(), before);
                 continue;
             }
             Optional<String> failure = switch (write) {
-                case Write.Attach attach -> hook(attach, attach.interfaceName(), Optional.of(attach.hook()), now, news);
-                case Write.Detach detach -> hook(detach, detach.interfaceName(), Optional.empty(), now, news);
+                case Write.Attach attach ->
+                    hook(attach, attach.interfaceName(), Optional.of(attach.hook()), now, newFailures);
+                case Write.Detach detach -> hook(detach, detach.interfaceName(), Optional.empty(), now, newFailures);
                 default -> {
                     dataplane.apply(write);
                     yield Optional.empty();
@@ -109,7 +110,7 @@ final class Installer {
             failure.ifPresent(name -> restore(hooks, name, before));
         }
         installed = Optional.of(hooks.equals(image.hooks()) ? image : withHooks(image, hooks));
-        return news;
+        return newFailures;
     }
 
     /**
@@ -128,7 +129,8 @@ final class Installer {
     }
 
     /** The interface's name if the hook could not be set. */
-    private Optional<String> hook(Write write, String name, Optional<Hook> wanted, long now, Map<String, String> news) {
+    private Optional<String> hook(
+            Write write, String name, Optional<Hook> wanted, long now, Map<String, String> newFailures) {
         Optional<Backoff> again = Optional.ofNullable(hookFailures.get(name))
                 .filter(failure -> failure.wanted().equals(wanted))
                 .map(HookFailure::backoff);
@@ -145,7 +147,7 @@ final class Installer {
                     name,
                     new HookFailure(wanted, message, again.orElse(Backoff.NONE).failed(now)));
             if (again.isEmpty()) {
-                news.put(name, message);
+                newFailures.put(name, message);
             }
             return Optional.of(name);
         }

@@ -222,7 +222,7 @@ final class Reconciliation {
             Installed installed = new Installed(installer.installed(), idle);
             lastError = Optional.empty();
             accepted = accept(letters, installed, now);
-            Map<String, String> hookErrors = bring(now);
+            Map<String, String> hookErrors = install(now);
             List<String> asked = asked(hookErrors);
             boolean isTold = !accepted.isEmpty() && !asked.isEmpty(); // the caller reports the failure
             if (!isTold) {
@@ -251,9 +251,9 @@ final class Reconciliation {
     }
 
     /** @return new failures of hooks by interface */
-    private Map<String, String> bring(long now) {
+    private Map<String, String> install(long now) {
         Map<String, String> hookErrors =
-                derivation.isPresent() ? installer.bring(derivation.get().image(), now) : Map.of();
+                derivation.isPresent() ? installer.install(derivation.get().image(), now) : Map.of();
         backoff = Backoff.NONE;
         hookErrors.values().forEach(this::countError);
         return hookErrors;
@@ -270,7 +270,7 @@ final class Reconciliation {
         try {
             derive(before, new Installed(installer.installed(), Set.of()), now);
             lastError = Optional.empty();
-            bring(now).values().forEach(message -> LOG.warn("{}", message));
+            install(now).values().forEach(message -> LOG.warn("{}", message));
         } catch (RuntimeException refused) {
             failed(String.valueOf(refused.getMessage()), now);
         }

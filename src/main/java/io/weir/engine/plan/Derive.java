@@ -124,7 +124,7 @@ public final class Derive {
         proxyParts
                 .proxies()
                 .added()
-                .forEach(part -> groups.claim(part.fallback().kind()));
+                .forEach(part -> groups.claim(part.defaultGroup().kind()));
         proxyParts
                 .routes()
                 .added()
@@ -155,7 +155,7 @@ public final class Derive {
         proxyParts
                 .proxies()
                 .removed()
-                .forEach(part -> groups.release(part.fallback().kind()));
+                .forEach(part -> groups.release(part.defaultGroup().kind()));
         proxyParts
                 .routes()
                 .removed()
@@ -168,7 +168,8 @@ public final class Derive {
         Map<ServiceKey, GroupKind> listeners = new HashMap<>();
         Map<Match, GroupKind> routes = new HashMap<>();
         for (ProxyPart part : unchangedSince ? proxyParts.proxies().added() : parts) {
-            part.listeners().forEach(key -> listeners.put(key, part.fallback().kind()));
+            part.listeners()
+                    .forEach(key -> listeners.put(key, part.defaultGroup().kind()));
         }
         Stream<RoutePart> heading = unchangedSince
                 ? proxyParts.routes().added().stream()
@@ -176,7 +177,7 @@ public final class Derive {
         heading.forEach(route ->
                 route.keys().forEach(key -> routes.put(key, route.group().kind())));
         for (ProxyPart part : proxyParts.proxies().removed()) {
-            int number = groups.of(part.fallback().kind());
+            int number = groups.of(part.defaultGroup().kind());
             part.listeners().forEach(key -> groups.switches(number, Optional.ofNullable(listeners.get(key))));
         }
         for (RoutePart route : proxyParts.routes().removed()) {

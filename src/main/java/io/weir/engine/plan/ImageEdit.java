@@ -34,7 +34,7 @@ import java.util.Set;
  */
 record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
 
-    /** Entries of the service and route maps (maps.h). */
+    /** Entries of the service and route maps (bpf/abi/maps.h). */
     private static final int SERVICES = 65_536;
 
     private static final int ROUTES = 262_144;
@@ -70,7 +70,7 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
         SharedMap.Edit<GroupKey, Slice> edit = SharedMap.copyOf(base.groups()).edit();
         goneSlices.forEach(edit::remove);
         Set<GroupKind> kinds = new LinkedHashSet<>();
-        parts.proxies().added().forEach(part -> kinds.add(part.fallback().kind()));
+        parts.proxies().added().forEach(part -> kinds.add(part.defaultGroup().kind()));
         parts.routes().added().stream()
                 .filter(route -> !route.keys().isEmpty())
                 .forEach(route -> kinds.add(route.group().kind()));
@@ -83,7 +83,7 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
                 SharedMap.copyOf(base.services()).edit();
         Map<ServiceKey, Service> services = new HashMap<>();
         for (ProxyPart part : parts.proxies().added()) {
-            int group = groups.of(part.fallback().kind());
+            int group = groups.of(part.defaultGroup().kind());
             Map<Protocol, Service> byProtocol = new EnumMap<>(Protocol.class);
             for (ServiceKey key : part.listeners()) {
                 services.put(

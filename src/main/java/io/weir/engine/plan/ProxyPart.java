@@ -11,7 +11,7 @@ import java.util.stream.Stream;
  * unchanged groups and routes are reused.
  *
  * @param listeners empty: its interface does not exist
- * @param fallback the default group
+ * @param defaultGroup the group for connections that match no route
  * @param routes one for each source route, in the order of the configuration
  * @param sniRoutes the same for SNI routes
  * @param hasHosts whether any source is a host name
@@ -20,7 +20,7 @@ record ProxyPart(
         Proxy proxy,
         int number,
         List<ServiceKey> listeners,
-        GroupPart fallback,
+        GroupPart defaultGroup,
         List<RoutePart.OfSource> routes,
         List<RoutePart.OfName> sniRoutes,
         boolean hasHosts,

@@ -73,7 +73,7 @@ final class ProxyParts {
     /** A proxy was removed. */
     void removed(ProxyPart part) {
         proxies.removed().add(part);
-        groups.removed().add(part.fallback());
+        groups.removed().add(part.defaultGroup());
         part.allRoutes().forEach(this::removed);
     }
 
@@ -123,11 +123,11 @@ final class ProxyParts {
         }
 
         ProxyPart part() {
-            GroupPart fallback = group(
+            GroupPart defaultGroup = group(
                     proxy.defaultGroup(),
                     new GroupName(proxy.name(), Optional.empty()),
                     proxy.sessionPersistence(),
-                    before.map(ProxyPart::fallback),
+                    before.map(ProxyPart::defaultGroup),
                     true,
                     true);
             int[] positions = Alignment.of(
@@ -139,11 +139,11 @@ final class ProxyParts {
                     proxy,
                     number,
                     listeners,
-                    fallback,
+                    defaultGroup,
                     made,
                     named,
                     hasHosts,
-                    Publication.proxy(proxy, number, fallback, made, named));
+                    Publication.proxy(proxy, number, defaultGroup, made, named));
             proxies.added().add(part);
             return part;
         }

@@ -53,13 +53,13 @@ public final class Publication {
     static ProxyStatus proxy(
             Proxy proxy,
             int number,
-            GroupPart fallback,
+            GroupPart defaultGroup,
             List<RoutePart.OfSource> routes,
             List<RoutePart.OfName> sniRoutes) {
         return new ProxyStatus(
                 proxy,
                 number,
-                fallback.status(),
+                defaultGroup.status(),
                 new Statuses<>(routes, RoutePart.OfSource::status),
                 new Statuses<>(sniRoutes, RoutePart.OfName::status));
     }

@@ -7,7 +7,7 @@ import java.util.OptionalInt;
 /** Allocates parts of the slots array, first fit. */
 final class SliceSpace {
 
-    /** Entries of the slots map (maps.h). */
+    /** Entries of the slots map (bpf/abi/maps.h). */
     static final int CAPACITY = 4_194_304;
 
     /** The share for tables of the usual sizes. The rest is reserved for small tables. */

@@ -169,18 +169,18 @@ final class TableNumbers {
                 use.keys().forEach(tables::remove);
                 bySlots.remove(use.slots());
                 uses.remove(slice);
-                rest(slice);
+                retire(slice);
             }
         }
         orphans.forEach((slots, slice) -> {
             bySlots.remove(slots);
-            rest(slice);
+            retire(slice);
         });
         return new Ids.Tables(
                 tables.done(), bySlots.done(), uses.done(), Map.copyOf(sizes), Map.of(), Ids.frozen(freed), space);
     }
 
-    private void rest(Slice slice) {
+    private void retire(Slice slice) {
         sizes.merge(slice.size(), -1, (have, less) -> have + less > 0 ? have + less : null);
         freed.put(slice, now);
     }

@@ -14,7 +14,7 @@ import java.util.Set;
 /** Assigns and frees the indices of targets. Working copy of one plan. */
 final class TargetNumbers {
 
-    /** Entries of the target map (maps.h). */
+    /** Entries of the target map (bpf/abi/maps.h). */
     static final int CAPACITY = 16_384;
 
     private final SharedMap.Edit<Endpoint, TargetId> targets;

@@ -78,7 +78,7 @@ class HostLinksTest {
 
     @Test
     void frames_are_for_an_interface_and_for_whatever_stands_on_it() {
-        assertThat(host(_ -> false).stations())
+        assertThat(host(_ -> false).localMacs())
                 .containsExactlyInAnyOrder(
                         at(CARD, CARD_MAC),
                         at(CARD, VIRTUAL_MAC),
@@ -113,7 +113,7 @@ class HostLinksTest {
     }
 
     private static long at(NetworkLink link, long mac) {
-        return NodeAbi.station(link.index(), mac);
+        return NodeAbi.localMacKey(link.index(), mac);
     }
 
     private static NetworkLink link(int index, String name, String kind, long mac, int lower, int master) {
