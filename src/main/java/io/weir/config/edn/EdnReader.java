@@ -281,7 +281,7 @@ public final class EdnReader {
             return (secret.get().startsWith("a") ? "an " : "a ") + secret.get() + " is written in straight quotes";
         }
         if (text.isBetweenStrings()) {
-            return "a quote is missing before " + text.word();
+            return "a quote is missing before " + Excerpt.of(text.word());
         }
         // The scanner does not check everything: "1e+" and "a/b/c/d" fail with other exceptions.
         return Mistyped.explain(text.word())

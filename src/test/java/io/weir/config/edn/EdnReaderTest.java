@@ -1,6 +1,7 @@
 package io.weir.config.edn;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -38,5 +39,11 @@ final class EdnReaderTest {
                                 new Edn.Entry(new Edn.Word("a", 1), new Edn.Whole(1, 1)),
                                 new Edn.Entry(new Edn.Word("a", 1), new Edn.Whole(2, 1))),
                         1));
+    }
+
+    @Test
+    void a_control_character_after_a_missing_quote_is_shown_as_its_code() {
+        assertThatThrownBy(() -> EdnReader.read("{:name \"web :address \"\177th0\"}", 100))
+                .hasMessage("a quote is missing before \\u007fth0");
     }
 }
