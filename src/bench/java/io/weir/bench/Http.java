@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.function.Consumer;
 
@@ -177,10 +178,12 @@ final class Http implements Part {
     }
 
     private static void awaitService(Site site, Map<String, Contender> contenders) {
-        contenders.values().forEach(contender -> site.in(
-                Site.CLIENT,
-                "curl -s -o /dev/null --retry 30 --retry-delay 1 --retry-connrefused --max-time 40 http://"
-                        + contender.address() + ":" + contender.port() + "/"));
+        contenders
+                .values()
+                .forEach(contender -> site.in(
+                        Site.CLIENT,
+                        "curl -s -o /dev/null --retry 30 --retry-delay 1 --retry-connrefused --max-time 40 http://"
+                                + contender.address() + ":" + contender.port() + "/"));
     }
 
     private static void keepAlive(Load load, Map<String, Contender> contenders, Effort effort, Consumer<Row> rows) {
@@ -190,10 +193,8 @@ final class Http implements Part {
         rows.accept(row("keep-alive, p50", "ms", results, Load.Result::medianMillis));
         rows.accept(row("keep-alive, p99", "ms", results, Load.Result::slowMillis));
         Row cpu = row("CPU of a keep-alive request", "µs", results, Load.Result::cpuMicros);
-        Samples added = cpu.of(WEIR).with(cpu.of(DIRECT), (one, other) -> one - other);
-        Samples addedByHaproxy = cpu.of(HAPROXY).with(cpu.of(DIRECT), (one, other) -> one - other);
-        rows.accept(cpu.with(Goal.atMost(
-                "weir XDP adds / HAProxy adds", Math.max(0, added.median()) / addedByHaproxy.median(), 0.2)));
+
+        rows.accept(cpu.with(Goal.atMost("weir XDP adds / HAProxy adds", added(cpu, WEIR) / added(cpu, HAPROXY), 0.2)));
     }
 
     private static void newConnections(
@@ -203,7 +204,18 @@ final class Http implements Part {
         rows.accept(rate.with(Goal.atLeast("weir XDP / XDP passing", rate.ratio(WEIR, PASS), 0.95)));
         rows.accept(row("new connections, p50", "ms", results, Load.Result::medianMillis));
         rows.accept(row("new connections, p99", "ms", results, Load.Result::slowMillis));
-        rows.accept(row("CPU of a connection", "µs", results, Load.Result::cpuMicros));
+        Row cpu = row("CPU of a connection", "µs", results, Load.Result::cpuMicros);
+        rows.accept(cpu.with(Goal.atMost("weir XDP adds / nftables adds", added(cpu, WEIR) / added(cpu, NFTABLES), 0.5))
+                .noting(String.format(Locale.ROOT, "an XDP program that only passes adds %.1f µs", added(cpu, PASS))));
+    }
+
+    /** The processor time that a contender adds to plain routing in the same round. */
+    private static double added(Row cpu, String contender) {
+        return Math.max(
+                0,
+                cpu.of(contender)
+                        .with(cpu.of(DIRECT), (one, other) -> one - other)
+                        .median());
     }
 
     private static Map<String, List<Load.Result>> turns(
@@ -222,8 +234,8 @@ final class Http implements Part {
             Map<String, List<Load.Result>> results,
             java.util.function.ToDoubleFunction<Load.Result> figure) {
         Map<String, Samples> values = new LinkedHashMap<>();
-        results.forEach((contender, all) ->
-                values.put(contender, new Samples(all.stream().mapToDouble(figure).toArray())));
+        results.forEach((contender, all) -> values.put(
+                contender, new Samples(all.stream().mapToDouble(figure).toArray())));
         return Row.of(name, unit, values);
     }
 

@@ -66,8 +66,8 @@ final class Packets implements Part {
                 lookups(rows, effort, v4, v6);
                 flood(rows, turns, CONNECTIONS);
             }
-            spliced(rows, turns, driver, wire, Addresses.V4);
-            spliced(rows, turns, driver, wire, Addresses.V6);
+            variants(rows, turns, driver, wire, Addresses.V4);
+            variants(rows, turns, driver, wire, Addresses.V6);
             int usual = Settings.DEFAULT.maxConnections();
             try (Contenders contenders = new Contenders(driver, wire, usual)) {
                 contenders.installFlows();
@@ -206,32 +206,43 @@ final class Packets implements Part {
         contenders.requireOnly(Reason.NONE);
     }
 
-    /** Connections by server name beside plain ones, in two data paths that are alike in all else. */
-    private void spliced(Consumer<Row> rows, Turns turns, Driver driver, WeirTables.Wire wire, Addresses net) {
+    /** Connections by server name, and connections with statistics, beside plain ones, in data paths that are alike in all else. */
+    private void variants(Consumer<Row> rows, Turns turns, Driver driver, WeirTables.Wire wire, Addresses net) {
         int most = 1 << 17;
         int plainProgram = 1;
         int splicedProgram = 2;
+        int countedProgram = 3;
         try (WeirTables plain = new WeirTables(most, wire);
                 WeirTables spliced = new WeirTables(most, wire);
+                WeirTables counted = WeirTables.withStatistics(most, wire);
+                FlowTable countedFlows = new FlowTable(counted::map, Optional.empty());
                 FlowTable plainFlows = new FlowTable(plain::map, Optional.empty());
                 FlowTable splicedFlows = new FlowTable(spliced::map, Optional.empty())) {
             driver.install(plainProgram, plain.xdp());
             driver.install(splicedProgram, spliced.xdp());
+            driver.install(countedProgram, counted.xdp());
+            counted.installFlows(net, most, driver.jiffies());
             plain.installFlows(net, most, driver.jiffies());
             spliced.installFlows(net, most, driver.jiffies(), Optional.of(SPLICE));
             for (Way way : List.of(Way.TO_TARGET, Way.TO_CLIENT)) {
                 for (int flows : List.of(1 << 10, most)) {
                     Map<String, Turns.Turn> turn = Map.of(
-                            "plain", segment(net, plainProgram, way, flows, () -> plainFlows.age(net)),
-                            "spliced", segment(net, splicedProgram, way, flows, () -> splicedFlows.age(net)));
-                    String name =
-                            "by server name, " + (net.v4() ? "v4, " : "v6, ") + way.text + ", " + flows + " flows";
+                            "plain",
+                            segment(net, plainProgram, way, flows, () -> plainFlows.age(net)),
+                            "spliced",
+                            segment(net, splicedProgram, way, flows, () -> splicedFlows.age(net)),
+                            "statistics",
+                            segment(net, countedProgram, way, flows, () -> countedFlows.age(net)));
+                    String name = "by server name or with statistics, " + (net.v4() ? "v4, " : "v6, ") + way.text + ", "
+                            + flows + " flows";
                     Row row = turns.take(name, turn, XDP_REDIRECT);
-                    rows.accept(row.with(Goal.atMost("spliced / plain", row.ratio("spliced", "plain"), 1.15)));
+                    rows.accept(row.with(Goal.atMost("spliced / plain", row.ratio("spliced", "plain"), 1.15))
+                            .with(Goal.atMost("statistics / plain", row.ratio("statistics", "plain"), 1.25)));
                 }
             }
             plain.requireOnly(Reason.NONE);
             spliced.requireOnly(Reason.NONE);
+            counted.requireOnly(Reason.NONE);
         }
     }
 

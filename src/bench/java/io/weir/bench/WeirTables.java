@@ -81,6 +81,11 @@ final class WeirTables implements AutoCloseable {
         return new WeirTables(new Sizes(connections, false, connections), wire, TCP);
     }
 
+    /** The same with the totals and events that {@code :stats-enabled} switches on. */
+    static WeirTables withStatistics(int connections, Wire wire) {
+        return new WeirTables(new Sizes(connections, true), wire, TCP);
+    }
+
     private WeirTables(Sizes sizes, Wire wire, int protocol) {
         this.protocol = protocol;
         this.sizes = sizes;
@@ -183,6 +188,7 @@ final class WeirTables implements AutoCloseable {
     private void writeSettings() {
         MemorySegment settings = NodeAbi.Settings.LAYOUT.allocate(arena);
         NodeAbi.Settings.HZ.set(settings, wire.hz());
+        NodeAbi.Settings.FLAGS.set(settings, sizes.totals() ? NodeAbi.SETTINGS_TOTALS | NodeAbi.SETTINGS_EVENTS : 0);
         NodeAbi.Settings.ESTABLISHED_TIMEOUT.set(settings, (long) DAY_SECONDS * wire.hz());
         NodeAbi.Settings.UDP_TIMEOUT.set(settings, 60L * wire.hz());
         NodeAbi.Settings.SYN_TIMEOUT.set(settings, 30L * wire.hz());
