@@ -7,6 +7,7 @@ import static io.weir.packet.Role.VIP;
 import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.TCP;
+import static io.weir.packet.Transport.UDP;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.MapShape;
@@ -40,6 +41,24 @@ final class RecordRows {
                                                     story.key(TARGET, CLIENT, TCP), new Tables.Totals(2, 2L * bytes)));
                         })
                         .everywhere(),
+                Row.of("totals stay exact when they outgrow the flow's record", story -> {
+                    story.node(Setup::withTotals);
+                    story.exchange();
+                    Packet small = story.udp(CLIENT, VIP);
+                    Packet large = story.udp(TARGET, CLIENT, 1400);
+                    for (int i = 0; i < 1100; i++) {
+                        story.path().pass(story.hook(), Side.CLIENTS, small.frame(), 0);
+                        story.path().pass(story.hook(), Side.SERVERS, large.frame(), 0);
+                    }
+                    assertThat(story.path().tables().read().totals())
+                            .containsOnly(
+                                    Map.entry(
+                                            story.key(CLIENT, VIP, UDP),
+                                            new Tables.Totals(1101, 1101L * small.network().length)),
+                                    Map.entry(
+                                            story.key(TARGET, CLIENT, UDP),
+                                            new Tables.Totals(1100, 1100L * large.network().length)));
+                }),
                 Row.of("a connection that never comes about leaves no totals", story -> {
                     story.node(Setup::withTotals);
                     for (int port = 5000; port < 5010; port++) {

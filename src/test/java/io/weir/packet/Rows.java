@@ -19,6 +19,7 @@ final class Rows {
                         UdpRows.all(),
                         PromotionRows.all(),
                         SharedPortRows.all(),
+                        DirectRows.all(),
                         RangeRows.all(),
                         LimitRows.all(),
                         FragmentRows.all(),

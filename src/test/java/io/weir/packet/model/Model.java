@@ -280,8 +280,11 @@ final class Model {
 
     /** The number that acknowledges a packet with FIN. */
     private static int behindFin(Reading packet) {
-        int headers = packet.transport - packet.network + (packet.frame.u8(packet.transport + 12) >> 4) * 4;
-        return packet.frame.u32(packet.transport + 4) + packet.bytes() - headers + 1;
+        return packet.frame.u32(packet.transport + 4) + payload(packet) + 1;
+    }
+
+    private static int payload(Reading packet) {
+        return packet.end - packet.transport - (packet.frame.u8(packet.transport + 12) >> 4) * 4;
     }
 
     private Found open(Hook hook, Side side, Reading packet) throws Refusal {
@@ -307,8 +310,12 @@ final class Model {
         if (half == null) {
             return null;
         }
-        if (half.state == State.SYN_SENT && !packet.later && (packet.tcpFlags & (SYN | RST)) == 0) {
-            half.another = true; // only SYN or RST answers a SYN
+        if (half.state == State.SYN_SENT
+                && !packet.later
+                && (packet.tcpFlags & (SYN | RST)) == 0
+                && payload(packet) != 0) {
+            half.another =
+                    true; // no data answer a SYN; no history has a direct connection that a bare ACK could belong to
             return null;
         }
         boolean confirms = concernsHandshake(packet, half) && answerConfirms(hook, side, packet, half);
