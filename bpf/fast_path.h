@@ -43,52 +43,6 @@ static __always_inline bool find_established(struct established *found, const st
 			  same_address(addresses->target, entry.addresses.target));
 }
 
-static __always_inline int forward_established(hook_context *context, const struct packet *packet,
-					       enum direction direction, const struct settings *settings)
-{
-	struct target_counters *counters;
-	struct established found;
-	union hop_words to_client;
-	struct rewrite rewrite;
-	const struct hop *hop;
-	__u32 mode_delta = 0;
-	struct flow *flow;
-
-	if (packet->tcp_flags & TCP_SYN_FIN_RST || !find_established(&found, packet, direction, settings))
-		return SLOW_PATH;
-	flow = found.flow;
-	counters = counters_of(flow->target);
-	if (!counters)
-		return SLOW_PATH;
-	if (direction == DIRECTION_FORWARD) {
-		hop = &counters->hop;
-		if (!target_hop_is_fresh(counters, settings) ||
-		    (is_udp(packet) && jiffies() - flow->target_checked >= settings->hz))
-			return SLOW_PATH;
-	} else {
-		hop = &to_client.hop;
-		if (!client_hop_read(&to_client, flow, found.word, settings))
-			return SLOW_PATH;
-	}
-	if (must_defer_to_tc(packet, hop))
-		return SLOW_PATH;
-	mode_rewrite(&rewrite, flow, (const void *)(flow + 1), packet->family, direction);
-	if (!flow_is_unchanged(flow, found.word, rewrite_digest(&rewrite)) ||
-	    !mode_translate_fast(context, packet, &rewrite, &mode_delta))
-		return SLOW_PATH;
-	if (!rewrite_packet(context, packet, &rewrite, hop, mode_delta)) {
-		count_reason(REASON_REWRITE_FAILED);
-		return XDP_DROP;
-	}
-	if (elapsed(flow->seen, jiffies()) >= settings->hz)
-		flow->seen = jiffies();
-	counters->packets[direction]++;
-	counters->bytes[direction] += packet->bytes;
-	if (settings->flags & SETTINGS_TOTALS)
-		totals_count(found.id, flow, direction, packet->bytes);
-	return xdp_send(packet, hop);
-}
-
 /*
  * Whether the checksum is only that of the pseudo header, because the sender left the rest to a card. One finished packet in 65,536
  * looks the same, and is left to TC needlessly.
@@ -100,21 +54,70 @@ static __always_inline bool has_partial_checksum(hook_context *context, const st
 	return check && *check == checksum_pseudo(&packet->key, packet->bytes - (packet->transport - packet->network));
 }
 
+/* The cached next hop of a flow's packet, which may be a copy in to_client. NULL if something must be looked up first. */
+static __always_inline const struct hop *cached_hop(union hop_words *to_client, const struct established *found,
+						    const struct target_counters *counters, enum direction direction,
+						    const struct settings *settings, __u32 now)
+{
+	const struct flow *flow = found->flow;
+
+	if (direction == DIRECTION_REPLY)
+		return client_hop_read(to_client, flow, found->word, settings, now) ? &to_client->hop : NULL;
+	if (flow->protocol == IPPROTO_UDP && now - flow->target_checked >= settings->hz)
+		return NULL;
+	return target_hop_is_fresh(counters, settings, now) ? &counters->hop : NULL;
+}
+
+static __always_inline int forward_established(hook_context *context, const struct packet *packet,
+					       enum direction direction, bool may_be_partial,
+					       const struct settings *settings)
+{
+	struct target_counters *counters;
+	union hop_words to_client;
+	struct established found;
+	struct rewrite rewrite;
+	const struct hop *hop;
+	__u32 mode_delta = 0, now;
+
+	if (may_be_partial && has_partial_checksum(context, packet))
+		return XDP_PASS;
+	if (packet->tcp_flags & TCP_SYN_FIN_RST || !find_established(&found, packet, direction, settings))
+		return SLOW_PATH;
+	counters = counters_of(found.flow->target);
+	now = jiffies();
+	hop = counters ? cached_hop(&to_client, &found, counters, direction, settings, now) : NULL;
+	if (!hop || must_defer_to_tc(packet, hop))
+		return SLOW_PATH;
+	mode_rewrite(&rewrite, found.flow, (const void *)(found.flow + 1), packet->family, direction);
+	if (!flow_is_unchanged(found.flow, found.word, rewrite_digest(&rewrite)) ||
+	    !mode_translate_fast(context, packet, &rewrite, &mode_delta))
+		return SLOW_PATH;
+	if (!rewrite_packet(context, packet, &rewrite, hop, mode_delta)) {
+		count_reason(REASON_REWRITE_FAILED);
+		return XDP_DROP;
+	}
+	if ((__s32)(now - found.flow->seen) >= (__s32)settings->hz)
+		found.flow->seen = now;
+	counters->packets[direction]++;
+	counters->bytes[direction] += packet->bytes;
+	if (settings->flags & SETTINGS_TOTALS)
+		totals_count(found.id, found.flow, direction, packet->bytes);
+	return xdp_send(packet, hop);
+}
+
 /* Returns a verdict or SLOW_PATH. Packets that XDP cannot handle, and those that are not ours, are passed to TC at once. */
 static __always_inline int fast_path(hook_context *context, enum family family, bool may_be_partial,
 				     const struct settings *settings)
 {
 	struct packet packet = { .interface = context->ingress_ifindex };
-	bool is_request;
 
 	if (!parse_plain_family(context, &packet, family))
 		return XDP_PASS;
-	is_request = may_be_request(settings, &packet.key);
-	if ((!is_request && !from_target_port(&packet.key)) ||
-	    (may_be_partial && has_partial_checksum(context, &packet)))
-		return XDP_PASS;
-	return is_request ? forward_established(context, &packet, DIRECTION_FORWARD, settings) :
-			    forward_established(context, &packet, DIRECTION_REPLY, settings);
+	if (may_be_request(settings, &packet.key))
+		return forward_established(context, &packet, DIRECTION_FORWARD, may_be_partial, settings);
+	if (from_target_port(&packet.key))
+		return forward_established(context, &packet, DIRECTION_REPLY, may_be_partial, settings);
+	return XDP_PASS;
 }
 
 #endif

@@ -6,21 +6,21 @@
 #include "hook/xdp.h"
 
 /* A bond drops what arrives at a member that is not in use. */
-static __always_inline bool is_standby(__u32 interface)
+static __always_inline bool is_standby(__u32 interface, const struct settings *settings)
 {
-	return is_special_interface(interface) && interface_has(interface, LINK_STANDBY);
+	return is_special_in(settings, interface) && interface_has(interface, LINK_STANDBY);
 }
 
 /* This is a function of its own, so that its stack is free again for balance(). */
 __noinline int try_fast_path(struct xdp_md *context, bool may_be_partial)
 {
-	const struct ethhdr *ethernet = packet_at(context, 0, sizeof(*ethernet));
 	const struct settings *settings = settings_find();
+	const struct ethhdr *ethernet = packet_at(context, 0, sizeof(*ethernet));
 
 	if (!settings || !ethernet || !is_for_this_host(ethernet, context->ingress_ifindex, settings) ||
-	    is_standby(context->ingress_ifindex))
+	    is_standby(context->ingress_ifindex, settings))
 		return XDP_PASS;
-	if (ethernet->h_proto == bpf_htons(ETH_P_IP))
+	if (ethertype(ethernet) == bpf_htons(ETH_P_IP))
 		return fast_path(context, FAMILY_V4, may_be_partial, settings);
 	return fast_path(context, FAMILY_V6, may_be_partial, settings);
 }

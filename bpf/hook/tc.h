@@ -112,7 +112,7 @@ static __always_inline int hook_send(hook_context *context, struct scratch *scra
 /* Makes the headers readable in one piece, and fills a packet with what is known of it before it is parsed. */
 static __always_inline void tc_begin(hook_context *context, struct packet *packet, bool egress)
 {
-	__u32 linear = context->data_end - context->data;
+	__u32 linear = packet_pointer(context, data_end) - packet_pointer(context, data);
 
 	if (linear < HEADERS && linear < context->len)
 		bpf_skb_pull_data(context, min_u32(context->len, HEADERS));

@@ -17,7 +17,7 @@ static __always_inline __u32 hook_length(hook_context *context)
 {
 	if (bpf_core_enum_value_exists(enum bpf_func_id, BPF_FUNC_xdp_get_buff_len))
 		return bpf_xdp_get_buff_len(context);
-	return context->data_end - context->data;
+	return packet_pointer(context, data_end) - packet_pointer(context, data);
 }
 
 static __always_inline bool hook_is_egress(const struct packet *packet)

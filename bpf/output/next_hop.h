@@ -129,9 +129,10 @@ static __always_inline bool hop_is_current(const struct hop *hop, const struct s
 }
 
 /* The flows of a target share its hop, on each CPU, so a SYN flood pays for no lookup. */
-static __always_inline bool target_hop_is_fresh(const struct target_counters *counters, const struct settings *settings)
+static __always_inline bool target_hop_is_fresh(const struct target_counters *counters, const struct settings *settings,
+						__u32 now)
 {
-	return hop_is_current(&counters->hop, settings) && jiffies() - counters->hop_checked < settings->hz;
+	return hop_is_current(&counters->hop, settings) && now - counters->hop_checked < settings->hz;
 }
 
 /* Gives the rewrite of a client's packet its hop. */
@@ -141,7 +142,7 @@ static __always_inline void route_to_target(hook_context *context, struct scratc
 	struct target_counters *counters = counters_of(scratch->rewrite.target);
 
 	/* A lookup may have failed because of the interface by which its packet arrived. */
-	if (counters && target_hop_is_fresh(counters, settings) &&
+	if (counters && target_hop_is_fresh(counters, settings, jiffies()) &&
 	    (counters->hop.interface != HOP_STACK || counters->hop_arrival == scratch->packet.interface)) {
 		scratch->rewrite.hop = counters->hop;
 		return;
@@ -180,11 +181,11 @@ static __always_inline union hop_words *client_hop_slot(__u64 hash)
 
 /* Copies the hop to the client of a flow with this first word. False if it must be looked up. */
 static __always_inline bool client_hop_read(union hop_words *copy, const struct flow *flow, __u64 word,
-					    const struct settings *settings)
+					    const struct settings *settings, __u32 now)
 {
 	__u64 hash = READ_ONCE(flow->client_hop) ^ client_of(word);
 	const union hop_words *cached = client_hop_slot(hash);
-	__u16 age = (jiffies() >> HOP_CHECKED_SHIFT) - flow->hop_checked;
+	__u16 age = (now >> HOP_CHECKED_SHIFT) - flow->hop_checked;
 
 	if (!cached || age > settings->hz >> HOP_CHECKED_SHIFT)
 		return false;
@@ -212,7 +213,7 @@ static __always_inline void route_to_client(hook_context *context, struct scratc
 {
 	union hop_words *hop = (union hop_words *)&scratch->rewrite.hop;
 
-	if (hook_is_egress(&scratch->packet) || client_hop_read(hop, flow, word, settings))
+	if (hook_is_egress(&scratch->packet) || client_hop_read(hop, flow, word, settings, jiffies()))
 		return;
 	hop_lookup(context, scratch);
 	client_hop_store(flow, word, hop, settings);

@@ -14,11 +14,16 @@ static __always_inline bool interface_has(__u32 interface, enum link_flag flag)
 }
 
 /* Whether an interface may be a member of a bond or may strip VLAN tags. This filter saves all others a lookup. */
+static __always_inline bool is_special_in(const struct settings *settings, __u32 interface)
+{
+	return settings->special_interfaces >> (interface & 31) & 1;
+}
+
 static __always_inline bool is_special_interface(__u32 interface)
 {
 	const struct settings *settings = settings_find();
 
-	return settings && settings->special_interfaces >> (interface & 31) & 1;
+	return settings && is_special_in(settings, interface);
 }
 
 /*

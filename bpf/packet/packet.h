@@ -32,14 +32,27 @@ enum packet_flag {
 	PACKET_MULTI_BUFFER = 128, /* lies in several buffers */
 };
 
+/*
+ * Loads context->data or context->data_end. The kernel turns these 32-bit fields into pointers, so the compiler must not see a number
+ * that it could copy by a 32-bit move.
+ */
+#define packet_pointer(context, field)                                                          \
+	({                                                                                      \
+		void *pointer;                                                                  \
+		asm("%0 = *(u32 *)(%1 + %2)"                                                    \
+		    : "=r"(pointer)                                                             \
+		    : "r"(context), "i"(offsetof(hook_context, field)), "m"((context)->field)); \
+		pointer;                                                                        \
+	})
+
 /* Packets whose headers are longer than this are not parsed. */
 #define HEADERS_MAX 1024
 
 /* A pointer to size bytes at an offset in the packet; NULL if they are out of bounds. */
 static __always_inline void *packet_at(const hook_context *context, __u32 offset, __u32 size)
 {
-	void *at = (void *)(long)context->data;
-	void *end = (void *)(long)context->data_end;
+	void *at = packet_pointer(context, data);
+	void *end = packet_pointer(context, data_end);
 
 	if (offset > HEADERS_MAX)
 		return NULL;
@@ -85,6 +98,12 @@ static __always_inline void key_reverse(struct flow_key *to, const struct flow_k
 	__builtin_memcpy(to->destination, from->source, sizeof(to->destination));
 	to->source_port = from->destination_port;
 	to->destination_port = from->source_port;
+}
+
+/* As a member of a packed header, it would be read byte by byte. */
+static __always_inline __be16 ethertype(const struct ethhdr *ethernet)
+{
+	return *(const __be16 *)((const void *)ethernet + offsetof(struct ethhdr, h_proto));
 }
 
 static __always_inline bool is_udp(const struct packet *packet)

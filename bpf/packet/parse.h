@@ -188,7 +188,7 @@ static __always_inline enum reason parse_ipv6(struct packet *packet, struct curs
 /* The general parser, for all packets that parse_plain() declines. It is a global function, so the verifier checks it once. */
 __noinline enum reason parse_any(hook_context *context, struct packet *packet)
 {
-	struct cursor cursor = { (void *)(long)context->data, (void *)(long)context->data_end };
+	struct cursor cursor = { packet_pointer(context, data), packet_pointer(context, data_end) };
 	struct ethhdr *ethernet = cursor.at;
 	__be16 protocol;
 	enum reason reason;
@@ -286,14 +286,14 @@ static __always_inline bool parse_plain_transport(struct packet *packet, const s
  */
 static __always_inline bool parse_plain_family(hook_context *context, struct packet *packet, enum family family)
 {
-	const struct ethhdr *ethernet = (void *)(long)context->data;
-	const void *network = ethernet + 1, *end = (void *)(long)context->data_end;
+	const struct ethhdr *ethernet = packet_pointer(context, data);
+	const void *network = ethernet + 1, *end = packet_pointer(context, data_end);
 	const __u32 header = family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr);
 	const struct ipv6hdr *ip6 = network;
 	const struct iphdr *ip4 = network;
 	const struct tcphdr *tcp = network + header;
 
-	if ((void *)(tcp + 1) > end || ethernet->h_proto != bpf_htons(family == FAMILY_V4 ? ETH_P_IP : ETH_P_IPV6))
+	if ((void *)(tcp + 1) > end || ethertype(ethernet) != bpf_htons(family == FAMILY_V4 ? ETH_P_IP : ETH_P_IPV6))
 		return false;
 	if (!(family == FAMILY_V4 ? parse_plain_ipv4(packet, ip4) : parse_plain_ipv6(packet, ip6)) ||
 	    !parse_plain_transport(packet, tcp, header, family == FAMILY_V4 ? ip4->protocol : ip6->nexthdr))
