@@ -19,7 +19,7 @@ final class ManualTest {
 
     private static final Pattern LINK = Pattern.compile("]\\(([^)#\\s]*)(?:#([^)\\s]+))?\\)");
     private static final Pattern CLASS = Pattern.compile("`((?:[a-z]+/)+[A-Z]\\w+)`");
-    private static final Pattern HEADER = Pattern.compile("`(?:bpf/)?(\\w+\\.(?:h|bpf\\.c))`");
+    private static final Pattern HEADER = Pattern.compile("`(?:bpf/)?([\\w/]+\\.(?:h|bpf\\.c))`");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)$");
 
     private static Stream<Path> pages() throws IOException {
