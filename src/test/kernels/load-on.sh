@@ -165,7 +165,7 @@ boot() {
     timeout --kill-after=10 "$SECONDS_TO_RUN" "${MACHINE[@]}" -accel tcg -m 1024 -smp 1 -nographic -no-reboot -nic none \
         -virtfs local,path=/,mount_tag=host,security_model=none,readonly=on,multidevs=remap -kernel "$1" -initrd "$2" \
         -append "console=$CONSOLE quiet panic=-1 mitigations=off rdinit=/init" </dev/null 2>&1 |
-        tr -d '\r' | sed -u 's/\x1b[^a-zA-Z]*[a-zA-Z]//g'
+        sed -u 's/\r//g; s/\x1b[^a-zA-Z]*[a-zA-Z]//g'
 }
 
 try_kernel() {
@@ -177,7 +177,7 @@ try_kernel() {
     build_guest "$directory"
     pack_initramfs "$GUEST" >"$KERNEL/initramfs"
     say "booting ${kernel##*/vmlinuz-}"
-    boot "$kernel" "$KERNEL/initramfs" | tee "$KERNEL/said" | grep -vE '^(SeaBIOS|iPXE|Booting from)'
+    boot "$kernel" "$KERNEL/initramfs" | tee "$KERNEL/said" | grep --line-buffered -vE '^(SeaBIOS|iPXE|Booting from)'
     grep -q '^guest: ' "$KERNEL/said" || say "the guest did not come to its end (it had $SECONDS_TO_RUN s)"
     grep -q '^guest: passed on' "$KERNEL/said" && ! grep -q '^FAIL' "$KERNEL/said"
 }
