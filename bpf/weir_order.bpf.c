@@ -83,7 +83,7 @@ static __always_inline bool is_outdated(const struct flow_order *order, const st
 	return shadow->owner != order->owner && elapsed(shadow->created, now) < order->age;
 }
 
-__noinline enum order_result order_put(struct flow_order *order, struct scratch *scratch)
+static __always_inline enum order_result order_put(struct flow_order *order, struct scratch *scratch)
 {
 	const struct shadow_state *state = shadow_state_find();
 	const struct settings *settings = settings_find();
@@ -248,7 +248,7 @@ static __always_inline void count_adopted(const struct flow_order *order, const 
 }
 
 /* Adopts a flow of an earlier data path, in whatever state it had. */
-__noinline enum order_result order_adopt(struct flow_order *order, struct flow_entry *entry)
+static __always_inline enum order_result order_adopt(struct flow_order *order, struct flow_entry *entry)
 {
 	const struct target *target;
 	__u32 index;

@@ -58,6 +58,22 @@ __noinline bool record_matches(struct flow_entry *entry, __u32 id, enum directio
 	       !has_timed_out(&bucket->flows[way_of(id)], settings, jiffies());
 }
 
+/*
+ * Searches these ways of one bucket. With this loop inside that of flow_search(), the verifier of 6.1 would pass its limit of a
+ * million instructions.
+ */
+__noinline int bucket_search(struct flow_entry *entry, __u32 index, __u64 ways, enum direction direction, __u32 states)
+{
+#pragma clang loop unroll(disable)
+	for (int i = 0; i < FLOW_WAYS && ways; i++, ways &= ways - 1) {
+		__u32 id = flow_id(index, first_way(ways));
+
+		if (record_matches(entry, id, direction, states))
+			return id;
+	}
+	return NO_FLOW;
+}
+
 /* Searches the home bucket and those that it has overflowed into. */
 __noinline int flow_search(struct flow_entry *entry, enum direction direction, __u32 states)
 {
@@ -68,14 +84,10 @@ __noinline int flow_search(struct flow_entry *entry, enum direction direction, _
 		__u32 index = entry->home.bucket ^ i;
 		const struct flow_bucket *bucket = bucket_find(index);
 		__u64 ways = bucket ? tagged_ways(bucket, entry->home.tag) : 0;
+		int id = ways ? bucket_search(entry, index, ways, direction, states) : NO_FLOW;
 
-#pragma clang loop unroll(disable)
-		for (int j = 0; j < FLOW_WAYS && ways; j++, ways &= ways - 1) {
-			__u32 id = flow_id(index, first_way(ways));
-
-			if (record_matches(entry, id, direction, states))
-				return id;
-		}
+		if (id >= 0)
+			return id;
 		if (!bucket || !bucket->overflowed)
 			break;
 	}

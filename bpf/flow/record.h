@@ -225,8 +225,11 @@ enum insert_result {
 	INSERT_NO_ROOM,
 };
 
-static __always_inline bool vacancy_find(struct flow_entry *entry, struct vacancy *vacancy)
+/* A global function, so that the verifier checks this loop once and not for each try of record_insert(). */
+__noinline bool vacancy_find(struct flow_entry *entry, struct vacancy *vacancy)
 {
+	if (!entry)
+		return false;
 #pragma clang loop unroll(disable)
 	for (int i = 0; i < BUCKETS_TRIED; i++)
 		if (bucket_find_vacancy(entry, entry->home.bucket ^ i, vacancy))
