@@ -1,0 +1,144 @@
+package io.weir.packet;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.dataplane.abi.ObjectFiles;
+import io.weir.testing.BpfElf;
+import io.weir.testing.BpfElf.Function;
+import io.weir.testing.BpfElf.Instruction;
+import io.weir.testing.Clang;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Keeps room below the verifier's limits of 512 bytes of stack and 8 frames, for new code and for other compilers. Counts as Linux
+ * 6.1 does in {@code check_max_stack_depth}. A callback counts on top of the function that takes its address, which for a timer's is
+ * more than the kernel asks.
+ */
+class CallDepthTest {
+
+    private static final int MAX_BYTES = 384;
+    private static final int MAX_FRAMES = 6;
+
+    /** Before 6.9, each frame counts as a multiple of this, and an empty one too. */
+    private static final int FRAME_UNIT = 32;
+
+    private static final int FRAME_POINTER = 10;
+
+    private static final int MOVE_REGISTER = 0xbf;
+    private static final int ADD_IMMEDIATE = 0x07;
+    private static final int CLASS_LOAD_REGISTER = 1;
+    private static final int CLASS_STORE = 2;
+    private static final int CLASS_STORE_REGISTER = 3;
+    private static final int CLASS_JUMP = 5;
+    private static final int CLASS_JUMP32 = 6;
+
+    private record Frame(String function, int bytes) {}
+
+    /** Calls from a program down to a function that calls no other. */
+    private record Chain(List<Frame> frames) {
+
+        int bytes() {
+            return frames.stream()
+                    .mapToInt(frame -> Math.ceilDiv(Math.max(frame.bytes(), 1), FRAME_UNIT) * FRAME_UNIT)
+                    .sum();
+        }
+
+        @Override
+        public String toString() {
+            return bytes() + " bytes in " + frames.size() + " frames: "
+                    + frames.stream()
+                            .map(frame -> frame.function() + "(" + frame.bytes() + ")")
+                            .collect(Collectors.joining(" > "));
+        }
+    }
+
+    static Stream<String> objects() {
+        return Stream.concat(ObjectFiles.NAMES.stream(), Stream.of("weir_lost"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("objects")
+    void no_chain_of_calls_takes_more_than_384_bytes_of_stack_or_6_frames(String object) throws IOException {
+        List<Chain> deepest;
+        try (InputStream elf = ObjectFiles.class.getResourceAsStream("/bpf/" + object + ".bpf.o")) {
+            deepest = deepest(elf.readAllBytes());
+        }
+        deepest.forEach(chain -> System.out.println("calls: " + chain));
+        assertThat(deepest)
+                .isNotEmpty()
+                .filteredOn(chain -> chain.bytes() > MAX_BYTES || chain.frames().size() > MAX_FRAMES)
+                .isEmpty();
+    }
+
+    @Test
+    void the_count_follows_static_and_global_functions_callbacks_and_pointers_to_the_stack() {
+        byte[] object = Clang.object("""
+                #include <linux/bpf.h>
+                #include <bpf/bpf_helpers.h>
+                #define FILL(bytes) char room[bytes] __attribute__((aligned(8))); bpf_probe_read_kernel(room, bytes, 0)
+                static __noinline int leaf(void) { volatile long word = 1; return word; }
+                static __noinline int middle(void) { return leaf() + 1; }
+                static int callback(__u32 index, void *unused) { return middle() & 1; }
+                __noinline int large(void) { FILL(200); return room[199]; }
+                SEC("tc") int program(void *context) { FILL(40); bpf_loop(2, callback, 0, 0); return large(); }
+                """);
+        assertThat(deepest(object))
+                .map(Chain::toString)
+                .containsExactly(
+                        "288 bytes in 2 frames: program(40) > large(200)",
+                        "160 bytes in 4 frames: program(40) > callback(0) > middle(0) > leaf(8)");
+    }
+
+    /** Of each program, the chain with the most bytes and that with the most frames. */
+    private static List<Chain> deepest(byte[] object) {
+        BpfElf elf = new BpfElf(object);
+        Comparator<Chain> byBytes = Comparator.comparingInt(Chain::bytes);
+        Comparator<Chain> byFrames =
+                Comparator.comparingInt(chain -> chain.frames().size());
+        return elf.functions().stream()
+                .filter(Function::isProgram)
+                .flatMap(program -> Stream.of(byBytes.thenComparing(byFrames), byFrames.thenComparing(byBytes))
+                        .map(order -> deepest(elf, program, order)))
+                .distinct()
+                .toList();
+    }
+
+    private static Chain deepest(BpfElf elf, Function function, Comparator<Chain> order) {
+        Chain below = elf.callees(function).stream()
+                .map(callee -> deepest(elf, callee, order))
+                .max(order)
+                .orElse(new Chain(List.of()));
+        Frame own = new Frame(function.name(), stackBytes(elf.instructions(function)));
+        return new Chain(Stream.concat(Stream.of(own), below.frames().stream()).toList());
+    }
+
+    /** The lowest address that is reached from the frame pointer: by a load or store, or by a copy with a constant added. */
+    private static int stackBytes(List<Instruction> code) {
+        boolean[] isFramePointer = new boolean[FRAME_POINTER + 1];
+        isFramePointer[FRAME_POINTER] = true;
+        int lowest = 0;
+        for (Instruction one : code) {
+            int kind = one.opcode() & 7;
+            boolean stores = kind == CLASS_STORE || kind == CLASS_STORE_REGISTER;
+            if (stores
+                    ? isFramePointer[one.destination()]
+                    : kind == CLASS_LOAD_REGISTER && isFramePointer[one.source()]) {
+                lowest = Math.min(lowest, one.offset());
+            } else if (one.opcode() == ADD_IMMEDIATE && isFramePointer[one.destination()]) {
+                lowest = Math.min(lowest, one.immediate());
+            }
+            if (!stores && kind != CLASS_JUMP && kind != CLASS_JUMP32) {
+                isFramePointer[one.destination()] = one.opcode() == MOVE_REGISTER && isFramePointer[one.source()];
+            }
+        }
+        return -lowest;
+    }
+}
