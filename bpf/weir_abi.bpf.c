@@ -55,7 +55,7 @@ struct abi {
 	struct span span;
 	struct hello hello;
 	struct hello_set hello_set;
-	struct least_mss least_mss;
+	struct target_options target_options;
 	struct hello_scratch hello_scratch;
 
 	enum family family;

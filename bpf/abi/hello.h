@@ -157,14 +157,14 @@ struct hello_set {
 WEIR_ASSERT_SIZE(struct hello_set, 1128);
 
 /* What a proxy has learnt from its targets' SYN-ACKs, see sni/offer.h. */
-struct least_mss {
+struct target_options {
 	__u32 mss;	   /* the smallest; 0: no target has asked for less than was offered */
 	__u32 mss_seen;	   /* when a target last asked for it */
 	__u32 mss_lowered; /* until then, clients were offered more */
 	__u32 declines_sack;
 	__u32 sack_seen;   /* when a target last declined it */
 };
-WEIR_ASSERT_SIZE(struct least_mss, 20);
+WEIR_ASSERT_SIZE(struct target_options, 20);
 
 /* Per CPU, beside struct scratch: what the steps of bind() hand to each other. */
 struct hello_scratch {

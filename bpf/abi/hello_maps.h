@@ -38,8 +38,8 @@ struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, WEIR_GROUPS);
 	__type(key, __u32);
-	__type(value, struct least_mss);
-} least_mss SEC(".maps");
+	__type(value, struct target_options);
+} target_options SEC(".maps");
 
 struct {
 	__uint(type, BPF_MAP_TYPE_PERCPU_ARRAY);

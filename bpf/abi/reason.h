@@ -69,7 +69,8 @@ enum reason {
 	REASON_TARGET_SILENT = 49,	/* dropped: its hello was read, but no target has answered in time; the client is told */
 	REASON_SYN_ANSWERED = 50,	/* taken: a SYN to a listener with SNI routes */
 	REASON_HELLO_TAKEN = 51,	/* taken: any other packet of a connection that waits for its target */
-	REASON_COUNT = 52,
+	REASON_HELLO_REJECTED = 52,	/* dropped: its hello could not be read, with :when-no-name :reject; the client gets an RST */
+	REASON_COUNT = 53,
 };
 
 /* clang-format on */

@@ -53,7 +53,7 @@ static __always_inline void flag_reopening(struct flow_entry *entry, struct hell
 __noinline enum bind_step answer_syn(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
 {
 	const struct settings *settings = settings_find();
-	const struct least_mss *learnt;
+	const struct target_options *learnt;
 	struct packet *packet;
 
 	if (!settings || !scratch || !binding)
@@ -244,7 +244,7 @@ static __always_inline enum bind_step read_hello(struct hello *hello, struct hel
 	}
 	hello->outcome = outcome;
 	if (outcome >= HELLO_UNREADABLE && binding->flags & SERVICE_REJECT_UNNAMED)
-		return abort_hello(hello, binding, REASON_REJECTED);
+		return abort_hello(hello, binding, REASON_HELLO_REJECTED);
 	return BIND_CONNECT;
 }
 

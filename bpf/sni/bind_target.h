@@ -105,7 +105,7 @@ __noinline enum reason accept_syn_ack(struct scratch *scratch, struct hello *hel
 /* Learns from a SYN-ACK what later clients are offered. Returns whether this client may have been offered too large an MSS. */
 __noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
 {
-	struct least_mss *learnt = hello ? target_options_of(hello->proxy, hello->arrival.family) : NULL;
+	struct target_options *learnt = hello ? target_options_of(hello->proxy, hello->arrival.family) : NULL;
 	const struct settings *settings = settings_find();
 
 	if (!learnt || !settings || !syn_ack)
@@ -123,8 +123,8 @@ static __always_inline __u32 mss_to_target(const struct flow *flow, __u32 mss)
 	const struct target_counters *target = counters_of(flow->target);
 
 	if (target && target->hop.interface != HOP_STACK && target->hop.mtu)
-		return min_u32(mss, mss_of(target->hop.mtu, flow->family));
-	return mss;
+		mss = min_u32(mss, mss_of(target->hop.mtu, flow->family));
+	return mss < MSS_MIN ? MSS_MIN : mss;
 }
 
 /* Handles the target's SYN-ACK, also a retransmitted one. */

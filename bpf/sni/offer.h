@@ -13,14 +13,14 @@
 
 #define LEARNT_SECONDS 86400
 
-static __always_inline struct least_mss *target_options_of(__u32 proxy, __u8 family)
+static __always_inline struct target_options *target_options_of(__u32 proxy, __u8 family)
 {
 	__u32 index = (proxy * 2 + (family == FAMILY_V6)) % WEIR_GROUPS;
 
-	return bpf_map_lookup_elem(&least_mss, &index);
+	return bpf_map_lookup_elem(&target_options, &index);
 }
 
-static __always_inline __u32 offered_mss(const struct least_mss *learnt, __u8 family,
+static __always_inline __u32 offered_mss(const struct target_options *learnt, __u8 family,
 					 const struct settings *settings)
 {
 	if (learnt->mss && is_recent(learnt->mss_seen, LEARNT_SECONDS * settings->hz))
@@ -28,7 +28,7 @@ static __always_inline __u32 offered_mss(const struct least_mss *learnt, __u8 fa
 	return mss_of(ETH_DATA_LEN, family);
 }
 
-static __always_inline bool offers_sack(const struct least_mss *learnt, const struct settings *settings)
+static __always_inline bool offers_sack(const struct target_options *learnt, const struct settings *settings)
 {
 	return !learnt->declines_sack || !is_recent(learnt->sack_seen, LEARNT_SECONDS * settings->hz);
 }
@@ -37,7 +37,7 @@ static __always_inline bool offers_sack(const struct least_mss *learnt, const st
  * Notes a target that asks for smaller segments than its client. Some hosts repeat the client's MSS if it is below their own, and no
  * client may lower the offer for all others. Returns whether the target has asked for less.
  */
-static __always_inline bool learn_mss(struct least_mss *learnt, const struct hello *hello, __u32 mss,
+static __always_inline bool learn_mss(struct target_options *learnt, const struct hello *hello, __u32 mss,
 				      const struct settings *settings)
 {
 	__u32 offered = offered_mss(learnt, hello->arrival.family, settings);
@@ -57,7 +57,7 @@ static __always_inline bool learn_mss(struct least_mss *learnt, const struct hel
  * Notes a target that declines SACK. While clients are not offered it, targets are not either. Then a declined window scale is the
  * sign that the target still answers by SYN cookies.
  */
-static __always_inline void learn_sack(struct least_mss *learnt, const struct hello *hello,
+static __always_inline void learn_sack(struct target_options *learnt, const struct hello *hello,
 				       const struct segment *syn_ack, const struct settings *settings)
 {
 	bool declines_scale = cookie_scale(hello->cookie) != NO_SCALE && syn_ack->scale == NO_SCALE;

@@ -4,7 +4,8 @@ import java.util.Locale;
 
 /**
  * What the first bytes of a connection to a proxy with SNI routes led to, in the order of {@code enum hello_outcome}. From {@link
- * #UNKNOWN_NAME} to {@link #INCOMPLETE}, the connection went to the source routes and the default target.
+ * #UNKNOWN_NAME} to {@link #INCOMPLETE}, the connection went to the source routes and the default target. With {@code
+ * :when-no-name :reject} it was reset instead, from {@link #UNREADABLE} on.
  */
 public enum HelloOutcome {
     /** A route has the name. */

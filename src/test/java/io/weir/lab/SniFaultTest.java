@@ -94,6 +94,23 @@ class SniFaultTest {
     }
 
     @Test
+    void clients_are_not_offered_sack_once_a_target_answers_by_syn_cookies() throws Exception {
+        sni.server.run("sysctl -qw net.ipv4.tcp_syncookies=2");
+        try {
+            for (boolean isOffered : new boolean[] {true, false}) {
+                try (Visit visit = sni.open(Site.VIP_V6)) {
+                    assertThat(visit.greet(HELLO)).isEqualTo("exact");
+                    String socket =
+                            sni.client.run("ss -Htio sport = :" + visit.socket().getLocalPort());
+                    assertThat(socket.matches("(?s).*\\ssack\\s.*")).as(socket).isEqualTo(isOffered);
+                }
+            }
+        } finally {
+            sni.server.run("sysctl -qw net.ipv4.tcp_syncookies=1");
+        }
+    }
+
+    @Test
     void a_target_that_takes_only_small_segments_gets_no_others() throws Exception {
         sni.server.run("ip -6 route change default via fd80:1::1 advmss 1300");
         try {

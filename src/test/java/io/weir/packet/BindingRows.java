@@ -74,6 +74,33 @@ final class BindingRows {
                                     caller.isAnswered();
                                 },
                                 HELLO_DROPPED),
+                        Tenants.everywhere(
+                                "a target in TIME-WAIT that answers the SYN by an ACK is reset and gets the SYN again",
+                                (story, caller) -> {
+                                    caller.calls();
+                                    Packet ack = caller.ofTarget(ACK, 99, 500, 0);
+                                    story.target(ack)
+                                            .answered(HELLO_TAKEN, RejectRows.reset(ack, RST, caller.isn + 501, 0));
+                                    Packet wakeup = caller.fed(caller.stream.length, caller.stream.length);
+                                    story.ticksAfter(0, wakeup);
+                                    story.client(wakeup).sent(story.forwarded(caller.call()));
+                                    caller.isAnswered();
+                                }),
+                        List.of(Tenants.row(
+                                "the same ACK is left alone if the client has a direct connection from that port",
+                                (story, caller) -> {
+                                    story.at(
+                                                    Hook.INGRESS,
+                                                    Side.CLIENTS,
+                                                    story.tcp(CLIENT, TARGET, ACK)
+                                                            .frame())
+                                            .passed(Reason.NOT_SERVICE);
+                                    caller.calls();
+                                    story.target(caller.ofTarget(ACK, 99, 500, 0))
+                                            .passed(Reason.NOT_SERVICE);
+                                    caller.isAnswered();
+                                },
+                                Reason.NOT_SERVICE)),
                         Tenants.everywhere("a SYN-ACK for another SYN is reset", (story, caller) -> {
                             caller.calls();
                             Packet stale = caller.ofTarget(SYN | ACK, -1, 500, 0);

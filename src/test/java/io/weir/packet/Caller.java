@@ -37,6 +37,7 @@ final class Caller {
     int targetWindow = 1001;
     SynOptions targetOptions = SynOptions.USUAL;
     int offeredMss;
+    boolean isOfferedSack = true;
     int cookie;
 
     private final Story story;
@@ -112,14 +113,18 @@ final class Caller {
                         -1,
                         0,
                         Math.min(0xffff, window << options.shift()),
-                        options.remembered(story.family()).written(),
+                        agreed().remembered(story.family()).written(),
                         NOTHING)
                 .withIdentification(0);
     }
 
+    private SynOptions agreed() {
+        return new SynOptions(options.mss(), options.sack() && isOfferedSack, options.scale());
+    }
+
     Packet greeting() {
         SynOptions offer =
-                new SynOptions(offeredMss, options.sack(), options.scales() ? OFFERED_SCALE : SynOptions.ABSENT);
+                new SynOptions(offeredMss, agreed().sack(), options.scales() ? OFFERED_SCALE : SynOptions.ABSENT);
         return RejectRows.answer(
                 syn(), new Tcp(vip.port(), port, SYN | ACK, cookie, isn + 1, Hellos.ROOM, offer.written(), NOTHING));
     }

@@ -65,6 +65,7 @@ class CompletenessTest {
                     Reason.FRAGMENT_EARLY, "what this host sends is in order, and what it forwards waited at ingress"),
             Map.entry(Reason.SYN_ANSWERED, ONLY_WHERE_PACKETS_COME_IN),
             Map.entry(Reason.CONNECTION_UNKNOWN, ONLY_WHERE_PACKETS_COME_IN),
+            Map.entry(Reason.HELLO_REJECTED, ONLY_WHERE_PACKETS_COME_IN),
             Map.entry(Reason.TARGET_SILENT, ONLY_WHERE_PACKETS_COME_IN),
             Map.entry(Reason.REJECTED, ONLY_WHERE_PACKETS_COME_IN),
             Map.entry(Reason.NO_TARGET_OF_FAMILY, ONLY_WHERE_PACKETS_COME_IN)));

@@ -56,7 +56,7 @@ final class HelloModel {
         return isOverdue()
                 || (closed && whole() == stream.length)
                 || whole() == Hellos.ROOM
-                || ServerName.in(read()).isPresent();
+                || ServerName.in(ProxyHeader.skipped(read())).isPresent();
     }
 
     /** What can have no route may be seen through sooner. */

@@ -30,7 +30,9 @@ final class HelloRows {
     private HelloRows() {}
 
     static List<Row> all() {
-        return Stream.of(names(), nameless(), routes()).flatMap(List::stream).toList();
+        return Stream.of(names(), nameless(), proxyHeaders(), routes())
+                .flatMap(List::stream)
+                .toList();
     }
 
     private static List<Row> names() {
@@ -159,6 +161,38 @@ final class HelloRows {
                     assertThat(story.path().hellos().counted()).containsExactly(Outcome.ABANDONED);
                     assertThat(story.path().hellos().waiting()).isEmpty();
                 }));
+    }
+
+    private static List<Row> proxyHeaders() {
+        byte[] hello = ClientHello.of(Tenants.NAME);
+        byte[] otherVersion = ProxyHeader.v2(0);
+        otherVersion[12] = 0x31;
+        byte[] tooLong = ProxyHeader.v2(0);
+        tooLong[14] = (byte) 0xff;
+        return List.of(
+                leading(
+                        "the name is read behind a PROXY header, which the target gets too",
+                        Outcome.ROUTED,
+                        TARGET,
+                        Stream.of(ProxyHeader.v1(), ProxyHeader.v1(107), ProxyHeader.v2(0), ProxyHeader.v2(600))
+                                .map(header -> ClientHello.join(header, hello))
+                                .toList()),
+                leading(
+                        "what only resembles a PROXY header is no TLS, nor is another protocol behind one",
+                        Outcome.NOT_TLS,
+                        OTHER_TARGET,
+                        List.of(
+                                "PO".getBytes(ISO_8859_1),
+                                "\r\n\r\n\0\r\nQUIX".getBytes(ISO_8859_1),
+                                ClientHello.join(otherVersion, hello),
+                                ClientHello.join(ProxyHeader.v1(108), hello),
+                                ClientHello.join(ProxyHeader.v1(), ProxyHeader.v1(), hello),
+                                ClientHello.join(ProxyHeader.v2(0), new byte[] {'G'}))),
+                leading(
+                        "a PROXY header that leaves no room for a hello is not waited for",
+                        Outcome.UNREADABLE,
+                        OTHER_TARGET,
+                        List.of(tooLong)));
     }
 
     private static List<Row> routes() {

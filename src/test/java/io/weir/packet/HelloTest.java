@@ -59,6 +59,20 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
+    void a_proxy_header_may_be_cut_at_every_byte_and_come_in_either_order() {
+        times(1, random -> {
+            for (byte[] header : List.of(ProxyHeader.v1(), ProxyHeader.v2(20))) {
+                byte[] stream = ClientHello.join(header, ClientHello.of(Tenants.NAME));
+                for (int cut = 1; cut < header.length + 6; cut++) {
+                    List<Part> parts = List.of(new Part(0, cut), new Part(cut, stream.length));
+                    assertThat(arrives(random, stream, parts)).isEqualTo(Outcome.ROUTED);
+                    assertThat(arrives(random, stream, parts.reversed())).isEqualTo(Outcome.ROUTED);
+                }
+            }
+        });
+    }
+
+    @Test
     void three_parts_may_come_again_overlap_and_overtake_each_other() {
         times(500, random -> {
             byte[] hello = ofBrowser(random, 1216);
@@ -239,6 +253,18 @@ class HelloTest extends SurroundedTest {
             path.hellos().enterPeriod(102);
             pass(late.hello());
             assertThat(path.hellos().counted()).isEmpty();
+        });
+    }
+
+    @Test
+    void a_cookie_lasts_as_long_as_its_client_may_be_silent() {
+        times(1, random -> {
+            Caller caller = new Caller(story);
+            path.hellos().configure(8 * 32_000, true); // eight usual periods
+            path.hellos().enterPeriod(800);
+            caller.isGreeted();
+            path.hellos().enterPeriod(808);
+            caller.calls(caller.hello(), Outcome.ROUTED);
         });
     }
 

@@ -129,6 +129,44 @@ final class Hellos {
         }
     }
 
+    /** Sets {@code :hello-timeout-ms} and {@code :when-no-name} of all listeners, until the node's setup changes. */
+    void configure(int timeoutMs, boolean rejects) {
+        change(MapShape.SERVICES, service -> {
+            ServiceAbi.Service.HELLO_TIMEOUT_MS.set(service, timeoutMs);
+            ServiceAbi.Service.FLAGS.set(
+                    service, ServiceAbi.Service.FLAGS.get(service) | (rejects ? ServiceAbi.SERVICE_REJECT_UNNAMED : 0));
+        });
+    }
+
+    /** Moves the time back at which a target declined SACK. A day of the tests' jiffies wraps around, as in the data path. */
+    void ageSackByDays(double days) {
+        Field seen = HelloLayouts.TARGET_OPTIONS.field("sack_seen");
+        long day = Integer.toUnsignedLong((int) (86_400L * Setup.HZ));
+        BpfMap map = objects.map(MapShape.TARGET_OPTIONS);
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment options = HelloLayouts.TARGET_OPTIONS.allocate(arena);
+            for (int index : new int[] {2 * Setup.PROXY, 2 * Setup.PROXY + 1}) {
+                map.lookup(Installation.number(index, arena), options);
+                seen.set(options, seen.get(options) - (long) (days * day));
+                map.update(Installation.number(index, arena), options);
+            }
+        }
+    }
+
+    /** As if later SYNs had displaced the exact MSS of all cookies. */
+    void forgetExactMss() {
+        long offset = HelloLayouts.SET.field("exact_mss").offset();
+        change(MapShape.HELLO_SETS, set -> set.asSlice(offset).fill((byte) 0));
+    }
+
+    private void change(String name, Consumer<MemorySegment> change) {
+        BpfMap map = objects.map(name);
+        map.forEach((key, value) -> {
+            change.accept(value);
+            map.update(key, value);
+        });
+    }
+
     /** The tick is a copy of any segment, and serves both families. */
     void tick() {
         byte[] frame = Packet.between(Family.V4, OTHER_CLIENT, VIP, new Tcp(1, 1, ACK, 0, 0, new byte[0], new byte[0]))
@@ -145,8 +183,8 @@ final class Hellos {
                 zero(sets, key.get(JAVA_INT, 0));
             }
         });
-        zero(objects.map(MapShape.LEAST_MSS), 2 * Setup.PROXY);
-        zero(objects.map(MapShape.LEAST_MSS), 2 * Setup.PROXY + 1);
+        zero(objects.map(MapShape.TARGET_OPTIONS), 2 * Setup.PROXY);
+        zero(objects.map(MapShape.TARGET_OPTIONS), 2 * Setup.PROXY + 1);
         effects();
     }
 

@@ -32,6 +32,8 @@ final class Rows {
                         HelloRows.all(),
                         BindingRows.all(),
                         HelloFormRows.all(),
+                        HelloTimeoutRows.all(),
+                        OfferRows.all(),
                         SpliceRows.all(),
                         ContestRows.all(),
                         ClockRows.all())

@@ -38,7 +38,7 @@ final class Tenants {
 
     /** Where a connection must go whose client has sent these bytes. */
     static Role targetOf(byte[] stream) {
-        String name = ServerName.in(Arrays.copyOf(stream, Math.min(stream.length, Hellos.ROOM)))
+        String name = ServerName.in(ProxyHeader.skipped(Arrays.copyOf(stream, Math.min(stream.length, Hellos.ROOM))))
                 .orElse("")
                 .toLowerCase(Locale.ROOT);
         if (name.equals(NAME) || name.equals(NAME + ".")) {

@@ -49,11 +49,11 @@ public final class MapShape {
     public static final String HELLO_SETS = "hello_sets";
     public static final String HELLOS = "hellos";
     public static final String ROUTE_MARKS = "route_marks";
-    public static final String LEAST_MSS = "least_mss";
+    public static final String TARGET_OPTIONS = "target_options";
     public static final String HELLO_SCRATCH = "hello_scratch";
 
     /** The maps of bpf/abi/hello_maps.h, which only a data path with SNI routes has. */
-    static final List<String> OF_HELLOS = List.of(HELLO_SETS, HELLOS, ROUTE_MARKS, LEAST_MSS, HELLO_SCRATCH);
+    static final List<String> OF_HELLOS = List.of(HELLO_SETS, HELLOS, ROUTE_MARKS, TARGET_OPTIONS, HELLO_SCRATCH);
 
     /** Every map of bpf/abi/maps.h, in its order. */
     public static final List<Btf.MapDeclaration> ALL = Abi.TYPES.maps().stream()

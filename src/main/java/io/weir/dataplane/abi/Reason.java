@@ -55,7 +55,8 @@ public enum Reason {
     CONNECTION_UNKNOWN(Verdict.DROPPED),
     TARGET_SILENT(Verdict.DROPPED),
     SYN_ANSWERED(Verdict.TAKEN),
-    HELLO_TAKEN(Verdict.TAKEN);
+    HELLO_TAKEN(Verdict.TAKEN),
+    HELLO_REJECTED(Verdict.DROPPED);
 
     /** What happened to the packet. */
     public enum Verdict {

@@ -50,6 +50,7 @@ export const REASONS = {
   syn_answered: [null, 'Connections to a proxy with SNI routes begin. Far more than hellos: a flood.'],
   hello_taken: [null, 'Packets of connections that wait for their target: a few for each.'],
   hello_dropped: [null, 'Packets that came too early or damaged while their connection waited for its target. They are sent again.'],
+  hello_rejected: [null, 'Clients sent no readable hello in time, and were reset as :when-no-name :reject says.'],
   connection_unknown: ['warn', 'Packets to a proxy with SNI routes, of connections that this node does not know. Their clients were told.'],
   target_silent: ['bad', 'Hellos were read, but no target answered in time: see the health of the routes’ targets.'],
 };

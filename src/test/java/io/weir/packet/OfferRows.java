@@ -1,0 +1,94 @@
+package io.weir.packet;
+
+import static io.weir.dataplane.abi.Reason.HELLO_TAKEN;
+import static io.weir.packet.Role.TARGET;
+import static io.weir.packet.SynOptions.ABSENT;
+import static io.weir.packet.Transport.ACK;
+
+import java.util.List;
+import java.util.Map;
+
+/** Neither end of a spliced flow is promised options that the other one declines. */
+final class OfferRows {
+
+    /** What Linux answers by a SYN cookie to a SYN without timestamps. */
+    private static final SynOptions BY_COOKIE = new SynOptions(1460, false, ABSENT);
+
+    private OfferRows() {}
+
+    static List<Row> all() {
+        return List.of(
+                Tenants.row("once a target has declined SACK, neither end is offered it", (story, caller) -> {
+                    caller.targetOptions = BY_COOKIE;
+                    caller.connects();
+                    Caller later = caller.next();
+                    later.isOfferedSack = false;
+                    later.connects();
+                }),
+                Tenants.row("SACK is offered again a day after the last answer by a SYN cookie", (story, caller) -> {
+                    caller.targetOptions = BY_COOKIE;
+                    caller.connects();
+                    caller.isOfferedSack = false;
+                    for (SynOptions answer : List.of(BY_COOKIE, new SynOptions(1460, false, 7))) {
+                        story.path().hellos().ageSackByDays(0.6);
+                        caller.port++;
+                        caller.targetOptions = answer;
+                        caller.connects();
+                    }
+                    story.path().hellos().ageSackByDays(0.6);
+                    caller.next().isGreeted();
+                }),
+                Tenants.row("a client without SACK takes it from no other", (story, caller) -> {
+                    caller.options = new SynOptions(1460, false, 7);
+                    caller.targetOptions = BY_COOKIE;
+                    caller.connects();
+                    caller.next().connects();
+                }),
+                Tenants.row("a target is told the client's exact MSS", (story, caller) -> {
+                    for (int mss : new int[] {88, 511, 512, 1152, 1380, 1452, 8960}) {
+                        caller.port++;
+                        caller.options = new SynOptions(mss, true, 7);
+                        caller.calls();
+                    }
+                }),
+                Tenants.row(
+                        "or a little less, if a flood has displaced it",
+                        (story, caller) -> Map.of(
+                                        511, 48, 512, 512, 536, 512, 1152, 1140, 1220, 1220, 1360, 1340, 1452, 1440,
+                                        8960, 1460)
+                                .forEach((said, told) -> {
+                                    caller.port++;
+                                    caller.options = new SynOptions(said, true, 7);
+                                    caller.isGreeted();
+                                    story.path().hellos().forgetExactMss();
+                                    caller.options = new SynOptions(told, true, 7);
+                                    caller.calls();
+                                })),
+                Tenants.row("a target that repeats a client's small MSS lowers no other's", (story, caller) -> {
+                    caller.options = new SynOptions(512, true, 7);
+                    caller.targetOptions = caller.options;
+                    caller.saying(ClientHello.ofLength(1400), TARGET).calls();
+                    caller.replays(caller.confirmed(story.target(caller.synAck())), caller.replay(512));
+                    caller.next().connects();
+                }),
+                Tenants.row("a target's MSS below 536 holds for each replay and for later clients", (story, caller) -> {
+                    caller.targetOptions = new SynOptions(512, true, 7);
+                    caller.saying(ClientHello.ofLength(1400), TARGET).opens();
+                    caller.isAcknowledged(caller.bytes(0, 50), 50);
+                    caller.calls(caller.bytes(50, 1400), Hellos.Outcome.ROUTED);
+                    Packet quoted = caller.ofClient(ACK, 50, caller.cookie + 1, 0, new byte[0], new byte[0])
+                            .withIdentification(0);
+                    story.target(caller.synAck())
+                            .feeding(caller.replay(512))
+                            .answered(
+                                    HELLO_TAKEN,
+                                    story.v4()
+                                            ? RejectRows.error(quoted, 3, 4, 552)
+                                            : RejectRows.error(quoted, 2, 0, 572));
+                    caller.replays(caller.isNudgedAfter(0.2), caller.replay(512));
+                    Caller later = caller.next();
+                    later.offeredMss = 512;
+                    later.isGreeted();
+                }));
+    }
+}
