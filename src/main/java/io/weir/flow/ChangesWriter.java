@@ -29,8 +29,8 @@ final class ChangesWriter {
     static final int CLOSED = 1;
     static final int SPLICED = 2;
 
-    /** Bytes of a body. A peer applies a frame of this size in a few milliseconds. */
-    static final int LIMIT = 32_768;
+    /** Bytes of a frame: the most that a link of any version takes. A peer applies it in about ten milliseconds. */
+    static final int LIMIT = 65_536;
 
     private static final int MOST = 65_535;
 
@@ -39,6 +39,12 @@ final class ChangesWriter {
     private final ByteBuffer listenerBytes = ByteBuffer.allocate(LIMIT);
     private final ByteBuffer targetBytes = ByteBuffer.allocate(LIMIT);
     private final ByteBuffer flowBytes = ByteBuffer.allocate(LIMIT);
+
+    // Made once, because making them for each flow would cost more than writing it.
+    private final Consumer<Listener> writeListener = this::write;
+    private final Consumer<Endpoint> writeTarget = this::write;
+    private final Consumer<Flow.Splice> writeSplice = this::write;
+
     private int flows;
     private boolean hasSplices;
 
@@ -75,8 +81,8 @@ final class ChangesWriter {
         if (bytes() > LIMIT - 512 || flows == MOST) {
             return false;
         }
-        int listener = place(listeners, new Listener(flow.protocol(), flow.vip(), flow.proxy()), this::write);
-        int target = place(targets, flow.target(), this::write);
+        int listener = place(listeners, new Listener(flow.protocol(), flow.vip(), flow.proxy()), writeListener);
+        int target = place(targets, flow.target(), writeTarget);
         flowBytes
                 .put((byte) ((open ? 0 : CLOSED) | (flow.splice().isPresent() ? SPLICED : 0)))
                 .putShort((short) listener)
@@ -85,7 +91,7 @@ final class ChangesWriter {
                 .putShort((short) flow.client().port())
                 .putInt(millis(flow.age()))
                 .putInt(millis(flow.idle()));
-        flow.splice().ifPresent(this::write);
+        flow.splice().ifPresent(writeSplice);
         flows++;
         return true;
     }

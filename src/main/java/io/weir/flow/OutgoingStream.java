@@ -25,6 +25,10 @@ final class OutgoingStream {
     private static final int WINDOW = 4;
 
     static final long LINGER_NANOS = 2_000_000;
+
+    /** Nobody waits for a single flow of a walk, and full frames cost both nodes less. */
+    private static final long WALK_LINGER_NANOS = 100_000_000;
+
     private static final long HELLO_RETRY_NANOS = 1_000_000_000;
 
     enum State {
@@ -204,10 +208,14 @@ final class OutgoingStream {
             sendDigest(now);
         }
         // An idle peer gets a change at once; for a busy peer, changes are collected in one frame.
-        if (!batch.isEmpty() && (underway.isEmpty() || now - batchSince >= LINGER_NANOS)) {
+        if (!batch.isEmpty() && (batchEvents > 0 && underway.isEmpty() || now - batchSince >= linger())) {
             flush(now);
         }
         send();
+    }
+
+    private long linger() {
+        return batchEvents > 0 ? LINGER_NANOS : WALK_LINGER_NANOS;
     }
 
     /** Sends the digest now, if the peer has all flows. */
@@ -222,7 +230,7 @@ final class OutgoingStream {
     /** When to call {@link #tick} next if nothing else happens. */
     long due(long now) {
         if (!batch.isEmpty()) {
-            return batchSince + LINGER_NANOS;
+            return batchSince + linger();
         }
         return switch (state) {
             case HELLO_SENT -> lastHello + HELLO_RETRY_NANOS;
