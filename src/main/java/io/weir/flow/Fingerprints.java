@@ -123,13 +123,15 @@ final class Fingerprints {
     int sweep(BitSet buckets) {
         int before = size;
         for (int slot = 0; slot < slots.length; slot++) {
-            while (slots.get(slot) != 0
-                    && (slots.get(slot) & GENERATION) != generation
-                    && buckets.get(Fingerprint.bucket(slots.get(slot)))) {
+            while (isStale(slots.get(slot), buckets)) {
                 clear(slot); // this may move another entry into the slot
             }
         }
         return before - size;
+    }
+
+    private boolean isStale(long entry, BitSet buckets) {
+        return entry != 0 && (entry & GENERATION) != generation && buckets.get(Fingerprint.bucket(entry));
     }
 
     Digest digest() {
@@ -157,7 +159,9 @@ final class Fingerprints {
     private int slot(long fingerprint) {
         int mask = slots.length - 1;
         int slot = Fingerprint.spread(fingerprint) & mask;
-        while (slots.get(slot) != 0 && !Fingerprint.same(slots.get(slot), fingerprint)) {
+        for (long entry = slots.get(slot);
+                entry != 0 && !Fingerprint.same(entry, fingerprint);
+                entry = slots.get(slot)) {
             slot = slot + 1 & mask;
         }
         return slot;

@@ -45,7 +45,7 @@ final class OwnFlowIndex {
     }
 
     boolean contains(FlowRecord flow) {
-        return flows.contains(flows.of(flow));
+        return flows.size() > 0 && flows.contains(flows.of(flow));
     }
 
     /** Whether the flow that this node has between the same ports is a spliced one. */
@@ -68,7 +68,7 @@ final class OwnFlowIndex {
         flows.put(fingerprint);
         if (flow.splice().isPresent()) {
             spliced.put(fingerprint);
-        } else {
+        } else if (spliced.size() > 0) {
             spliced.remove(fingerprint);
         }
     }

@@ -265,20 +265,23 @@ final class ReplicatedFlows {
     /** @param late delay of the frame in milliseconds */
     void apply(List<Change> changes, long late, long now) {
         long most = most();
+        long[] fingerprints = new long[changes.size()];
         // Only the last change of each flow matters.
-        Map<Long, Change> last = new LinkedHashMap<>(changes.size() * 2);
-        for (Change change : changes) {
-            last.put(Fingerprint.identity(flows.of(change.flow())), change);
+        Map<Long, Integer> last = new LinkedHashMap<>(changes.size() * 2);
+        for (int i = 0; i < fingerprints.length; i++) {
+            fingerprints[i] = flows.of(changes.get(i).flow());
+            last.put(Fingerprint.identity(fingerprints[i]), i);
         }
         List<FlowRecord> open = new ArrayList<>();
         List<FlowRecord> both = new ArrayList<>();
         List<FlowRecord> closed = new ArrayList<>();
-        for (Change change : last.values()) {
+        for (int i : last.values()) {
+            Change change = changes.get(i);
             if (!change.open()) {
                 closed.add(change.flow());
                 continue;
             }
-            if (!remember(change.flow(), most)) {
+            if (!remember(fingerprints[i], most)) {
                 counts.refused++;
                 continue;
             }
@@ -298,8 +301,7 @@ final class ReplicatedFlows {
     }
 
     /** @return whether there was room for it */
-    private boolean remember(FlowRecord flow, long most) {
-        long fingerprint = flows.of(flow);
+    private boolean remember(long fingerprint, long most) {
         if (flows.size() >= most && !flows.contains(fingerprint)) {
             overfull = true;
             return false;

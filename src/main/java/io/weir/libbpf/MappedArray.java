@@ -50,6 +50,11 @@ public final class MappedArray implements AutoCloseable {
         return memory.asSlice((long) index * stride, stride);
     }
 
+    /** The memory of the first values. */
+    public MemorySegment values(int count) {
+        return memory.asSlice(0, (long) count * stride);
+    }
+
     /** Reads the array as a sequence of 2-byte numbers. */
     public short readShort(int index) {
         return (short) SHORT.getAcquire(memory, (long) index * Short.BYTES);

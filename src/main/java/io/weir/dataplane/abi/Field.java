@@ -4,6 +4,7 @@ import io.weir.libbpf.Btf;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
+import java.util.Objects;
 
 /**
  * A member of a C struct. Values up to 4 bytes read as unsigned.
@@ -53,7 +54,7 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
      *
      * @param struct where the struct starts in the bytes
      */
-    long get(byte[] bytes, int struct, int index) {
+    public long get(byte[] bytes, int struct, int index) {
         int first = struct + (int) place(index);
         long value = 0;
         for (int i = 0; i < width; i++) {
@@ -105,9 +106,6 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
     }
 
     private long place(int index) {
-        if (index < 0 || index >= count) {
-            throw new IndexOutOfBoundsException(name + "[" + index + "] of " + count);
-        }
-        return offset + (long) index * width;
+        return offset + (long) Objects.checkIndex(index, count) * width;
     }
 }

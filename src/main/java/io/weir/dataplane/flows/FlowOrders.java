@@ -10,7 +10,6 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
@@ -44,26 +43,22 @@ public final class FlowOrders implements AutoCloseable {
 
     /** The programs' clock. */
     public long now() {
-        run(List.of(), new int[0]);
+        run(new byte[0]);
         try (Arena arena = Arena.ofConfined()) {
             return OrderAbi.ShadowState.JIFFIES.get(state.element(arena));
         }
     }
 
-    private synchronized void run(List<Consumer<byte[]>> pending, int[] results) {
-        byte[] order = new byte[orders.stride()];
-        for (int i = 0; i < pending.size(); i++) {
-            Arrays.fill(order, (byte) 0);
-            pending.get(i).accept(order);
-            MemorySegment.copy(order, 0, orders.value(i), ValueLayout.JAVA_BYTE, 0, order.length);
-        }
-        if (pending.size() < orders.entries()) {
-            OrderAbi.FlowOrder.WORK.set(orders.value(pending.size()), OrderAbi.ORDER_NOTHING);
+    /** @param given orders that follow each other; the data path's answers replace them */
+    private synchronized void run(byte[] given) {
+        int count = given.length / orders.stride();
+        MemorySegment memory = orders.values(count);
+        MemorySegment.copy(given, 0, memory, ValueLayout.JAVA_BYTE, 0, given.length);
+        if (count < orders.entries()) {
+            OrderAbi.FlowOrder.WORK.set(orders.value(count), OrderAbi.ORDER_NOTHING);
         }
         program.run(BpfObjects.RUN);
-        for (int i = 0; i < pending.size(); i++) {
-            results[i] = OrderAbi.FlowOrder.RESULT.getInt(orders.value(i));
-        }
+        MemorySegment.copy(memory, ValueLayout.JAVA_BYTE, 0, given, 0, given.length);
     }
 
     /** Orders that are given many at a time. */
@@ -90,10 +85,16 @@ public final class FlowOrders implements AutoCloseable {
             if (pending.isEmpty()) {
                 return;
             }
-            int[] found = new int[pending.size()];
-            FlowOrders.this.run(pending, found);
-            for (int i = 0; i < found.length; i++) {
-                results.accept(subjects.get(i), found[i]);
+            int stride = orders.stride();
+            byte[] all = new byte[pending.size() * stride];
+            for (int i = 0; i < pending.size(); i++) {
+                byte[] order = new byte[stride];
+                pending.get(i).accept(order);
+                System.arraycopy(order, 0, all, i * stride, stride);
+            }
+            FlowOrders.this.run(all);
+            for (int i = 0; i < pending.size(); i++) {
+                results.accept(subjects.get(i), (int) OrderAbi.FlowOrder.RESULT.get(all, i * stride, 0));
             }
             subjects.clear();
             pending.clear();

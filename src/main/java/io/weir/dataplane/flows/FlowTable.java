@@ -142,6 +142,7 @@ public final class FlowTable {
             if (!state.isConfirmed()) {
                 return Optional.empty();
             }
+            // No lambda here: without the second compiler, making one that captures calls into the JVM.
             Flow flow = new Flow(
                     stored.client(),
                     stored.vip(),
@@ -150,9 +151,9 @@ public final class FlowTable {
                     state == FlowState.CLOSING ? Flow.State.CLOSING : Flow.State.ESTABLISHED,
                     jiffies.since(stored.get(FlowAbi.Flow.SEEN), now),
                     jiffies.since(stored.get(FlowAbi.Flow.CREATED), now),
-                    totals.flatMap(kept -> kept.of(stored)),
+                    totals.isPresent() ? totals.get().of(stored) : Optional.empty(),
                     stored.splice(),
-                    routes.flatMap(known -> known.of(stored)));
+                    routes.isPresent() ? routes.get().of(stored) : Optional.empty());
             return Optional.of(new TrackedFlow(
                     flow, stored.proxy(), stored.getInt(FlowAbi.Flow.TARGET), state == FlowState.SILENT));
         }

@@ -57,10 +57,11 @@ public final class OrderCodec {
         OrderAbi.FlowOrder.OWNER.set(order, owner);
         OrderAbi.FlowOrder.proxy(order, proxies.number(flow.proxy()));
         OrderAbi.FlowOrder.WORK.set(order, work);
-        flow.splice().ifPresent(splice -> {
+        if (flow.splice().isPresent()) {
+            Flow.Splice splice = flow.splice().get();
             OrderAbi.FlowOrder.ACKNOWLEDGMENT.set(order, Integer.toUnsignedLong(splice.offset()));
             OrderAbi.FlowOrder.SCALES.set(order, splice.scales());
-        });
+        }
     }
 
     /** Whether this node has no such proxy. */

@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** Reads this node's flows in the form for peers. For one thread. */
@@ -124,12 +125,12 @@ public final class OwnFlowTable implements OwnFlows {
                 }
                 try (FlowTable.Reader reader =
                         FlowTable.ofRecordsAlone(maps, jiffies).reader()) {
-                    slices.next((key, bucket) -> stored.each(key.get(ValueLayout.JAVA_INT, 0), bucket, found -> {
-                        reader.read(found)
-                                .filter(OwnFlowTable::isToldOf)
-                                .ifPresent(tracked -> consumer.accept(record(tracked)));
+                    Consumer<TrackedFlow> tell = tracked -> consumer.accept(record(tracked));
+                    Predicate<StoredFlow> visitor = found -> {
+                        reader.read(found).filter(OwnFlowTable::isToldOf).ifPresent(tell);
                         return true;
-                    }));
+                    };
+                    slices.next((key, bucket) -> stored.each(key.get(ValueLayout.JAVA_INT, 0), bucket, visitor));
                 }
                 return slices.hasNext();
             });
