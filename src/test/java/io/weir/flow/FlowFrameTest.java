@@ -147,6 +147,17 @@ class FlowFrameTest {
     }
 
     @Test
+    void a_full_frame_fits_the_links_of_released_nodes() {
+        ChangesWriter writer = new ChangesWriter();
+        int flows = 0;
+        while (writer.add(true, Flows.numbered(flows))) {
+            flows++;
+        }
+
+        assertThat(writer.finish(new FlowFrame.Head(1, 1, 0)).length).isBetween(63 << 10, 64 << 10);
+    }
+
+    @Test
     void a_flow_of_a_listener_that_others_have_too_takes_19_bytes() {
         ChangesWriter writer = new ChangesWriter();
         writer.add(true, Flows.numbered(1));
