@@ -293,7 +293,7 @@ __noinline enum bind_step connect_target(hook_context *context, struct scratch *
 
 	if (!settings || !scratch || !binding || !hello)
 		return BIND_DROP;
-	binding->has_route = hello->outcome == HELLO_ROUTED && sni_route_find(hello, binding);
+	binding->has_route = hello->outcome == HELLO_ROUTED && sni_route_find(hello);
 	hello->route = binding->has_route ? route_hash(&binding->name) : 0;
 	if (hello->stage == STAGE_READING) {
 		count_hello(hello->proxy, hello->outcome == HELLO_ROUTED && !binding->has_route ? HELLO_UNKNOWN_NAME :

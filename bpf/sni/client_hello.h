@@ -206,8 +206,9 @@ static __always_inline void name_copy(struct sni_key *key, const struct hello *h
 }
 
 /* Finds the route of the exact name, or else the wildcard route for its first label, and stores it in binding. False: there is none. */
-__noinline bool sni_route_find(struct hello *hello, struct hello_scratch *binding)
+__noinline bool sni_route_find(struct hello *hello)
 {
+	struct hello_scratch *binding = hello_scratch_find(); /* before 6.2, an argument cannot be a map's key */
 	const struct route *route;
 
 	if (!hello || !binding)
