@@ -75,6 +75,28 @@ __noinline int direct_note(hook_context *context, struct scratch *scratch)
 	return 0;
 }
 
+/* Whether a target's packet is for a socket of this host. Its own direct connections pass no ingress hook, so they have no note. */
+static __always_inline bool is_for_own_socket(hook_context *context, const struct packet *packet, struct flow_key *copy)
+{
+	struct bpf_sock_tuple *tuple = (void *)copy; /* for IPv6 it has the same layout */
+	__u32 size = sizeof(tuple->ipv6), state;
+	struct bpf_sock *socket;
+
+	if (packet->family == FAMILY_V4) {
+		tuple->ipv4.daddr = packet->key.destination[0];
+		tuple->ipv4.sport = packet->key.source_port;
+		tuple->ipv4.dport = packet->key.destination_port;
+		size = sizeof(tuple->ipv4);
+	}
+	socket = bpf_skc_lookup_tcp(context, tuple, size, BPF_F_CURRENT_NETNS, 0);
+	if (!socket)
+		return false;
+	state = socket->state;
+	bpf_sk_release(socket);
+	return packet->tcp_flags & TCP_SYN ? state == BPF_TCP_SYN_SENT :
+					     state != BPF_TCP_LISTEN && state != BPF_TCP_TIME_WAIT;
+}
+
 /* Whether a target's TCP packet, which also has the key of a flow, belongs to a direct connection. */
 __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 {
@@ -92,7 +114,7 @@ __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 	known = bpf_map_lookup_elem(&direct_connections, &key);
 	if (!known ||
 	    elapsed(known->seen, jiffies()) > (known->is_closing ? settings->closing_timeout : settings->tcp_retention))
-		return false;
+		return is_for_own_socket(context, packet, &key);
 	return !(packet->tcp_flags & TCP_SYN) || bpf_ntohl(tcp->ack_seq) == known->syn_acknowledgment;
 }
 

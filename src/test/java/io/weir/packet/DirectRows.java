@@ -2,6 +2,7 @@ package io.weir.packet;
 
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.OTHER_TARGET;
+import static io.weir.packet.Role.OWN_TARGET;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.VIP;
 import static io.weir.packet.Transport.ACK;
@@ -14,6 +15,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.dataplane.abi.Reason;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Tables.State;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.nio.channels.SocketChannel;
 import java.util.List;
 
 /** Rows about a target that has another connection of the client's port: an earlier one, or one with the client directly. */
@@ -52,6 +57,19 @@ final class DirectRows {
                         })
                         .everywhere()
                         .counting(Reason.NOT_SERVICE),
+                Row.of("nor is the ACK of a direct connection that this host itself has", story -> {
+                            try (SocketChannel own = SocketChannel.open()) {
+                                own.bind(address(story, OWN_TARGET)).configureBlocking(false);
+                                own.connect(address(story, TARGET));
+                                Packet syn = story.syn(OWN_TARGET, VIP);
+                                story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
+                                story.target(bare(story, TARGET, OWN_TARGET, ACK))
+                                        .passed(Reason.NOT_SERVICE);
+                            } catch (IOException failed) {
+                                throw new UncheckedIOException(failed);
+                            }
+                        })
+                        .counting(Reason.NOT_SERVICE),
                 Row.of("a direct connection that the client has reset is forgotten", story -> {
                             direct(story, directSyn(story));
                             direct(story, bare(story, CLIENT, TARGET, RST));
@@ -89,6 +107,10 @@ final class DirectRows {
                             FlowRows.assertStates(story, State.ESTABLISHED, 0);
                         })
                         .counting(Reason.NOT_SERVICE, Reason.REPLY_UNPROVEN));
+    }
+
+    private static InetSocketAddress address(Story story, Role role) {
+        return new InetSocketAddress(role.address(story.family()).toString(), role.port());
     }
 
     private static Packet synToVip(Story story) {
