@@ -3,6 +3,7 @@ package io.weir.dataplane;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.abi.Sizes;
+import io.weir.dataplane.abi.VipFilter;
 import io.weir.dataplane.attach.Attachments;
 import io.weir.dataplane.attach.LostFrames;
 import io.weir.dataplane.attach.TcHook;
@@ -89,9 +90,9 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
         this.sysctls = new Sysctls(record);
         this.stacked = new StackedDevices(sysctls);
         this.tables = new ConfigTables(loaded.objects()::map);
-        tables.begin();
         this.attachments = loaded.attachments();
         this.counters = new Counters(loaded.objects()::map);
+        tables.begin(this::addVipsOfFlows);
         this.halfOpen = new HalfOpenTargets(loaded.objects().map(MapShape.FLOWS), counters);
         this.orders = new FlowOrders(loaded.objects());
         this.ending = new FlowEnding(orders);
@@ -259,6 +260,15 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
             flowTable().walk(visitor);
             return true;
         });
+    }
+
+    private void addVipsOfFlows(VipFilter filter) {
+        if (counters.expiry().flows() > 0) {
+            FlowTable.walkRecords(loaded.objects().map(MapShape.FLOWS), stored -> {
+                filter.add(Optional.of(stored.vip().address()));
+                return true;
+            });
+        }
     }
 
     private FlowTable flowTable() {

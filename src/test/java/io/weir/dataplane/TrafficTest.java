@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.api.Connections;
 import io.weir.dataplane.maps.Counters;
 import io.weir.engine.image.Image;
+import io.weir.engine.image.ServiceOptions;
 import io.weir.engine.image.Write;
 import io.weir.libbpf.Interfaces;
 import io.weir.model.Endpoint;
@@ -105,6 +106,26 @@ class TrafficTest {
             assertThat(closed.time()).isBetween(opened.time(), Instant.now());
             assertThat(stream.lost()).isZero();
             assertThat(dataplane.counters().eventsLost()).isZero();
+        }
+    }
+
+    /** A listener without an address leaves the filter of VIPs empty, as the first release does, so the next start makes it anew. */
+    @Test
+    void a_connection_whose_listener_was_removed_goes_on_after_a_restart() throws Exception {
+        Image.ServiceKey anywhere = new Image.ServiceKey(Optional.empty(), 2, 80, Protocol.TCP);
+        KernelDataplane first = lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET));
+        try (ServerSocket server = lab.listen(TrafficLab.TARGET);
+                TrafficLab.Conversation conversation = lab.new Conversation(server, TrafficLab.VIP)) {
+            try (first) {
+                first.apply(new Write.PutService(anywhere, new Image.Service(1, 1, ServiceOptions.NONE)));
+                first.apply(new Write.RemoveService(anywhere));
+                first.apply(new Write.RemoveService(
+                        new Image.ServiceKey(Optional.of(IpAddress.parse(TrafficLab.VIP)), 0, 80, Protocol.TCP)));
+                conversation.exchange(1);
+            }
+            try (KernelDataplane _ = lab.inside("lb", () -> TrafficLab.reopen(settings))) {
+                conversation.exchange(2);
+            }
         }
     }
 

@@ -8,6 +8,7 @@ import io.weir.engine.image.Write;
 import io.weir.libbpf.BpfMap;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /** All maps that the engine's thread writes, read and written as an {@link Image}. */
@@ -48,14 +49,20 @@ public final class ConfigTables implements AutoCloseable {
     /**
      * Writes what follows from other maps: the addresses of targets, and the filter of VIPs, unless an earlier process has. Only for
      * the process that writes the maps.
+     *
+     * @param addFlows adds the VIPs of the flows in the table to a new filter, because flows outlive their listeners
      */
-    public void begin() {
+    public void begin(Consumer<VipFilter> addFlows) {
         guards.begin(targets.read());
         names.forgetOrphans();
         if (settings.vipFilter().isEmpty()) {
-            settings.write(VipFilter.of(services.services().keySet().stream()
+            VipFilter filter = VipFilter.of(services.services().keySet().stream()
                     .map(Image.ServiceKey::address)
-                    .toList()));
+                    .toList());
+            if (!filter.isEmpty()) {
+                addFlows.accept(filter);
+            }
+            settings.write(filter);
         }
     }
 
@@ -100,7 +107,7 @@ public final class ConfigTables implements AutoCloseable {
             case Write.PutSlots put -> slots.put(put.slice(), put.slots());
             case Write.PutGroup put -> slots.put(put.group(), put.slice());
             case Write.PutService put -> {
-                // The address of a removed listener stays in the filter, because its half-open flows go on.
+                // The address of a removed listener stays in the filter, because its flows go on.
                 VipFilter filter = settings.vipFilter();
                 filter.add(put.key().address());
                 settings.write(filter);
