@@ -59,7 +59,7 @@ static __always_inline enum bind_step bind_drop(struct hello_scratch *binding, e
 	return BIND_DROP;
 }
 
-/* The packet has done its work and ends here. */
+/* The packet is not needed any more. */
 static __always_inline enum bind_step bind_consume(struct hello_scratch *binding)
 {
 	return bind_drop(binding, REASON_HELLO_TAKEN);

@@ -17,7 +17,8 @@ final class BindingRace {
 
     private static final int CONNECTIONS = 200;
     private static final int FIRST_PORT = 20_000;
-    private static final int ROUNDS = 2; // against the SYN-ACK, then against the acknowledgment of what was owed
+    private static final int ROUNDS =
+            2; // against the SYN-ACK, then against the acknowledgment of what was acknowledged
     private static final int SEGMENTS = 4;
     private static final int SPINS = 5000; // bounded, since the other thread may have no processor
 
@@ -34,10 +35,10 @@ final class BindingRace {
         Counters before = path.counters();
         for (int i = 0; i < CONNECTIONS; i++) {
             Conversation one = new Conversation(path, random, FIRST_PORT + i, stream);
-            int owed = i % 2 * 50;
+            int acknowledged = i % 2 * 50;
             one.settle();
-            one.send(0, owed);
-            one.send(owed, hello.length);
+            one.send(0, acknowledged);
+            one.send(acknowledged, hello.length);
             one.settle(Conversation.Leg.FROM_CLIENT, Conversation.Leg.TO_CLIENT, Conversation.Leg.TO_TARGET);
             all.add(one);
         }

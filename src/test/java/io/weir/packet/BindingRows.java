@@ -49,20 +49,20 @@ final class BindingRows {
                                 "bytes that were acknowledged here are sent until the target has them all",
                                 (story, caller) -> {
                                     caller.saying(ClientHello.ofLength(1801), TARGET)
-                                            .isOwed(1400);
+                                            .isReplayed(1400);
                                     caller.replays(story.target(caller.synAck()), caller.replay(caller.offeredMss));
-                                    caller.hears(caller.ofTarget(ACK, 0, 1399, 0));
-                                    caller.replays(caller.isNudgedAfter(0.2), caller.replay(story.v4() ? 536 : 1220));
-                                    caller.replays(caller.isNudgedAfter(0.4), caller.replay(story.v4() ? 536 : 1220));
+                                    caller.receives(caller.ofTarget(ACK, 0, 1399, 0));
+                                    caller.replays(caller.isWokenAfter(0.2), caller.replay(story.v4() ? 536 : 1220));
+                                    caller.replays(caller.isWokenAfter(0.4), caller.replay(story.v4() ? 536 : 1220));
                                     Packet ack = caller.ofTarget(ACK, 0, 1400, 0);
-                                    caller.hears(caller.confirmed(story.target(ack)), ack);
+                                    caller.receives(caller.confirmed(story.target(ack)), ack);
                                     story.ticksAfter(60);
                                 }),
                         Tenants.everywhere(
                                 "a SYN-ACK that is sent again reaches the client, which acknowledges it",
                                 (story, caller) -> {
                                     caller.connects();
-                                    caller.hears(caller.synAck());
+                                    caller.receives(caller.synAck());
                                     caller.talks();
                                 }),
                         Tenants.everywhere(
@@ -116,15 +116,16 @@ final class BindingRows {
                                     caller.targetIsn = -1;
                                     caller.targetWindow = 0;
                                     Packet refusal = caller.ofTarget(RST | ACK, 0, 0, 0);
-                                    caller.hears(story.target(refusal).counting(Count.HANDSHAKE_RESETS), refusal);
+                                    caller.receives(story.target(refusal).counting(Count.HANDSHAKE_RESETS), refusal);
                                     assertThat(story.halfOpen(CLIENT, VIP, Transport.TCP))
                                             .isEmpty();
                                     story.ticksAfter(60);
                                 }),
-                        Tenants.everywhere("a target that resets is owed nothing any more", (story, caller) -> {
-                            caller.isOwed(50);
+                        Tenants.everywhere("a target that resets gets no more replays", (story, caller) -> {
+                            caller.isReplayed(50);
                             Packet reset = caller.ofTarget(RST, 0, 0, 0);
-                            caller.hears(caller.confirmed(story.target(reset)).counting(Count.EARLY_RESETS), reset);
+                            caller.receives(
+                                    caller.confirmed(story.target(reset)).counting(Count.EARLY_RESETS), reset);
                             story.ticksAfter(60);
                         }),
                         Tenants.everywhere(
@@ -145,7 +146,7 @@ final class BindingRows {
                                                             : RejectRows.error(next, 2, 0, 1360));
                                     Caller later = caller.next();
                                     later.offeredMss = 1300;
-                                    later.isGreeted();
+                                    later.getsCookie();
                                 }))
                 .flatMap(List::stream)
                 .toList();
@@ -156,7 +157,7 @@ final class BindingRows {
                 Tenants.row(
                         "a hello does for a lost ACK, but a later segment does not",
                         (story, caller) -> {
-                            caller.isGreeted();
+                            caller.getsCookie();
                             story.client(caller.bytes(50, 60)).dropped(HELLO_DROPPED);
                             caller.calls(caller.hello(), Outcome.ROUTED);
                             caller.isAnswered();
@@ -184,7 +185,7 @@ final class BindingRows {
                             caller.saying(ClientHello.of(Tenants.NAME), TARGET).isAnswered();
                         }),
                 Tenants.row(
-                        "without the tick, the client's own repetition calls again: elsewhere, if the target has left",
+                        "without the tick, the client's own retransmission repeats the SYN: elsewhere, if the target has left",
                         (story, caller) -> {
                             caller.calls();
                             story.node(setup -> setup.sending(Tenants.EXACT_GROUP, THIRD_TARGET)
@@ -194,25 +195,25 @@ final class BindingRows {
                             caller.calls(story.client(caller.hello()));
                             caller.isAnswered();
                         }),
-                Tenants.row("a FIN that passes while bytes are owed counts when the target closes", (story, caller) -> {
-                    caller.isOwed(50);
+                Tenants.row("a FIN that passes during the replay counts when the target closes", (story, caller) -> {
+                    caller.isReplayed(50);
                     caller.asks(caller.segment(FIN | ACK, caller.stream.length, caller.stream.length));
                     Packet fin = caller.ofTarget(FIN | ACK, 0, caller.stream.length + 1, 0);
-                    caller.hears(caller.confirmed(story.target(fin)), fin);
+                    caller.receives(caller.confirmed(story.target(fin)), fin);
                     assertThat(story.path().tables().count(Tables.State.CLOSING))
                             .isOne();
                 }),
-                Tenants.row("a target that has closed its side still gets what it is owed", (story, caller) -> {
-                    caller.isOwed(50);
-                    caller.hears(caller.ofTarget(FIN | ACK, 0, 0, 0));
-                    caller.replays(caller.isNudgedAfter(0.2), caller.replay(536));
+                Tenants.row("a target that has closed its side still gets the replay", (story, caller) -> {
+                    caller.isReplayed(50);
+                    caller.receives(caller.ofTarget(FIN | ACK, 0, 0, 0));
+                    caller.replays(caller.isWokenAfter(0.2), caller.replay(536));
                     caller.asks(caller.segment(FIN | ACK, caller.stream.length, caller.stream.length));
                     caller.isSettled();
                     assertThat(story.path().tables().count(Tables.State.CLOSING))
                             .isOne();
                 }),
                 Tenants.row(
-                        "a hello that has given way while it called begins again with the client's repetition",
+                        "a hello that was evicted after its SYN begins again with the client's repetition",
                         (story, caller) -> {
                             caller.calls();
                             story.path().hellos().clear();
@@ -222,7 +223,7 @@ final class BindingRows {
                         },
                         HELLO_DROPPED),
                 Tenants.row("one that has given way behind the target's answer is not missed", (story, caller) -> {
-                    caller.isOwed(50);
+                    caller.isReplayed(50);
                     story.path().hellos().clear();
                     caller.isSettled();
                 }));
@@ -231,22 +232,22 @@ final class BindingRows {
     private static List<Row> refusals() {
         return List.of(
                 Tenants.row(
-                        "a silent target is called ever more rarely, and then the client is reset as often as it asks",
+                        "a silent target gets the SYN ever more rarely, and then the client is reset as often as it asks",
                         (story, caller) -> {
                             caller.calls();
                             for (int pause = 1; pause <= 8; pause *= 2) {
-                                caller.isNudgedAfter(pause).sent(story.forwarded(caller.call()));
+                                caller.isWokenAfter(pause).sent(story.forwarded(caller.call()));
                             }
-                            caller.isNudgedAfter(15.25).answered(Reason.TARGET_SILENT, caller.reset());
+                            caller.isWokenAfter(15.25).answered(Reason.TARGET_SILENT, caller.reset());
                             story.client(caller.hello()).answered(CONNECTION_UNKNOWN, caller.reset());
                             story.ticksAfter(60);
                         },
                         Reason.TARGET_SILENT,
                         CONNECTION_UNKNOWN),
                 Tenants.row(
-                        "the client is reset if its target never takes what it is owed",
+                        "the client is reset if its target never takes the replay",
                         (story, caller) -> {
-                            caller.isOwed(50);
+                            caller.isReplayed(50);
                             story.later(Setup.SYN_SECONDS + 1);
                             story.client(caller.bytes(50, 60)).answered(Reason.TARGET_SILENT, caller.reset());
                             story.ticksAfter(60);
@@ -265,7 +266,7 @@ final class BindingRows {
                             caller.opens();
                             story.client(caller.hello()).reading(Outcome.ROUTED).dropped(Reason.NO_TARGET);
                             story.node(Tenants::added);
-                            caller.calls(caller.isNudgedAfter(1));
+                            caller.calls(caller.isWokenAfter(1));
                             caller.isAnswered();
                         },
                         Reason.NO_TARGET),
@@ -285,10 +286,10 @@ final class BindingRows {
     private static List<Row> limits() {
         return List.of(
                 Tenants.row(
-                        "only a proven client uses up its limit, and is not greeted beyond it",
+                        "only a proven client uses up its limit, and gets no cookie beyond it",
                         (story, caller) -> {
                             story.node(setup -> setup.withLimits(RateLimits.ofSources(new Rate(1, 1))));
-                            caller.next().isGreeted();
+                            caller.next().getsCookie();
                             caller.connects();
                             story.client(caller.next().syn()).dropped(Reason.SOURCE_LIMITED);
                             story.later(1);
@@ -302,7 +303,7 @@ final class BindingRows {
                             caller.next().connects();
                             caller.opens();
                             story.client(caller.hello()).reading(Outcome.ROUTED).dropped(Reason.TARGET_LIMITED);
-                            caller.calls(caller.isNudgedAfter(1));
+                            caller.calls(caller.isWokenAfter(1));
                             caller.isAnswered();
                         },
                         Reason.TARGET_LIMITED),

@@ -122,7 +122,7 @@ final class Caller {
         return new SynOptions(options.mss(), options.sack() && isOfferedSack, options.scale());
     }
 
-    Packet greeting() {
+    Packet cookieSynAck() {
         SynOptions offer =
                 new SynOptions(offeredMss, agreed().sack(), options.scales() ? OFFERED_SCALE : SynOptions.ABSENT);
         return RejectRows.answer(
@@ -182,19 +182,19 @@ final class Caller {
                 tcp.data()));
     }
 
-    void isGreeted() {
-        isGreeted(syn());
+    void getsCookie() {
+        getsCookie(syn());
     }
 
-    void isGreeted(Packet syn) {
+    void getsCookie(Packet syn) {
         Step step = story.client(syn);
         cookie = step.sequence();
-        step.answered(SYN_ANSWERED, greeting().frame());
+        step.answered(SYN_ANSWERED, cookieSynAck().frame());
     }
 
     /** The handshake with the data path. */
     void opens() {
-        isGreeted();
+        getsCookie();
         story.client(bytes(0, 0)).dropped(HELLO_TAKEN);
     }
 
@@ -222,7 +222,7 @@ final class Caller {
     }
 
     /** Opens and sends the hello in two segments, of which the first is acknowledged; the target answers. */
-    void isOwed(int first) {
+    void isReplayed(int first) {
         opens();
         isAcknowledged(bytes(0, first), first);
         calls(bytes(first, stream.length), Outcome.ROUTED);
@@ -245,10 +245,10 @@ final class Caller {
         talks();
     }
 
-    /** The target acknowledges all that it was owed, and the two talk. */
+    /** The target acknowledges the whole replay, and the two talk. */
     void isSettled() {
         Packet ack = ofTarget(ACK, 0, stream.length, 0);
-        hears(confirmed(story.target(ack)), ack);
+        receives(confirmed(story.target(ack)), ack);
         talks();
     }
 
@@ -273,7 +273,7 @@ final class Caller {
     }
 
     void talks() {
-        hears(response());
+        receives(response());
         asks(request());
     }
 
@@ -285,19 +285,19 @@ final class Caller {
         step.sent(story.forwarded(forTarget(packet), target));
     }
 
-    void hears(Packet packet) {
-        hears(story.target(packet), packet);
+    void receives(Packet packet) {
+        receives(story.target(packet), packet);
     }
 
-    void hears(Step step, Packet packet) {
+    void receives(Step step, Packet packet) {
         story.leaves(step, story.returned(forClient(packet), vip, CLIENT));
     }
 
     /** The tick finds its time up, no sooner than after so many seconds. Returns the step of the segment that it makes. */
-    Step isNudgedAfter(double seconds) {
-        Packet nudge = fed(stream.length, stream.length);
+    Step isWokenAfter(double seconds) {
+        Packet wakeup = fed(stream.length, stream.length);
         story.ticksAfter(seconds - 0.1);
-        story.ticksAfter(0.1, nudge);
-        return story.client(nudge);
+        story.ticksAfter(0.1, wakeup);
+        return story.client(wakeup);
     }
 }

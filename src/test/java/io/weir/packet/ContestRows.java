@@ -34,7 +34,7 @@ final class ContestRows {
                             caller.connects();
                             closes(caller);
                             Caller next = caller.successor().saying(ClientHello.of("a.example.com"), THIRD_TARGET);
-                            next.isGreeted();
+                            next.getsCookie();
                             caller.asks(caller.bytes(0, 0));
                             story.client(next.bytes(50, 60)).dropped(HELLO_DROPPED);
                             next.calls(story.client(next.hello())
@@ -46,7 +46,7 @@ final class ContestRows {
                 Tenants.row("a proven handshake ends an established flow, at its target too", (story, caller) -> {
                     caller.connects();
                     Caller next = caller.successor();
-                    next.isGreeted();
+                    next.getsCookie();
                     story.client(next.bytes(0, 0)).ending(TARGET).dropped(HELLO_TAKEN);
                     displaces(story, next, caller);
                 }),
@@ -62,8 +62,8 @@ final class ContestRows {
                         (story, caller) -> {
                             SpliceRows.isCarriedByPeer(story, caller);
                             Caller next = caller.successor();
-                            next.isGreeted();
-                            caller.hears(story.target(caller.response()).promoting(TARGET), caller.response());
+                            next.getsCookie();
+                            caller.receives(story.target(caller.response()).promoting(TARGET), caller.response());
                             story.client(next.bytes(0, 0)).ending(TARGET).dropped(HELLO_TAKEN);
                             displaces(story, next, caller);
                         },
@@ -83,7 +83,7 @@ final class ContestRows {
                             .opens();
                     caller.isAcknowledged(caller.bytes(0, caller.stream.length - 1), caller.stream.length - 1);
                     Caller next = caller.successor();
-                    next.isGreeted();
+                    next.getsCookie();
                     next.calls(
                             story.client(next.hello()).reading(Outcome.ROUTED).reading(Outcome.ABANDONED));
                     next.isAnswered();
@@ -106,7 +106,7 @@ final class ContestRows {
                 Tenants.row("a forged SYN, ACK and RST leave a spliced flow alone", (story, caller) -> {
                     caller.connects();
                     Caller forger = caller.successor();
-                    forger.isGreeted();
+                    forger.getsCookie();
                     forger.cookie += 1 << 30;
                     caller.asks(forger.hello());
                     caller.asks(forger.segment(RST, 0, 0));
@@ -130,15 +130,15 @@ final class ContestRows {
                         HELLO_DROPPED),
                 Tenants.row("a forged SYN costs a half-closed connection no packet", (story, caller) -> {
                     caller.connects();
-                    caller.hears(caller.ofTarget(FIN | ACK, 0, 50, 0));
+                    caller.receives(caller.ofTarget(FIN | ACK, 0, 50, 0));
                     story.path().hellos().clear();
-                    caller.successor().isGreeted();
+                    caller.successor().getsCookie();
                     caller.asks(caller.bytes(50, 60));
                 }),
                 Tenants.row(
                         "late copies of a connection's own SYN and hello do not begin it again", (story, caller) -> {
                             caller.connects();
-                            caller.isGreeted();
+                            caller.getsCookie();
                             story.path().hellos().clear();
                             caller.asks(caller.hello());
                             caller.talks();
@@ -147,23 +147,23 @@ final class ContestRows {
 
     static void closes(Caller caller) {
         caller.asks(caller.segment(FIN | ACK, caller.stream.length, caller.stream.length));
-        caller.hears(caller.ofTarget(FIN | ACK, 0, caller.stream.length + 1, 0));
+        caller.receives(caller.ofTarget(FIN | ACK, 0, caller.stream.length + 1, 0));
     }
 
-    /** The target still has the earlier connection, and says so (RFC 5961 section 4.2). It is reset, and called again at once. */
+    /** The target still has the earlier connection, and says so (RFC 5961 section 4.2). It is reset, and gets the SYN again at once. */
     private static void displaces(Story story, Caller next, Caller earlier) {
         next.calls(next.hello(), Outcome.ROUTED);
         Packet challenge = earlier.ofTarget(ACK, 99, 500, 0);
         story.target(challenge).answered(HELLO_TAKEN, RejectRows.reset(challenge, RST, earlier.isn + 501, 0));
-        Packet nudge = next.fed(next.stream.length, next.stream.length);
-        story.ticksAfter(0, nudge);
-        story.client(nudge).sent(story.forwarded(next.call()));
+        Packet wakeup = next.fed(next.stream.length, next.stream.length);
+        story.ticksAfter(0, wakeup);
+        story.client(wakeup).sent(story.forwarded(next.call()));
         next.isAnswered();
     }
 
     private static void forges(Story story, Caller caller, int... kinds) {
         Caller forger = caller.successor();
-        forger.isGreeted();
+        forger.getsCookie();
         forger.cookie += 1 << 30;
         for (int flags : kinds) {
             story.client(forger.segment(flags, 0, 0)).dropped(HELLO_DROPPED);

@@ -25,7 +25,7 @@ final class HelloFormRows {
     static List<Row> all() {
         return List.of(
                 Tenants.row("neither ECN nor data with the SYN are accepted", (story, caller) -> {
-                    caller.isGreeted(
+                    caller.getsCookie(
                             caller.ofClient(SYN | ECN_SETUP, -1, 0, 1000, caller.options.offered(), caller.stream));
                     caller.calls(caller.hello(), Outcome.ROUTED);
                     caller.isAnswered();
@@ -36,14 +36,14 @@ final class HelloFormRows {
                                 {9, 0, 4, 2}, {9, 1, 4, 2}, {0, 3, 3, 7}, {1, 1, 3, 3}, {3, 4, 7, 7}, {1, 2, 4, 5}
                             }) {
                                 caller.port++;
-                                caller.isGreeted(caller.ofClient(SYN, -1, 0, 1000, broken, new byte[] {7}));
+                                caller.getsCookie(caller.ofClient(SYN, -1, 0, 1000, broken, new byte[] {7}));
                                 caller.calls(caller.hello(), Outcome.ROUTED);
                             }
                         })
                         .counting(SYN_ANSWERED),
                 Tenants.row(
                         "a hello is read behind IP options, and without the padding of its frame", (story, caller) -> {
-                            caller.isGreeted(RejectRows.odd(caller.syn()));
+                            caller.getsCookie(RejectRows.odd(caller.syn()));
                             story.at(
                                             story.hook(),
                                             Side.CLIENTS,
@@ -95,18 +95,18 @@ final class HelloFormRows {
                         CONNECTION_UNKNOWN),
                 // A test run does not show the outermost tag, which the kernel keeps beside a packet.
                 Tenants.row("what is sent in a client's name has its tag", (story, caller) -> {
-                    caller.isGreeted(caller.syn().tagged(7));
+                    caller.getsCookie(caller.syn().tagged(7));
                     caller.calls(caller.hello().tagged(7), Outcome.ROUTED);
                     replaysTagged(story, caller, 7);
                 }),
                 Tenants.row(
                         "or both of its tags",
                         (story, caller) -> {
-                            caller.isGreeted();
+                            caller.getsCookie();
                             story.client(caller.syn().tagged(7, 8))
                                     .answered(
                                             SYN_ANSWERED,
-                                            caller.greeting().tagged(8).frame());
+                                            caller.cookieSynAck().tagged(8).frame());
                             story.client(caller.hello().tagged(7, 8))
                                     .reading(Outcome.ROUTED)
                                     .counting(Count.SYNS)
@@ -116,7 +116,7 @@ final class HelloFormRows {
                         },
                         Reason.VLAN),
                 Tenants.row(
-                                "a SYN from an address of many hosts is not greeted",
+                                "a SYN from an address of many hosts gets no cookie",
                                 (story, caller) -> story.client(caller.syn()
                                                 .outOf(IpAddress.parse(story.v4() ? "224.0.0.1" : "ff02::1"), 1))
                                         .dropped(HELLO_DROPPED))

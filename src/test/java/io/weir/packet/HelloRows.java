@@ -119,7 +119,7 @@ final class HelloRows {
                         "a silent client gets the default target after three seconds, which may speak first",
                         (story, caller) -> {
                             caller.saying(new byte[0], OTHER_TARGET).opens();
-                            caller.calls(caller.isNudgedAfter(3).reading(Outcome.SILENT));
+                            caller.calls(caller.isWokenAfter(3).reading(Outcome.SILENT));
                             caller.isAnswered();
                             story.ticksAfter(60);
                         }),
@@ -129,7 +129,7 @@ final class HelloRows {
                     caller.isAcknowledged(caller.bytes(0, 30), 30);
                     story.ticksAfter(6);
                     caller.isAcknowledged(caller.bytes(30, 60), 60);
-                    caller.calls(caller.isNudgedAfter(4).reading(Outcome.INCOMPLETE));
+                    caller.calls(caller.isWokenAfter(4).reading(Outcome.INCOMPLETE));
                     caller.replays(story.target(caller.synAck()), caller.replay(60));
                     caller.isSettled();
                 }),
@@ -230,15 +230,15 @@ final class HelloRows {
                 }),
                 Tenants.row("connections that have a target outlive the last SNI route", (story, caller) -> {
                     Caller calling = caller.next();
-                    Caller owed = calling.next();
+                    Caller acknowledged = calling.next();
                     caller.connects();
                     calling.calls();
-                    owed.isOwed(50);
+                    acknowledged.isReplayed(50);
                     story.node(Setup::withNames);
                     caller.talks();
                     story.client(calling.hello()).dropped(HELLO_TAKEN);
                     calling.isAnswered();
-                    owed.isSettled();
+                    acknowledged.isSettled();
                 }),
                 Row.of("a plain handshake is completed after the first SNI route has come", story -> {
                             Packet syn = story.syn(CLIENT, VIP);
@@ -286,7 +286,7 @@ final class HelloRows {
             Packet last = caller.segment(ACK | FIN | (bytes > 0 ? PSH : 0), 0, bytes);
             caller.calls(last, outcome);
             caller.replays(caller.confirmed(story.target(caller.synAck())), List.of(last.withIdentification(0)));
-            caller.hears(caller.ofTarget(ACK | FIN, 0, bytes + 1, 0));
+            caller.receives(caller.ofTarget(ACK | FIN, 0, bytes + 1, 0));
             assertThat(story.path().tables().count(Tables.State.CLOSING)).isOne();
         });
     }

@@ -180,22 +180,22 @@ class HelloTest extends SurroundedTest {
             assertThat(path.hellos().waiting()).hasSize(Hellos.PLACES);
             Caller caller = new Caller(story);
             assertThat(path.hellos().counted()).hasSize(silent - Hellos.PLACES).containsOnly(Outcome.EVICTED);
-            caller.isGreeted();
+            caller.getsCookie();
             caller.calls(story.client(caller.hello()).reading(Outcome.ROUTED).reading(Outcome.EVICTED));
             holdPlaces(30_000, 500);
             assertThat(path.hellos().counted()).hasSize(500);
             caller.isAnswered();
 
             path.hellos().age(3);
-            List<Integer> nudged = new ArrayList<>();
+            List<Integer> woken = new ArrayList<>();
             for (int tick = 0; tick < 20; tick++) {
                 path.hellos().tick();
-                path.hellos().fed().forEach(frame -> nudged.add(Tcp.in(frame).sourcePort()));
+                path.hellos().fed().forEach(frame -> woken.add(Tcp.in(frame).sourcePort()));
             }
-            assertThat(Set.copyOf(nudged))
-                    .as("nudged by the ticks of a second")
+            assertThat(Set.copyOf(woken))
+                    .as("woken by the ticks of a second")
                     .hasSize(Hellos.PLACES - 1)
-                    .hasSameSizeAs(nudged);
+                    .hasSameSizeAs(woken);
         });
     }
 
@@ -237,8 +237,8 @@ class HelloTest extends SurroundedTest {
             Caller caller = new Caller(story);
             Caller late = caller.next();
             path.hellos().enterPeriod(100);
-            caller.isGreeted();
-            late.isGreeted();
+            caller.getsCookie();
+            late.getsCookie();
             path.hellos().enterPeriod(101);
             Caller thief = late.next();
             thief.cookie = caller.cookie;
@@ -262,7 +262,7 @@ class HelloTest extends SurroundedTest {
             Caller caller = new Caller(story);
             path.hellos().configure(8 * 32_000, true); // eight usual periods
             path.hellos().enterPeriod(800);
-            caller.isGreeted();
+            caller.getsCookie();
             path.hellos().enterPeriod(808);
             caller.calls(caller.hello(), Outcome.ROUTED);
         });

@@ -20,7 +20,7 @@ final class HelloTimeoutRows {
                 Tenants.row("a silent client gets the default target after its proxy's timeout", (story, caller) -> {
                     story.path().hellos().configure(500, false);
                     caller.saying(new byte[0], OTHER_TARGET).opens();
-                    caller.calls(caller.isNudgedAfter(0.5).reading(Outcome.SILENT));
+                    caller.calls(caller.isWokenAfter(0.5).reading(Outcome.SILENT));
                     caller.isAnswered();
                 }),
                 Tenants.row("a hello that begins at the last moment has time for its rest", (story, caller) -> {
@@ -40,7 +40,7 @@ final class HelloTimeoutRows {
                     byte[] header = ProxyHeader.v2(9);
                     caller.saying(header, OTHER_TARGET).opens();
                     caller.isAcknowledged(caller.hello(), header.length);
-                    caller.calls(caller.isNudgedAfter(3).reading(Outcome.SILENT));
+                    caller.calls(caller.isWokenAfter(3).reading(Outcome.SILENT));
                     caller.replays(story.target(caller.synAck()), caller.replay(header.length));
                     caller.isSettled();
                 }),
@@ -49,7 +49,7 @@ final class HelloTimeoutRows {
                         (story, caller) -> {
                             story.path().hellos().configure(30_000, true);
                             caller.saying(new byte[0], OTHER_TARGET).opens();
-                            caller.isNudgedAfter(30).reading(Outcome.SILENT).answered(HELLO_REJECTED, caller.reset());
+                            caller.isWokenAfter(30).reading(Outcome.SILENT).answered(HELLO_REJECTED, caller.reset());
                             caller.saying(ClientHello.of(Tenants.NAME), TARGET);
                             story.client(caller.hello()).answered(CONNECTION_UNKNOWN, caller.reset());
                             story.ticksAfter(60);
@@ -63,7 +63,7 @@ final class HelloTimeoutRows {
                             caller.saying(Arrays.copyOf(caller.stream, 60), OTHER_TARGET)
                                     .opens();
                             caller.isAcknowledged(caller.hello(), 60);
-                            caller.isNudgedAfter(37)
+                            caller.isWokenAfter(37)
                                     .reading(Outcome.INCOMPLETE)
                                     .answered(HELLO_REJECTED, caller.reset());
                             isRejected(story, caller, ClientHello.of(""), Outcome.UNREADABLE);

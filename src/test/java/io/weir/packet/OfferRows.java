@@ -36,7 +36,7 @@ final class OfferRows {
                         caller.connects();
                     }
                     story.path().hellos().ageSackByDays(0.6);
-                    caller.next().isGreeted();
+                    caller.next().getsCookie();
                 }),
                 Tenants.row("a client without SACK takes it from no other", (story, caller) -> {
                     caller.options = new SynOptions(1460, false, 7);
@@ -59,7 +59,7 @@ final class OfferRows {
                                 .forEach((said, told) -> {
                                     caller.port++;
                                     caller.options = new SynOptions(said, true, 7);
-                                    caller.isGreeted();
+                                    caller.getsCookie();
                                     story.path().hellos().forgetExactMss();
                                     caller.options = new SynOptions(told, true, 7);
                                     caller.calls();
@@ -85,10 +85,10 @@ final class OfferRows {
                                     story.v4()
                                             ? RejectRows.error(quoted, 3, 4, 552)
                                             : RejectRows.error(quoted, 2, 0, 572));
-                    caller.replays(caller.isNudgedAfter(0.2), caller.replay(512));
+                    caller.replays(caller.isWokenAfter(0.2), caller.replay(512));
                     Caller later = caller.next();
                     later.offeredMss = 512;
-                    later.isGreeted();
+                    later.getsCookie();
                 }));
     }
 }

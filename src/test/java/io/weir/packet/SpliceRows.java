@@ -58,7 +58,7 @@ final class SpliceRows {
                                         caller.port++;
                                         caller.isn = isn;
                                         caller.targetIsn = isn;
-                                        caller.isOwed(50);
+                                        caller.isReplayed(50);
                                         caller.isSettled();
                                     }
                                 }),
@@ -107,7 +107,7 @@ final class SpliceRows {
                         Tenants.everywhere("a flow stays spliced behind both FINs", (story, caller) -> {
                             caller.connects();
                             ContestRows.closes(caller);
-                            caller.hears(caller.synAck()); // a late copy, which opens nothing
+                            caller.receives(caller.synAck()); // a late copy, which opens nothing
                             assertThat(story.path().tables().count(Tables.State.CLOSING))
                                     .isOne();
                             caller.talks();
@@ -118,7 +118,7 @@ final class SpliceRows {
                                     becomesGuest(story, caller);
                                     story.path().hellos().clear();
                                     caller.asks(story.client(caller.hello()).noting(Reason.TABLE_FULL), caller.hello());
-                                    caller.hears(
+                                    caller.receives(
                                             story.target(caller.response()).noting(Reason.TABLE_FULL),
                                             caller.response());
                                     story.node(setup -> setup.withFull(Row.ROOMY));
@@ -143,7 +143,7 @@ final class SpliceRows {
                                                 (story, caller) -> {
                                                     story.node(Setup::withNames);
                                                     isCarriedByPeer(story, caller);
-                                                    caller.hears(
+                                                    caller.receives(
                                                             story.target(caller.response())
                                                                     .promoting(TARGET),
                                                             caller.response());
@@ -199,7 +199,7 @@ final class SpliceRows {
         }
         byte[] tooLong = Arrays.copyOf(sack(2, 2, caller.cookie), 12);
         caller.asks(caller.ofClient(ACK, 200, caller.cookie + 1, 9, tooLong, new byte[9]));
-        caller.hears(caller.response()
+        caller.receives(caller.response()
                 .with(new Tcp(
                         TARGET.port(),
                         caller.port,

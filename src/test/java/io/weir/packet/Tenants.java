@@ -47,7 +47,7 @@ final class Tenants {
         return name.length() < 255 && name.matches("[!-~&&[^.*]]+\\.example\\.com\\.?") ? THIRD_TARGET : OTHER_TARGET;
     }
 
-    /** A row with these routes, in which a connection is greeted and its packets are taken. */
+    /** A row with these routes, in which a connection gets a cookie and its packets are taken. */
     static Row row(String sentence, BiConsumer<Story, Caller> told, Reason... others) {
         return Row.of(sentence, story -> {
                     story.routeByName();
