@@ -111,7 +111,7 @@ WEIR_ASSERT_SIZE(struct span, 4);
 #define HELLO_EVICTED_NOTES 128
 #define HELLO_EXACT_MSS 64
 
-/* A connection that waits for its target, see sni/bind.h. */
+/* A connection that waits for its target, see sni/bind.h. An upgrade copies fields by name, and leaves new ones 0. */
 struct hello {
 	struct arrival arrival;
 	__u64 route;   /* see route_hash(); 0: its name has no route */
@@ -126,16 +126,16 @@ struct hello {
 	__u16 window;  /* the client's latest */
 	__u16 client_mss;
 	__u16 replay_mss;
-	__u16 acknowledged;    /* bytes that this host has acknowledged to the client */
+	__u16 owed;	       /* bytes that this host has acknowledged to the client, and so must deliver */
 	__u16 fin;	       /* the offset of the client's FIN + 1; 0: none has come */
-	__u16 previous_target; /* the target + 1 of the flow that had the same addresses and ports */
+	__u16 earlier_target;  /* the target + 1 of the flow that had the same addresses and ports */
 	__u8 way;
 	__u8 stage;
 	__u8 outcome;  /* enum hello_outcome, as far as reading tells */
 	__u8 tries;    /* transmissions in this stage */
 	__u8 wakeups;  /* by the tick, since the timer was set */
-	__u8 fins;     /* enum flow_flag: the FINs that have passed before the flow was confirmed */
-	__u8 is_reset; /* the client was sent an RST, which may have been lost */
+	__u8 closed;   /* enum flow_flag: the FINs that have passed before the flow was confirmed */
+	__u8 reset;    /* the client was sent an RST, which may have been lost */
 	__u8 pad[5];
 	struct hello_reader reader;
 	struct span spans[HELLO_SPANS]; /* the first begins at 0, the others follow gaps */

@@ -121,7 +121,7 @@ static __always_inline void end_previous_flow(struct hello *hello, struct flow_e
 
 	if (!flow)
 		return;
-	hello->previous_target = flow->target + 1;
+	hello->earlier_target = flow->target + 1;
 	flow_change(id, flow_word(&entry->flow), ON_END, 0);
 }
 

@@ -84,10 +84,10 @@ static __always_inline enum bind_step acknowledge(struct hello *hello, struct he
 {
 	__u32 room = HELLO_ROOM - hello->spans[0].to;
 
-	hello->acknowledged = hello->spans[0].to;
+	hello->owed = hello->spans[0].to;
 	binding->out = (struct segment){
 		.sequence = hello->cookie + 1,
-		.acknowledgment = hello->first + hello->acknowledged,
+		.acknowledgment = hello->first + hello->owed,
 		.flags = TCP_ACK,
 		.window = cookie_scale(hello->cookie) == NO_SCALE ? room : (room >> SPLICE_SCALE) + 1,
 	};
@@ -105,8 +105,8 @@ static __always_inline bool belongs_to(const struct hello *hello, const struct s
 static __always_inline bool is_keepalive(const struct hello *hello, const struct segment *segment)
 {
 	return hello->stage == STAGE_READING && is_plain_ack(segment) && segment->length <= 1 &&
-	       segment->sequence + 1 == hello->first + hello->acknowledged &&
-	       segment->acknowledgment == hello->cookie + 1 && !(segment->flags & (TCP_FIN | TCP_PSH));
+	       segment->sequence + 1 == hello->first + hello->owed && segment->acknowledgment == hello->cookie + 1 &&
+	       !(segment->flags & (TCP_FIN | TCP_PSH));
 }
 
 /* Whether a segment of another connection is dropped. Once the target has answered, it can judge all but an RST, which ends the flow. */
@@ -160,7 +160,7 @@ __noinline enum bind_step match_client(struct scratch *scratch, struct hello_scr
 	if (!scratch || !binding)
 		return BIND_DROP;
 	if (hello && hello->stage == STAGE_REPLAYING && binding->in.flags & TCP_FIN)
-		hello->fins |= FLOW_FIN_CLIENT;
+		hello->closed |= FLOW_FIN_CLIENT;
 	if (hello && is_keepalive(hello, &binding->in))
 		return acknowledge(hello, binding);
 	if (hello && belongs_to(hello, &binding->in))
@@ -183,7 +183,7 @@ static __always_inline void remove_previous_records(struct hello *hello, struct 
 {
 	if (record_peek(entry, DIRECTION_FORWARD, GUESTS | SHADOWED)) {
 		if (entry->flow.state != FLOW_SHADOWED || shadow_resolve_target(entry))
-			hello->previous_target = entry->flow.target + 1;
+			hello->earlier_target = entry->flow.target + 1;
 		record_remove(entry, SHADOWED);
 	}
 	record_remove(entry, HALF_OPEN);
@@ -224,7 +224,7 @@ static __always_inline enum bind_step abort_hello(struct hello *hello, struct he
 						  enum reason reason)
 {
 	hello_end(hello, hello->outcome);
-	hello->is_reset = true;
+	hello->reset = true;
 	return bind_reset(binding, reason);
 }
 
@@ -263,7 +263,7 @@ __noinline enum bind_step receive_segment(hook_context *context, struct scratch 
 		return has_target ? BIND_BALANCE : bind_consume(binding);
 	}
 	if (hello->stage == STAGE_DONE)
-		return hello->is_reset ? bind_reset(binding, REASON_CONNECTION_UNKNOWN) : BIND_BALANCE;
+		return hello->reset ? bind_reset(binding, REASON_CONNECTION_UNKNOWN) : BIND_BALANCE;
 	if (hello->stage == STAGE_REPLAYING && !is_due(hello->due))
 		return BIND_BALANCE;
 	if (!has_valid_checksum(context, &scratch->packet) || !hello_buffer(context, hello, &binding->in))
@@ -307,7 +307,7 @@ __noinline enum bind_step connect_target(hook_context *context, struct scratch *
 		.sequence = hello->first - 1,
 		.flags = TCP_SYN,
 		.window = min_u32(hello->window << (scale == NO_SCALE ? 0 : scale), 0xffff),
-		.mss = hello->client_mss,
+		.mss = hello->client_mss ?: cookie_mss(hello->cookie), /* it is 0 after an upgrade */
 		.scale = scale,
 		.sack = cookie_sack(hello->cookie),
 	};

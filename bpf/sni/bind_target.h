@@ -32,7 +32,7 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 		hello_end(hello, HELLO_ABANDONED);
 		return BIND_BALANCE;
 	}
-	if (!(binding->in.flags & TCP_SYN) && hello->previous_target != scratch->entry.flow.target + 1 &&
+	if (!(binding->in.flags & TCP_SYN) && hello->earlier_target != scratch->entry.flow.target + 1 &&
 	    is_direct_reply(context, &scratch->packet))
 		return BIND_BALANCE;
 	/*
@@ -67,11 +67,11 @@ __noinline enum bind_step match_target(hook_context *context, struct scratch *sc
 		return BIND_SPLICE;
 	if (!has_accepted)
 		return handle_refusal(context, scratch, binding, hello);
-	if (flags & TCP_RST || (__s32)(binding->in.acknowledgment - hello->first) >= hello->acknowledged) {
+	if (flags & TCP_RST || (__s32)(binding->in.acknowledgment - hello->first) >= hello->owed) {
 		hello_end(hello, HELLO_ABANDONED);
-		confirm_spliced(scratch, hello->fins);
+		confirm_spliced(scratch, hello->closed);
 	} else if (flags & TCP_FIN) { /* the target may still read */
-		hello->fins |= FLOW_FIN_TARGET;
+		hello->closed |= FLOW_FIN_TARGET;
 	}
 	return BIND_BALANCE;
 }
@@ -94,7 +94,7 @@ __noinline enum reason accept_syn_ack(struct scratch *scratch, struct hello *hel
 	entry->flow.scales = splice_scales(cookie_scale(hello->cookie), syn_ack->scale);
 	route_mark(entry, hello->route);
 	end_previous_flow(hello, entry);
-	if (!hello->acknowledged)
+	if (!hello->owed)
 		return REASON_NONE; /* the caller confirms the flow, which stores it */
 	resolve_conflicts(entry); /* or a closing flow of another VIP would take the target's packets */
 	hello_enter(hello, STAGE_REPLAYING);
@@ -141,7 +141,7 @@ __noinline enum bind_step splice_flow(hook_context *context, struct scratch *scr
 		scratch->entry.flow.state == FLOW_SYN_SENT ? accept_syn_ack(scratch, hello, &binding->in) : REASON_NONE;
 	if (reason)
 		return bind_drop(binding, reason);
-	if (!hello->acknowledged) {
+	if (!hello->owed) {
 		if (!confirm_spliced(scratch, 0))
 			return bind_drop(binding, REASON_REPLY_TAKEN);
 		hello_end(hello, HELLO_ABANDONED);
@@ -181,7 +181,7 @@ __noinline enum bind_step report_mss(hook_context *context, struct scratch *scra
 	packet = &scratch->packet;
 	/* The error quotes this segment. A client ignores an error about bytes that were acknowledged. */
 	binding->out = (struct segment){
-		.sequence = hello->first + hello->acknowledged,
+		.sequence = hello->first + hello->owed,
 		.acknowledgment = hello->cookie + 1,
 		.flags = TCP_ACK,
 	};

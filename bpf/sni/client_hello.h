@@ -23,9 +23,8 @@
 #define READ_ON -1
 #define READ_MORE -2 /* all bytes that have arrived are read */
 
-/* What is read next. All between the first and the last are numbers. */
+/* What is read next. All before FIELD_NAME are numbers. The values are fixed, because an upgrade copies readers. */
 enum field {
-	FIELD_PROXY_HEADER = 0, /* if there is one */
 	FIELD_MESSAGE, /* type and length */
 	FIELD_SESSION, /* the length of each of these four */
 	FIELD_CIPHERS,
@@ -35,6 +34,7 @@ enum field {
 	FIELD_NAMES, /* length */
 	FIELD_NAME_HEAD, /* type and length */
 	FIELD_NAME,
+	FIELD_PROXY_HEADER, /* comes before all others, if there is one */
 };
 
 /* Reads a byte of the PROXY header, or finds that there is none. */

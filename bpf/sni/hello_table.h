@@ -151,7 +151,7 @@ __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 
 	if (!set || !hello)
 		return HELLO_WAYS;
-	if (hello->acknowledged && (hello->stage == STAGE_READING || hello->stage == STAGE_CONNECTING))
+	if (hello->owed && (hello->stage == STAGE_READING || hello->stage == STAGE_CONNECTING))
 		*eviction_note(set, hello->hash) = hello->cookie;
 	if (*eviction_note(set, hash) == cookie) /* the client has missed the ACK, and begins again */
 		*eviction_note(set, hash) = 0;
@@ -163,6 +163,7 @@ __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 	hello->hash = hash;
 	hello->cookie = cookie;
 	hello->way = chosen;
+	hello->reader.field = FIELD_PROXY_HEADER;
 	return chosen;
 }
 
@@ -247,11 +248,14 @@ static __always_inline void hello_inject(hook_context *context, struct hello *he
 /* Injects a range of the buffered bytes in segments of replay_mss. */
 __noinline int span_inject(hook_context *context, struct hello *hello, __u32 from, __u32 to)
 {
+	__u32 size;
+
 	if (!hello)
 		return 0;
+	size = min_u32(hello->replay_mss ?: MSS_DEFAULT_V4, HELLO_PART); /* it is 0 after an upgrade */
 #pragma clang loop unroll(disable)
 	for (int i = 0; i <= HELLO_ROOM / MSS_MIN && from < to; i++) {
-		__u32 length = branchless_min(branchless_min(hello->replay_mss, HELLO_PART), to - from);
+		__u32 length = branchless_min(size, to - from);
 
 		hello_inject(context, hello, from, length);
 		from += length;

@@ -174,6 +174,6 @@ class AbiCheckTest {
      */
     @Test
     void the_hash_is_that_of_the_layouts_in_force() {
-        assertThat(AbiCheck.hash()).isEqualTo("c00731933324");
+        assertThat(AbiCheck.hash()).isEqualTo("eeb728f2808a");
     }
 }
