@@ -147,8 +147,10 @@ static __always_inline struct flow *flow_find_established(const struct flow_home
 
 	if (!bucket)
 		return NULL;
-	if (family == FAMILY_V6) /* starts to fetch the line of the addresses */
+	if (family == FAMILY_V6) { /* Free pairs are rarer than free ways, so the tags are often needed. Their cache misses overlap. */
 		(void)READ_ONCE(bucket->flows[way + 1].client);
+		(void)READ_ONCE(bucket->tag[0]);
+	}
 	flow = match_established(&bucket->flows[way], key, direction);
 	if (!flow && same_client(flow_word(&bucket->flows[way]), key->word))
 		return NULL; /* most often it is this flow, in its handshake */
@@ -159,6 +161,8 @@ static __always_inline struct flow *flow_find_established(const struct flow_home
 	ways = flow ? 0 : tagged_ways(bucket, home->tag);
 	for (int i = 0; i < 2 && ways && !flow; i++, ways &= ways - 1) {
 		way = family == FAMILY_V6 ? pair_of(first_way(ways)) : first_way(ways);
+		if (family == FAMILY_V6)
+			(void)READ_ONCE(bucket->flows[way + 1].client);
 		flow = match_established(&bucket->flows[way], key, direction);
 	}
 	*id = flow_id(home->bucket, way);
