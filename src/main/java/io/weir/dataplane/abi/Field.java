@@ -56,11 +56,20 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
      */
     public long get(byte[] bytes, int struct, int index) {
         int first = struct + (int) place(index);
-        long value = 0;
-        for (int i = 0; i < width; i++) {
-            value = value << Byte.SIZE | (bytes[first + position(i)] & 0xff);
-        }
-        return value;
+        return switch (width) {
+            case 1 -> bytes[first] & 0xffL;
+            case 2 -> ordered(bytes[first] & 0xffL | (bytes[first + 1] & 0xffL) << 8);
+            case 4 -> ordered(word(bytes, first));
+            default -> ordered(word(bytes, first) | word(bytes, first + 4) << 32);
+        };
+    }
+
+    /** The data path builds only for little-endian hosts. */
+    private static long word(byte[] bytes, int at) {
+        return bytes[at] & 0xffL
+                | (bytes[at + 1] & 0xffL) << 8
+                | (bytes[at + 2] & 0xffL) << 16
+                | (bytes[at + 3] & 0xffL) << 24;
     }
 
     /** Writes to a struct that will be copied, for the same reason. */
@@ -70,14 +79,10 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
 
     public void set(byte[] struct, int index, long value) {
         int first = (int) place(index);
-        for (int i = 0; i < width; i++) {
-            struct[first + position(i)] = (byte) (value >>> Byte.SIZE * (width - 1 - i));
+        long rest = ordered(value);
+        for (int at = first; at < first + width; at++, rest >>>= Byte.SIZE) {
+            struct[at] = (byte) rest;
         }
-    }
-
-    /** Where a byte of a number stands; byte 0 is the most significant. */
-    private int position(int significance) {
-        return bigEndian || !LITTLE_ENDIAN ? significance : width - 1 - significance;
     }
 
     public void set(MemorySegment struct, long value) {
