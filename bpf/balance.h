@@ -2,6 +2,9 @@
 /*
  * The pipeline, for both directions, both families and all hooks. A request is a client's packet, and a reply is a target's.
  *
+ * A flow is half open until its client has proven its address, and confirmed from then on. Only half-open flows are evicted. A
+ * shadow is the copy of a flow that a peer, which is another node of the cluster, carries. flow/state.h has all states.
+ *
  * Each step works on the per-CPU scratch memory and returns the step that comes next, so a packet skips those that it does not need.
  * The steps are called from here and not from each other, which gives each of them the whole stack.
  */
@@ -12,7 +15,7 @@
 #include "open_flow.h"
 #include "unconfirmed.h"
 
-/* Returns the verdict. egress is a constant, so the kernel verifies no steps for requests there. */
+/* Returns the verdict. Only replies are translated at egress. The flag is a constant, so the steps for requests are compiled out. */
 static __always_inline int balance(hook_context *context, struct scratch *scratch, bool egress)
 {
 	enum step step = hook_parse(context, scratch, egress);
@@ -25,7 +28,7 @@ static __always_inline int balance(hook_context *context, struct scratch *scratc
 	if (step == STEP_TRACK_CONFIRMED_REPLY)
 		step = track_confirmed_reply(context, scratch);
 
-	/* Any other packet may belong to a half-open flow or to a peer's flow, or it opens one. */
+	/* Any other packet belongs to a half-open flow or to a shadow, opens a new flow, or is refused. */
 	if (step == STEP_FIND_UNCONFIRMED_REPLY)
 		step = find_unconfirmed_reply(context, scratch);
 	if (step == STEP_FIND_UNCONFIRMED_REQUEST && !egress)
@@ -35,7 +38,7 @@ static __always_inline int balance(hook_context *context, struct scratch *scratc
 	if (step == STEP_RESELECT && !egress)
 		step = reselect_target(context, scratch);
 
-	/* It advances the handshake, and may complete it. */
+	/* The packet advances the handshake. A complete handshake confirms the flow, and so does the first packet of a shadow. */
 	if (step == STEP_TRACK_UNCONFIRMED_REQUEST && !egress)
 		step = track_unconfirmed_request(context, scratch);
 	if (step == STEP_TRACK_UNCONFIRMED_REPLY)

@@ -8,7 +8,7 @@
 #include "select/members.h"
 #include "unconfirmed.h"
 
-/* Makes scratch->entry the key of the packet in hand for this direction, and returns the id of its confirmed flow. */
+/* Builds the packet's lookup key for this direction in scratch->entry. Returns the id of its confirmed flow, or NO_FLOW. */
 __noinline int confirmed_lookup(struct scratch *scratch, enum direction direction)
 {
 	const struct settings *settings = settings_find();
@@ -19,7 +19,7 @@ __noinline int confirmed_lookup(struct scratch *scratch, enum direction directio
 		return NO_FLOW;
 	entry = &scratch->entry;
 	mode_key(entry, scratch->packet.family, &scratch->packet.key, direction, settings);
-	entry_survey(entry);
+	entry_scan_tags(entry);
 	if (!(entry->states & CONFIRMED))
 		return NO_FLOW;
 	bucket = entry->id >= 0 ? bucket_of(entry->id) : NULL;
@@ -40,14 +40,14 @@ static __always_inline bool confirmed_read(struct scratch *scratch, const struct
 	mode_rewrite(&scratch->rewrite, &bucket->flows[way_of(id)], addresses_in(bucket, id), scratch->packet.family,
 		     direction);
 	return same_client(word, flow_word(&scratch->entry.flow)) &&
-	       flow_is_unchanged(flow, word, rewrite_digest(&scratch->rewrite));
+	       flow_is_unchanged(flow, word, rewrite_dependency(&scratch->rewrite));
 }
 
-/* The next step for a packet that has no confirmed flow, or has just ended it. */
+/* The next step for a packet that has no confirmed flow, or whose flow has just been ended. */
 static __always_inline enum step without_confirmed_flow(struct scratch *scratch)
 {
 	scratch->id = NO_FLOW;
-	if (hook_may_miss_tag(&scratch->packet))
+	if (hook_may_miss_vlan(&scratch->packet))
 		return STEP_DEFER;
 	if (scratch->may_be_reply)
 		return STEP_FIND_UNCONFIRMED_REPLY;
@@ -91,11 +91,14 @@ static __always_inline enum flow_state confirmed_change(const struct scratch *sc
 	return flow_change(scratch->id, scratch->word, event, added);
 }
 
-/* A packet that may belong to another interface must not change a flow's state. TC sees its tag. */
-static __always_inline bool needs_its_tag(const struct scratch *scratch)
+/*
+ * Whether the packet could change its flow's state although the card may have stripped its VLAN tag. XDP cannot tell then which
+ * interface the packet belongs to, and leaves it to TC, which sees the tag.
+ */
+static __always_inline bool must_defer_for_vlan(const struct scratch *scratch)
 {
 	return (state_of(scratch->word) != FLOW_ESTABLISHED || scratch->packet.tcp_flags & TCP_SYN_FIN_RST) &&
-	       hook_may_miss_tag(&scratch->packet);
+	       hook_may_miss_vlan(&scratch->packet);
 }
 
 static __always_inline void wake_if_silent(const struct scratch *scratch, const struct flow *flow)
@@ -104,8 +107,12 @@ static __always_inline void wake_if_silent(const struct scratch *scratch, const 
 		confirmed_change(scratch, ON_ACTIVE, 0);
 }
 
-/* Notes a packet without SYN, FIN and RST, once a second. If it follows an RST, that was forged or a new connection has begun. */
-static __always_inline void note_data(const struct scratch *scratch, struct flow *flow, const struct settings *settings)
+/*
+ * Refreshes flow->seen for a packet without SYN, FIN or RST, at most once a second. Traffic a second after an RST means that the RST
+ * was forged or that a new connection has begun, so the reset is undone.
+ */
+static __always_inline void track_data(const struct scratch *scratch, struct flow *flow,
+				       const struct settings *settings)
 {
 	if (elapsed(flow->seen, jiffies()) < settings->hz)
 		return;
@@ -114,14 +121,14 @@ static __always_inline void note_data(const struct scratch *scratch, struct flow
 	flow->seen = jiffies();
 }
 
-/* Applies a FIN or an RST. */
-static __always_inline void note_close(hook_context *context, const struct scratch *scratch, struct flow *flow,
-				       enum direction direction, const struct settings *settings)
+/* Applies a FIN or an RST. A target that resets a connection within its first second is counted in early_resets. */
+static __always_inline void track_close(hook_context *context, const struct scratch *scratch, struct flow *flow,
+					enum direction direction, const struct settings *settings)
 {
 	struct closing closing = mode_close(context, &scratch->packet, flow, direction);
 	struct target_counters *counters;
 
-	flow->seen = jiffies(); /* before the state, or expiry would apply the shorter timeout to the earlier time */
+	flow->seen = jiffies(); /* first, or expiry could apply the short timeout of CLOSING to the old time */
 	if (confirmed_change(scratch, closing.event, closing.flags) != FLOW_ESTABLISHED ||
 	    closing.event != ON_TARGET_RST || elapsed(flow->created, jiffies()) > settings->hz)
 		return;
@@ -132,10 +139,10 @@ static __always_inline void note_close(hook_context *context, const struct scrat
 
 /*
  * Handles a SYN on a confirmed flow. If the target has closed the flow, the SYN replaces it. Otherwise the SYN may be forged, and must
- * neither end nor move the flow. It goes to the flow's target if that still takes connections. If not, it opens a half-open flow beside
- * this one, which replaces it only when its handshake is complete: see is_superseded().
+ * neither end nor move the flow. The SYN goes to the flow's target if that still takes connections. If not, it opens a second,
+ * half-open flow. The second flow replaces the first only when its handshake is complete, see yield_to_newer_flow().
  */
-static __always_inline enum step reopen(struct scratch *scratch, struct flow *flow, const struct settings *settings)
+static __always_inline enum step track_syn(struct scratch *scratch, struct flow *flow, const struct settings *settings)
 {
 	bool is_stale = elapsed(flow->seen, jiffies()) > flow_timeout(settings, flow->state, IPPROTO_TCP);
 
@@ -143,7 +150,7 @@ static __always_inline enum step reopen(struct scratch *scratch, struct flow *fl
 		confirmed_change(scratch, ON_END, 0);
 		return without_confirmed_flow(scratch);
 	}
-	if (hook_made_syn()) /* it was sent again while another CPU confirmed its flow */
+	if (hook_made_syn()) /* delayed binding has repeated its SYN while another CPU confirmed the flow */
 		return STEP_TRANSLATE;
 	if (mode_proxies_handshake(flow) ||
 	    !may_serve(&scratch->packet, flow->target, is_stale ? SERVES_IF_SELECTED : SERVES_NEW)) {
@@ -157,8 +164,11 @@ static __always_inline enum step reopen(struct scratch *scratch, struct flow *fl
 	return STEP_TRANSLATE;
 }
 
-/* Whether a SYN, or a request on a flow with FLOW_REOPENING, belongs to a newer connection. If it proves that one, the flow ends. */
-__noinline bool is_superseded(hook_context *context, struct scratch *scratch)
+/*
+ * Whether a SYN, or a request on a flow with FLOW_REOPENING, belongs to a newer connection from the same port. If the packet completes
+ * the newer handshake, the old flow is ended here. If the newer flow is gone, FLOW_REOPENING is cleared.
+ */
+__noinline bool yield_to_newer_flow(hook_context *context, struct scratch *scratch)
 {
 	const struct service *service;
 
@@ -180,11 +190,11 @@ __noinline bool is_superseded(hook_context *context, struct scratch *scratch)
 	return true;
 }
 
-/* Ends a UDP flow whose target is unhealthy, removed, or at the end of its drain. This is checked once a second. */
-static __always_inline bool udp_leaves_target(struct scratch *scratch, struct flow *flow,
-					      const struct settings *settings)
+/* Ends a UDP flow whose target is unhealthy, removed, or at the end of its drain. Checks once a second; true if it ended the flow. */
+static __always_inline bool end_udp_if_target_gone(struct scratch *scratch, struct flow *flow,
+						   const struct settings *settings)
 {
-	if (hook_may_miss_tag(&scratch->packet) ||
+	if (hook_may_miss_vlan(&scratch->packet) ||
 	    (flow->state != FLOW_SILENT && elapsed(flow->target_checked, jiffies()) < settings->hz))
 		return false;
 	flow->target_checked = jiffies();
@@ -200,25 +210,25 @@ __noinline enum step track_confirmed_request(hook_context *context, struct scrat
 	if (!flow || !settings)
 		return STEP_DEFER;
 	packet = &scratch->packet;
-	if (((is_syn(packet) || flow->flags & FLOW_REOPENING) && is_superseded(context, scratch)) ||
-	    (is_udp(packet) && udp_leaves_target(scratch, flow, settings)))
+	if (((is_syn(packet) || flow->flags & FLOW_REOPENING) && yield_to_newer_flow(context, scratch)) ||
+	    (is_udp(packet) && end_udp_if_target_gone(scratch, flow, settings)))
 		return without_confirmed_flow(scratch);
-	if (needs_its_tag(scratch))
+	if (must_defer_for_vlan(scratch))
 		return STEP_DEFER;
 	if (is_syn(packet))
-		return reopen(scratch, flow, settings);
-	if (!(packet->tcp_flags & (TCP_SYN | TCP_RST))) /* these may be forged, and wake nothing */
+		return track_syn(scratch, flow, settings);
+	if (!(packet->tcp_flags & (TCP_SYN | TCP_RST))) /* a SYN or an RST may be forged, so it wakes no silent flow */
 		wake_if_silent(scratch, flow);
 	if (packet->tcp_flags & (TCP_FIN | TCP_RST))
-		note_close(context, scratch, flow, DIRECTION_FORWARD, settings);
+		track_close(context, scratch, flow, DIRECTION_FORWARD, settings);
 	else if (!(packet->tcp_flags & TCP_SYN))
-		note_data(scratch, flow, settings);
+		track_data(scratch, flow, settings);
 	return STEP_TRANSLATE;
 }
 
 /*
- * Whether a reply on a flow that is ending belongs to a connection that the client's port has opened since, to the same target. Until
- * the target has closed the flow, only a SYN-ACK or an RST does: other packets may be the flow's, and the new SYN may be forged.
+ * Whether a reply belongs to a newer, half-open flow from the same client port to the same target. Once the target has closed the old
+ * flow, every reply does. Before that only a SYN-ACK or an RST does, because the new SYN may be forged and the old connection alive.
  */
 static __always_inline bool reply_belongs_to_newer_flow(struct scratch *scratch, const struct flow *flow)
 {
@@ -230,7 +240,10 @@ static __always_inline bool reply_belongs_to_newer_flow(struct scratch *scratch,
 	       flow_find(&scratch->entry, DIRECTION_REPLY, HALF_OPEN) >= 0;
 }
 
-/* A target that sends a SYN-ACK has forgotten the connection that the flow carried, unless this is a retransmission. */
+/*
+ * A target that sends a new SYN-ACK has forgotten the old connection. If it answers a client that has bypassed the VIP (flow/direct.h),
+ * the flow ends. Otherwise a closing flow starts again. An established one stays, because the SYN-ACK may be a retransmission.
+ */
 static __always_inline enum step track_syn_ack(hook_context *context, struct scratch *scratch, const struct flow *flow)
 {
 	if (!(scratch->packet.tcp_flags & TCP_ACK))
@@ -239,20 +252,20 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 		confirmed_change(scratch, ON_END, 0);
 		return without_confirmed_flow(scratch);
 	}
-	/* No SYN passes on a flow whose handshake was proxied. */
+	/* With a proxied handshake, a client's new SYN never reaches the target by this flow, so there is nothing to restart. */
 	if (flow->state == FLOW_CLOSING && !(flow->flags & FLOW_CLOSED_BY_TARGET) && !mode_proxies_handshake(flow))
 		confirmed_change(scratch, ON_RESTART, 0);
 	return STEP_TRANSLATE;
 }
 
-/* Only a packet that is proven to be the target's closes or restarts a flow. The others are just translated. */
+/* Only a reply that passes the reverse path check closes or restarts a flow. Other replies may be forged, and are only translated. */
 __noinline enum step track_confirmed_reply(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
 	struct flow *flow = scratch ? flow_at(scratch->id) : NULL;
 	struct packet *packet;
 
-	if (!flow || !settings || needs_its_tag(scratch))
+	if (!flow || !settings || must_defer_for_vlan(scratch))
 		return STEP_DEFER;
 	if (reply_belongs_to_newer_flow(scratch, flow))
 		return without_confirmed_flow(scratch);
@@ -263,13 +276,13 @@ __noinline enum step track_confirmed_reply(hook_context *context, struct scratch
 		if (state_of(scratch->word) != FLOW_ESTABLISHED && !(flow->flags & FLOW_CLOSED_BY_TARGET) &&
 		    mode_acknowledges_fin(context, packet, flow) && is_from_target(context, packet, flow->target))
 			confirmed_change(scratch, ON_FLAGS, FLOW_CLOSED_BY_TARGET);
-		note_data(scratch, flow, settings);
+		track_data(scratch, flow, settings);
 	} else if (!(packet->tcp_flags & (TCP_FIN | TCP_RST))) {
 		if (is_from_target(context, packet, flow->target))
 			return track_syn_ack(context, scratch, flow);
 	} else if (is_from_target(context, packet, flow->target)) {
 		wake_if_silent(scratch, flow);
-		note_close(context, scratch, flow, DIRECTION_REPLY, settings);
+		track_close(context, scratch, flow, DIRECTION_REPLY, settings);
 	} else {
 		flow->seen = jiffies();
 	}

@@ -44,8 +44,8 @@ static __always_inline bool find_established(struct established *found, const st
 }
 
 /*
- * Whether the checksum is only that of the pseudo header, because the sender left the rest to a card. One finished packet in 65,536
- * looks the same, and is left to TC needlessly.
+ * Whether the checksum is only that of the pseudo header, because the sender left the rest to the card (CHECKSUM_PARTIAL). One
+ * complete checksum in 65,536 looks the same, and is left to TC needlessly.
  */
 static __always_inline bool has_partial_checksum(hook_context *context, const struct packet *packet)
 {
@@ -89,7 +89,7 @@ static __always_inline int forward_established(hook_context *context, const stru
 	if (!hop || must_defer_to_tc(packet, hop))
 		return SLOW_PATH;
 	mode_rewrite(&rewrite, found.flow, (const void *)(found.flow + 1), packet->family, direction);
-	if (!flow_is_unchanged(found.flow, found.word, rewrite_digest(&rewrite)) ||
+	if (!flow_is_unchanged(found.flow, found.word, rewrite_dependency(&rewrite)) ||
 	    !mode_translate_fast(context, packet, &rewrite, &mode_delta))
 		return SLOW_PATH;
 	if (!rewrite_packet(context, packet, &rewrite, hop, mode_delta)) {

@@ -80,9 +80,9 @@ __noinline enum step icmp_translate(hook_context *context, struct scratch *scrat
 	if (!packet->egress)
 		hop_lookup(context, scratch);
 	obstacle = obstacle_of(context, packet, &scratch->rewrite);
-	scratch->reason = obstacle;
+	scratch->obstacle = obstacle;
 	if (is_drop(obstacle) || stays_untranslated(obstacle))
-		return STEP_REFUSE;
+		return refuse(scratch, obstacle);
 	routed = is_routed(packet, obstacle);
 	if (routed && (!pop_vlan_tag(context, packet) || !rewrite_macs(context, &scratch->rewrite.hop)))
 		return refuse(scratch, REASON_REWRITE_FAILED);

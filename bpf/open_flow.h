@@ -8,7 +8,8 @@
 
 #include "unconfirmed.h"
 
-#define OTHER_SLOTS 128 /* 7 flows in 10 find a target that has 1 % of the slots, and all find one that has 10 % */
+#define OTHER_SLOTS \
+	128 /* slots to try: enough for a target with 10 % of the table, and in 7 of 10 cases for one with 1 % */
 #define OTHER_MEMBERS 16 /* more than the ports that one host has as targets of one group */
 
 #define NO_TARGET -1
@@ -34,8 +35,8 @@ __noinline bool target_can_answer(struct packet *packet, __u32 index)
 }
 
 /*
- * The target for a client that is itself the target it would get. It is the next one in the Maglev table, so all nodes agree. If the
- * client has nearly all slots, it is the next member of the group.
+ * Selects again when the hash names the client itself. The next target in the Maglev table is taken, so all nodes agree. If the
+ * client has nearly all slots, the group's members are tried in order.
  */
 __noinline int select_other_than_client(struct scratch *scratch)
 {
@@ -81,7 +82,7 @@ static __always_inline enum reason assign_target(struct scratch *scratch, const 
 	return REASON_NONE;
 }
 
-/* Makes scratch->entry, which has its target, a new flow that the packet in hand begins. */
+/* Initializes scratch->entry, whose target is assigned, as a new flow with this packet as its first. */
 static __always_inline void entry_begin(hook_context *context, struct scratch *scratch, const struct settings *settings)
 {
 	const struct packet *packet = &scratch->packet;
@@ -104,8 +105,8 @@ static __always_inline enum insert_result half_open_insert(struct flow_entry *en
 	struct target_counters *counters;
 
 	if (result == INSERT_EXISTS && entry->flow.state == FLOW_SYN_SENT && entry->flow.syn_time) {
-		entry->flow.syn_time =
-			0; /* nobody can tell which of the two SYNs will be answered (Karn's algorithm) */
+		/* Nobody can tell which of the two SYNs will be answered (Karn's algorithm). */
+		entry->flow.syn_time = 0;
 		record_write(entry, HALF_OPEN);
 	}
 	if (result != INSERT_DONE)
@@ -122,7 +123,7 @@ static __always_inline enum insert_result half_open_insert(struct flow_entry *en
  * Assigns the entry to a target, and returns whether that target's replies could not reach this flow: it cannot answer the client, or
  * it serves the client's port for another VIP.
  */
-static __always_inline bool assign_and_check(struct flow_entry *entry, __u32 index)
+static __always_inline bool assignment_conflicts(struct flow_entry *entry, __u32 index)
 {
 	const struct target *target = target_at(index);
 	const struct flow *other;
@@ -144,11 +145,11 @@ static __always_inline bool may_move(const struct packet *packet, const struct f
 }
 
 /*
- * Handles a first packet whose flow is half open already. chosen is the target that a new flow would get. The flow keeps its target,
+ * Handles a repeated SYN or a further datagram of a half-open flow. chosen is the target that a new flow would get. The flow keeps its target,
  * unless that takes no more connections, serves the client's port for another VIP, or has a direct connection with that port. The
  * direct connection may have ended by now, so without another target the same one is tried again.
  */
-__noinline enum step repeat_opening(struct scratch *scratch, __u32 chosen)
+__noinline enum step handle_repeated_open(struct scratch *scratch, __u32 chosen)
 {
 	struct flow_entry *entry;
 	struct packet *packet;
@@ -161,7 +162,7 @@ __noinline enum step repeat_opening(struct scratch *scratch, __u32 chosen)
 	movable = may_move(packet, &entry->flow);
 	served = entry->flow.target == chosen ||
 		 may_serve(packet, entry->flow.target, is_udp(packet) ? SERVES_DATAGRAMS : SERVES_NEW);
-	taken = movable && assign_and_check(entry, entry->flow.target);
+	taken = movable && assignment_conflicts(entry, entry->flow.target);
 	if (served && !taken && !(entry->flow.answered & ANSWERED_DIRECT))
 		return STEP_TRACK_UNCONFIRMED_REQUEST;
 	scratch->reason = taken ? REASON_REPLY_TAKEN : served || !is_syn(packet) ? REASON_NONE : REASON_NO_TARGET;
@@ -215,7 +216,7 @@ __noinline enum step open_flow(hook_context *context, struct scratch *scratch)
 	case INSERT_DONE:
 		return STEP_TRANSLATE;
 	case INSERT_EXISTS:
-		return repeat_opening(scratch, chosen);
+		return handle_repeated_open(scratch, chosen);
 	case INSERT_REPLY_TAKEN:
 		scratch->reason = REASON_REPLY_TAKEN;
 		return may_move(&scratch->packet, &entry->flow) ? STEP_RESELECT : STEP_REFUSE;
@@ -227,7 +228,7 @@ __noinline enum step open_flow(hook_context *context, struct scratch *scratch)
 /* Assigns the entry to a target, and returns whether that can serve it. */
 __noinline bool try_target(struct flow_entry *entry, __u32 index)
 {
-	return entry && !assign_and_check(entry, index) && flow_find(entry, DIRECTION_REPLY, HALF_OPEN) < 0 &&
+	return entry && !assignment_conflicts(entry, index) && flow_find(entry, DIRECTION_REPLY, HALF_OPEN) < 0 &&
 	       !limit_refuses_reselect(entry);
 }
 
@@ -252,7 +253,7 @@ static __always_inline bool assign_other_target(struct scratch *scratch, const s
 	return false;
 }
 
-/* Opens the flow again with another target. Without one it is refused for scratch->reason, or stays where it is if that is none. */
+/* Opens the flow again with another target. If there is none, the packet is refused if scratch->reason is set, and else stays. */
 __noinline enum step reselect_target(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();

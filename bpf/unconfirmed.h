@@ -17,7 +17,7 @@
 #include "select/limit.h"
 #include "select/members.h"
 
-/* Makes scratch->entry the packet's key for this direction, unless it still is from an earlier step. */
+/* Builds the packet's lookup key for this direction in scratch->entry, unless an earlier step has left it there. */
 static __always_inline struct flow_entry *packet_key(struct scratch *scratch, enum direction direction)
 {
 	struct flow_entry *entry = &scratch->entry;
@@ -104,7 +104,7 @@ static __always_inline bool was_ended_by_operator(struct flow_entry *entry)
 	return flow && was_deleted(flow_word(flow));
 }
 
-/* Whether a listener takes a TCP connection that began elsewhere, for example on a node that has died. */
+/* Decides whether a listener takes a TCP connection that began elsewhere, for example on a node that has died. */
 static __always_inline enum step pick_up(struct scratch *scratch, const struct service *service)
 {
 	if (was_ended_by_operator(&scratch->entry))
@@ -114,7 +114,7 @@ static __always_inline enum step pick_up(struct scratch *scratch, const struct s
 	return mode_proxies_listener(service) ? refuse(scratch, REASON_CONNECTION_UNKNOWN) : STEP_OPEN_FLOW;
 }
 
-/* Finds the listener of a request, and its shadow or its half-open flow. SYNs and datagrams find theirs when they try to open one. */
+/* Finds the listener of a request, and its shadow or its half-open flow. SYNs and datagrams skip that lookup: the insert finds their flow. */
 __noinline enum step find_unconfirmed_request(hook_context *context, struct scratch *scratch)
 {
 	const struct service *service;

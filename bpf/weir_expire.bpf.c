@@ -102,7 +102,7 @@ __noinline int flow_examine(__u32 id)
 		return 0;
 	word = flow_word(flow);
 	protocol = flow->protocol;
-	/* The time is read after the state, see note_close(). It is read only once, so that a record that is refreshed later is kept. */
+	/* The time is read after the state, see track_close(). It is read only once, so that a record that is refreshed later is kept. */
 	seen = *(const volatile __u32 *)load_after(word, &flow->seen);
 	idle = elapsed(seen, now);
 	if (is_in(HALF_OPEN, state_of(word))) {
@@ -141,9 +141,9 @@ __noinline int bucket_examine(__u32 number)
 	for (int way = 0; way < FLOW_WAYS; way++) {
 		struct flow *flow = &bucket->flows[way];
 
-		if (bucket->tag[way] <= TAG_SECOND)
+		if (bucket->tag[way] <= TAG_V6_ADDRESSES)
 			continue;
-		if (now - flow->created > MAX_AGE && is_in(CONFIRMED | SHADOWED, flow->state))
+		if (elapsed(flow->created, now) > MAX_AGE && is_in(CONFIRMED | SHADOWED, flow->state))
 			flow->created = now - MAX_AGE;
 		if (flow_word(flow) >> 48 != FLOW_ESTABLISHED || elapsed(flow->seen, now) > timeout)
 			flow_examine(flow_id(index, way));

@@ -30,11 +30,11 @@ static __always_inline void entry_from_order(struct flow_entry *entry, const str
 	flow->owner = order->owner;
 	flow->mode = order->scales ? MODE_NAT | MODE_SPLICED : MODE_NAT;
 	flow->scales = order->scales;
-	flow->sequence_offset = order->scales ? order->acknowledgment : 0;
+	flow->sequence_offset = order->scales ? order->sequence_offset : 0;
 	__builtin_memcpy(flow->proxy, order->proxy, sizeof(order->proxy));
 }
 
-/* Whether two flows are both plain or spliced alike. An offset never changes, so another one means another connection. */
+/* Whether neither flow is spliced, or both are with the same offset. A different offset means a different connection. */
 static __always_inline bool has_same_splice(const struct flow *one, const struct flow *other)
 {
 	return one->scales == other->scales && (!one->scales || one->sequence_offset == other->sequence_offset);
@@ -50,9 +50,9 @@ static __always_inline bool is_same_connection(__u32 id, const struct flow_entry
 }
 
 /*
- * Decides between a peer's flow and one of this node's own with the same key. The own one stays (ORDER_KEPT) if its last packet is later
- * than the peer's, or so recent that flow.seen cannot tell. Of two different connections, the later one is right. A flow that is closing
- * is left to end here. With give_up, an own flow that loses is given up. That is no end, so it is not reported.
+ * Decides between a peer's flow and one of this node's own with the same key. The local flow wins (ORDER_KEPT) if its last
+ * packet is later than the peer's, or so recent that flow.seen cannot tell. If they are different connections, the newer one wins.
+ * A closing flow is left to end here. With give_up, a local flow that loses is ended without a report, as the connection goes on.
  */
 __noinline enum order_result resolve_ownership(struct flow_order *order, struct flow_entry *entry, bool give_up)
 {
@@ -96,8 +96,8 @@ static __always_inline enum order_result order_put(struct flow_order *order, str
 	known = &scratch->shadow;
 	if (record_peek(known, DIRECTION_FORWARD, SHADOWED)) {
 		entry->id = known->id;
-		if (is_same_connection(known->id,
-				       entry)) /* The write fails if a packet has just promoted the shadow. */
+		/* The write fails if a packet has just promoted the shadow. */
+		if (is_same_connection(known->id, entry))
 			return record_write(entry, SHADOWED) ? ORDER_DONE : ORDER_KEPT;
 		if (is_outdated(order, &known->flow, entry->flow.seen))
 			return ORDER_OUTDATED;
@@ -111,8 +111,8 @@ static __always_inline enum order_result order_put(struct flow_order *order, str
 	if (record_insert(entry) != INSERT_DONE)
 		return ORDER_REFUSED;
 	count_shadow(order->owner, 1);
-	result = resolve_ownership(order, entry,
-				   true); /* only now, so that a packet in between finds one flow or the other */
+	/* The local flow is given up only after the insert, so that a packet in between finds one flow or the other. */
+	result = resolve_ownership(order, entry, true);
 	if (result != ORDER_DONE)
 		record_remove(entry, SHADOWED);
 	return result;
@@ -132,7 +132,7 @@ static __always_inline enum order_result order_remove(const struct flow_order *o
 }
 
 /* Gives a shadow to another peer. */
-__noinline enum order_result order_turn(struct flow_order *order, struct scratch *scratch)
+__noinline enum order_result order_change_owner(struct flow_order *order, struct scratch *scratch)
 {
 	if (!order || !scratch || !order->heir || !read_owned_shadow(order, scratch) ||
 	    !is_same_connection(scratch->shadow.id, &scratch->entry))
@@ -174,7 +174,7 @@ static __always_inline enum order_result order_end(struct flow_entry *entry)
 	return ORDER_DONE;
 }
 
-/* Adds what an earlier data path knows of a flow that is here already. If it has ended there, that was counted and reported there. */
+/* Merges a flow of the pre-upgrade table into its copy here. If the flow has ended there, its end is reported already. */
 static __always_inline void merge_earlier(const struct flow_order *order, __u32 id, struct flow *flow,
 					  const struct flow_entry *entry)
 {
@@ -184,13 +184,13 @@ static __always_inline void merge_earlier(const struct flow_order *order, __u32 
 	if (order->idle < elapsed(flow->seen, now))
 		flow->seen = now - order->idle;
 	if (order->state == FLOW_REPLACED)
-		event = ON_ENDED_BEFORE;
+		event = ON_ADOPT_ENDED;
 	else if (order->state == FLOW_CLOSING || ((flow->flags | order->flags) & BOTH_FINS) == BOTH_FINS)
-		event = ON_CLOSED_BEFORE;
+		event = ON_ADOPT_CLOSING;
 	flow_change(id, flow_word(&entry->flow), event, order->flags);
 }
 
-/* Whether a flow of an earlier data path was copied before and has ended here since. It is recognised by its age. */
+/* Whether a flow of an earlier data path was copied before and has ended here since. Their ages must agree within 1/16 s. */
 static __always_inline bool has_ended_here(const struct flow_order *order, struct flow_entry *entry,
 					   const struct settings *settings)
 {
@@ -290,7 +290,7 @@ static __always_inline enum order_result order_dispatch(struct flow_order *order
 	case ORDER_CLAIM:
 		return order_claim(order, scratch);
 	case ORDER_TURN:
-		return order_turn(order, scratch);
+		return order_change_owner(order, scratch);
 	case ORDER_END:
 		return order_end(&scratch->entry);
 	case ORDER_ADOPT:

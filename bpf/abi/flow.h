@@ -17,7 +17,7 @@ enum flow_state {
 	FLOW_NONE = 0,		 /* the record is free */
 	FLOW_SYN_SENT = 1,	 /* half open: the client's SYN was seen */
 	FLOW_SYN_RECEIVED = 2,	 /* half open: the target's SYN-ACK was seen */
-	FLOW_PICKED_UP = 3,	 /* half open: the first packet that this node saw was no SYN */
+	FLOW_PICKED_UP = 3,	 /* half open: the first packet that this node saw was not a SYN */
 	FLOW_UDP_NEW = 4,	 /* half open: only the client has sent datagrams */
 	FLOW_ESTABLISHED = 5,	 /* confirmed */
 	FLOW_CLOSING = 6,	 /* confirmed, and closed by both ends or reset by the target */
@@ -44,7 +44,7 @@ enum flow_flag {
 /* How a flow is forwarded, see mode/mode.h. A flow keeps the mode that it began with. */
 enum flow_mode {
 	MODE_NAT = 0,
-	MODE_SPLICED = 128, /* a bit on top of the others: the client made its handshake with this host */
+	MODE_SPLICED = 128, /* a flag that is added to a mode: this host has proxied the client's handshake */
 };
 
 /* The addresses, ports and protocol of a packet. */
@@ -60,7 +60,7 @@ WEIR_ASSERT_SIZE(struct flow_key, 40);
 
 /*
  * The record of a flow, for both directions. It fills one cache line. For IPv6 each address here is the XOR of its four words,
- * and the next line has the whole addresses. The first eight bytes are read and changed as one word, see flow/table.h.
+ * and the next line has the whole addresses. The first eight bytes are read and changed as one word, see flow/word.h.
  */
 struct flow {
 	__be32 client;
@@ -77,7 +77,8 @@ struct flow {
 	__u32 seen;	/* the last packet, written once a second; for a shadow, the peer's last report */
 	__u32 created;	/* when the flow was confirmed; before that, when it began */
 	union {
-		__u32 acknowledgment;  /* TCP, in host order: the number that completes the handshake, later that of the client's FIN */
+		__u32 acknowledgment;  /* TCP in FLOW_SYN_RECEIVED: the number that completes the handshake */
+		__u32 fin_acknowledgment; /* TCP with FLOW_FIN_CLIENT: the number that acknowledges that FIN */
 		__u32 sequence_offset; /* MODE_SPLICED, see mode/splice.h */
 		__u32 target_checked;  /* UDP: when it was last checked that the target still serves */
 	};
@@ -145,7 +146,7 @@ struct direct_connection {
 };
 WEIR_ASSERT_SIZE(struct direct_connection, 12);
 
-/* The first fragment leaves its ports for the rest. */
+/* Only a datagram's first fragment has ports. They are stored under this key for the later ones. */
 struct fragment_key {
 	__be32 source[4];
 	__be32 destination[4];

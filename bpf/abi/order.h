@@ -61,14 +61,17 @@ struct flow_order {
 	__u8 work;     /* enum order_work */
 	__u8 result;   /* enum order_result, written by the program */
 	__u8 heir;     /* the new owner for ORDER_TURN */
-	__u8 scales;   /* as in struct flow; if not 0, acknowledgment is the sequence offset, in orders of any kind */
+	__u8 scales;   /* as in struct flow */
 	/* The rest is for ORDER_ADOPT. */
 	__u8 state;
 	__u8 flags;
 	__u8 answered;
 	__u8 pad;
 	__u32 index;   /* of its target */
-	__u32 acknowledgment;
+	union {
+		__u32 acknowledgment;  /* as in struct flow */
+		__u32 sequence_offset; /* if scales is not 0, in orders of any kind */
+	};
 	__u32 pad2;
 	__u64 packets[2]; /* as in struct flow_totals */
 	__u64 bytes[2];

@@ -25,8 +25,8 @@ struct packet {
 	__u8 tcp_flags;
 	__u8 ttl;	       /* or hop limit */
 	__u8 egress;	       /* the kernel has routed the packet, so only replies are translated */
-	__u8 pad;
-	__u16 segment;	       /* with PACKET_GSO: IP bytes of each segment; before parsing, without headers */
+	__u8 transport_length; /* of that header, if parse_any() has read it */
+	__u16 gso_size;	       /* with PACKET_GSO: the payload of each segment */
 };
 WEIR_ASSERT_SIZE(struct packet, 64);
 
@@ -65,7 +65,7 @@ struct rewrite {
 	struct end_rewrite source;
 	struct end_rewrite destination;
 	struct hop hop;
-	__u32 sequence_offset; /* as in struct flow, like the following */
+	__u32 sequence_offset; /* this and the next three are copies from struct flow */
 	__u16 target;
 	__u8 scales;
 	__u8 mode;
@@ -89,7 +89,10 @@ struct scratch {
 	struct rewrite rewrite;
 	__u64 word;   /* the first word of the confirmed flow's record, as the lookup found it */
 	__s32 id;     /* of the confirmed flow that the packet belongs to; NO_FLOW: there is none */
-	__u16 reason; /* enum reason: why the packet is refused, or why it cannot be sent directly */
+	union {
+		__u16 reason;	/* enum reason: why the packet is refused, now or if STEP_RESELECT fails */
+		__u16 obstacle; /* enum reason, with STEP_SEND: why the packet needs the kernel's help to leave */
+	};
 	__u8 may_be_request;	  /* by its destination, the packet may be a client's */
 	__u8 may_be_reply;	  /* by its source port, it may be a target's */
 	struct service service;	  /* the listener that opens a flow */

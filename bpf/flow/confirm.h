@@ -46,7 +46,7 @@ static __always_inline void remove_obsolete(__u32 id, __u64 word)
 
 struct conflicts {
 	enum confirm_result result;
-	__u32 unevictable; /* records with the tag of the entry's client */
+	__u32 unevictable; /* confirmed flows and shadows whose tag is that of the entry's client */
 	__u64 obsolete_word; /* with CONFIRM_AFTER_CLEANUP: the first word and the id of a record that must go */
 	__u64 obsolete;
 };
@@ -142,7 +142,7 @@ static __always_inline enum confirm_result resolve_conflicts(struct flow_entry *
 }
 
 /* Whether the entry's flow can be confirmed. If so, obsolete records are gone afterwards. */
-static __always_inline enum confirm_result make_way(struct flow_entry *entry, const struct settings *settings)
+static __always_inline enum confirm_result prepare_confirm(struct flow_entry *entry, const struct settings *settings)
 {
 	const struct expiry *expiry = expiry_find();
 
@@ -150,19 +150,19 @@ static __always_inline enum confirm_result make_way(struct flow_entry *entry, co
 	if (is_full(expiry, settings) || (entry->flow.protocol == IPPROTO_UDP && entry->flow.state != FLOW_SHADOWED &&
 					  is_full_for_udp(expiry, settings)))
 		return CONFIRM_TABLE_FULL;
-	if (entry->states == HALF_OPEN) /* entry_survey() saw no record but this one */
+	if (entry->states == HALF_OPEN) /* entry_scan_tags() saw no record but this one */
 		return CONFIRM_DONE;
 	return resolve_conflicts(entry);
 }
 
-/* Confirms the entry's flow, whose first word becomes this one. Then entry->id is that of its record. */
+/* Confirms the entry's flow, with the state and the flags of this word. Afterwards entry->id is the id of its record. */
 static __always_inline enum confirm_result flow_confirm(struct flow_entry *entry, __u64 word,
 							const struct settings *settings)
 {
 	struct flow *flow = &entry->flow;
 	const bool is_shadow = flow->state == FLOW_SHADOWED;
 	const __u32 handshake = flow->state == FLOW_SYN_RECEIVED ? flow->handshake : 0;
-	enum confirm_result result = make_way(entry, settings);
+	enum confirm_result result = prepare_confirm(entry, settings);
 
 	if (result != CONFIRM_DONE)
 		return result;
@@ -186,7 +186,7 @@ static __always_inline enum confirm_result flow_confirm(struct flow_entry *entry
 }
 
 /*
- * The same for a packet, with the counters. Without room, a half-open flow becomes a guest and a shadow stays the peer's. After
+ * Calls flow_confirm() for a packet, and counts the result. Without room, a half-open flow becomes a guest and a shadow stays the peer's. After
  * CONFIRM_REPLY_TAKEN the flow stays half open, and a later packet can confirm it once the other flow has ended.
  */
 __noinline enum confirm_result confirm_by_packet(struct flow_entry *entry, __u64 word)

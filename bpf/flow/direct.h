@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Direct connections are those that a client has with a target's own address, through this host. If the client uses the same port for
+ * A direct connection bypasses the VIP: it goes through this host to a target's own address. It has nothing to do with direct server
+ * return. If the client uses the same port for
  * a VIP, the target's packets look alike for both. So TC notes the clients' packets of direct connections as they pass.
  *
  * The notes decide two cases. A target that answers a SYN with a bare ACK still has a connection of that port, most often in TIME-WAIT.

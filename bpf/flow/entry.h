@@ -5,7 +5,7 @@
 
 #include "flow/table.h"
 
-/* Finds the bucket of an entry whose client is set. Lookups then know nothing in advance. */
+/* Finds the bucket of an entry whose client is set. It also resets the hints that entry_scan_tags() leaves. */
 static __always_inline void entry_locate(struct flow_entry *entry, const struct settings *settings)
 {
 	entry->home = flow_home(settings, entry->flow.family, entry->addresses.client, entry->flow.client_port,
@@ -15,10 +15,10 @@ static __always_inline void entry_locate(struct flow_entry *entry, const struct 
 }
 
 /*
- * Reads the bucket's tags once, so that the lookups of a new connection's packets need not. A SYN finds no record of its client,
- * and the rest of the handshake finds one, which is half open. In all other cases each lookup searches for itself.
+ * Reads the bucket's tags once, and leaves hints in entry->states and entry->id that spare later lookups the search. That helps if
+ * the client has no record, as for a SYN, or one half-open record, as in the rest of the handshake. Otherwise each lookup searches.
  */
-static __always_inline void entry_survey(struct flow_entry *entry)
+static __always_inline void entry_scan_tags(struct flow_entry *entry)
 {
 	const struct flow_bucket *bucket = bucket_find(entry->home.bucket);
 	__u64 way = way_of(entry->home.way), ways;

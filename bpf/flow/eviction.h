@@ -25,7 +25,7 @@ static __always_inline void lru_touch(struct flow_bucket *bucket, __u64 way, __u
 	else if (!is_in(HALF_OPEN, state))
 		stamp = LRU_NEVER;
 	bucket->lru_stamp[way] = stamp;
-	if (bucket->tag[pair + 1] == TAG_SECOND)
+	if (bucket->tag[pair + 1] == TAG_V6_ADDRESSES)
 		bucket->lru_stamp[pair + 1] = stamp;
 }
 
@@ -79,7 +79,7 @@ static __always_inline int bucket_choose_way(const struct flow_bucket *bucket, c
 	return bucket->tag[other] ? lru_victim(bucket, false) : (int)other;
 }
 
-/* Where a new record can be put, as long as its bucket has had no other insert. */
+/* A way for a new record. It is valid while the bucket's count of inserts is still this one. */
 struct vacancy {
 	__u32 id;
 	__u32 inserts;
@@ -117,7 +117,7 @@ static __always_inline void bucket_free(struct flow_bucket *bucket, __u64 way)
 {
 	__u64 pair = pair_of(way);
 
-	if (bucket->tag[pair + 1] == TAG_SECOND) {
+	if (bucket->tag[pair + 1] == TAG_V6_ADDRESSES) {
 		way_clear(bucket, pair);
 		way_clear(bucket, pair + 1);
 	} else {
@@ -139,7 +139,7 @@ static __always_inline void bucket_put(struct flow_bucket *bucket, __u64 way, co
 		__u64 second = pair_of(way) + 1;
 
 		*(struct flow_addresses *)&bucket->flows[second] = entry->addresses;
-		bucket->tag[second] = TAG_SECOND;
+		bucket->tag[second] = TAG_V6_ADDRESSES;
 	}
 	lru_touch(bucket, way, entry->flow.state);
 	__sync_lock_test_and_set((__u64 *)flow, flow_word(&entry->flow));

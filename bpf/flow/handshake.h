@@ -12,7 +12,7 @@ static __always_inline __u32 microseconds(void)
 }
 
 /* Moves the entry to FLOW_SYN_RECEIVED, and measures how long the target took. */
-static __always_inline void entry_accept(struct flow_entry *entry)
+static __always_inline void entry_note_syn_ack(struct flow_entry *entry)
 {
 	if (entry->flow.state == FLOW_SYN_SENT && entry->flow.syn_time)
 		entry->flow.handshake = microseconds() - entry->flow.syn_time;
@@ -38,7 +38,7 @@ static __always_inline void note_client_fin(hook_context *context, const struct 
 	const struct tcphdr *tcp = tcp_header(context, packet);
 
 	if (tcp && packet->tcp_flags & TCP_FIN)
-		flow->acknowledgment = bpf_ntohl(tcp->seq) + tcp_payload_length(packet, tcp) + 1;
+		flow->fin_acknowledgment = bpf_ntohl(tcp->seq) + tcp_payload_length(packet, tcp) + 1;
 }
 
 /* Whether a target's packet acknowledges the client's FIN. Flows from the first release have only three bytes of the number. */
@@ -48,11 +48,11 @@ static __always_inline bool acknowledges_client_fin(hook_context *context, const
 	const struct tcphdr *tcp = tcp_header(context, packet);
 
 	return tcp && packet->tcp_flags & TCP_ACK && flow->flags & FLOW_FIN_CLIENT &&
-	       !((flow->acknowledgment ^ bpf_ntohl(tcp->ack_seq)) & 0xffffff);
+	       !((flow->fin_acknowledgment ^ bpf_ntohl(tcp->ack_seq)) & 0xffffff);
 }
 
 /* Whether a UDP flow began at least a second ago. */
-static __always_inline bool has_lasted(const struct flow *flow, const struct settings *settings)
+static __always_inline bool is_a_second_old(const struct flow *flow, const struct settings *settings)
 {
 	return elapsed(flow->created, jiffies()) >= settings->hz;
 }

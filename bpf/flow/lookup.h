@@ -91,7 +91,7 @@ __noinline int flow_search(struct flow_entry *entry, enum direction direction, _
 		if (!bucket || !bucket->overflowed)
 			break;
 	}
-	entry->states = ANY_STATE; /* another CPU may have changed what entry_survey() saw */
+	entry->states = ANY_STATE; /* another CPU may have changed what entry_scan_tags() saw */
 	return NO_FLOW;
 }
 
@@ -147,7 +147,8 @@ static __always_inline struct flow *flow_find_established(const struct flow_home
 
 	if (!bucket)
 		return NULL;
-	if (family == FAMILY_V6) { /* Free pairs are rarer than free ways, so the tags are often needed. Their cache misses overlap. */
+	if (family ==
+	    FAMILY_V6) { /* Free pairs are rarer than free ways, so the tags are often needed. Their cache misses overlap. */
 		(void)READ_ONCE(bucket->flows[way + 1].client);
 		(void)READ_ONCE(bucket->tag[0]);
 	}

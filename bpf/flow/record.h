@@ -164,7 +164,7 @@ static __always_inline struct victim evict(struct flow_bucket *bucket, __u64 way
 	__u64 first = pair_of(way);
 	struct victim victim = {};
 
-	if (bucket->tag[first + 1] != TAG_SECOND)
+	if (bucket->tag[first + 1] != TAG_V6_ADDRESSES)
 		first = way;
 	if (!bucket->tag[first])
 		return victim;
@@ -237,9 +237,9 @@ __noinline bool vacancy_find(struct flow_entry *entry, struct vacancy *vacancy)
 	return false;
 }
 
-#define INSERT_TRIES 16 /* each one that fails has lost against another CPU's insert into the same bucket */
+#define INSERT_TRIES 16 /* a try fails only if another CPU has changed the same bucket meanwhile */
 
-/* Inserts the entry into the table. Duplicates are looked for after the vacancy, so that record_put() notices a later one. */
+/* Inserts the entry into the table. The vacancy is found before the search for duplicates, so record_put() fails if one arrives. */
 __noinline enum insert_result record_insert(struct flow_entry *entry)
 {
 	struct vacancy vacancy = {};

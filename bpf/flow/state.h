@@ -1,32 +1,35 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * The states of a flow. flow_next() is the only function that derives one state from another. A flow begins as SYN_SENT, PICKED_UP or
- * UDP_NEW by a packet, or as SHADOWED by a peer's report.
+ * UDP_NEW by a packet, or as SHADOWED by a peer's report. abi/flow.h describes each state.
+ *
+ * "Confirmed" is ESTABLISHED, CLOSING or SILENT (idle beyond its timeout). "Half open" includes PICKED_UP (first seen in mid-stream)
+ * and GUEST (proven, but the table is full). REPLACED is any confirmed flow that has ended, and waits for expiry to free its record.
  *
  *   from                     event                                                         to
- *   half open, but no GUEST  ON_SYN_ACK         the target accepts                         SYN_RECEIVED
+ *   half open except GUEST   ON_SYN_ACK         the target accepts                         SYN_RECEIVED
  *   UDP_NEW                  ON_UDP_REPLY       the target answers                         UDP_ANSWERED
  *   PICKED_UP                ON_EARLY_FIN       the client closes before any reply         PICKED_UP_FIN
- *   half open, SHADOWED      ON_CONFIRM         the mode says so, see mode/mode.h          ESTABLISHED
- *   half open                ON_TABLE_FULL      the same without room                      GUEST
+ *   half open, SHADOWED      ON_CONFIRM         it is proven, see mode/mode.h          ESTABLISHED
+ *   half open                ON_TABLE_FULL      it is proven, but the table is full    GUEST
  *   GUEST                    ON_GUEST_FIN       the target closes                          GUEST_CLOSING
- *   half open, SHADOWED      ON_REMOVE          an RST, another target, a peer's report    NONE
- *   ESTABLISHED              ON_TARGET_RST                                                 CLOSING
- *   ESTABLISHED              ON_CLOSE           the target's FIN, the client's FIN or RST  CLOSING, once both were seen
- *   CLOSING                  ON_DATA_AFTER_RST  a second later, unless both sent a FIN     ESTABLISHED
+ *   half open, SHADOWED      ON_REMOVE          an RST, reselection, a peer's report   NONE
+ *   ESTABLISHED              ON_TARGET_RST      the target resets                      CLOSING
+ *   ESTABLISHED              ON_CLOSE           a FIN, or the client's RST             CLOSING, once both ends have closed
+ *   CLOSING                  ON_DATA_AFTER_RST  traffic a second after an RST          ESTABLISHED, unless both sent a FIN
  *   CLOSING                  ON_RESTART         the same target gets a new connection      ESTABLISHED
  *   ESTABLISHED              ON_IDLE            the timeout has passed                     SILENT
  *   SILENT                   ON_ACTIVE          a packet                                   ESTABLISHED
  *   confirmed                ON_END             expiry, a new connection, an operator      REPLACED
- *   confirmed                ON_CLOSED_BEFORE   an earlier data path saw it close          CLOSING
- *   confirmed                ON_ENDED_BEFORE    an earlier data path reported its end      REPLACED, without an event
- *   ESTABLISHED, SILENT      ON_MOVED_TO_PEER   a peer has its later packets               REPLACED, without an event
- *   REPLACED                 ON_FORGET          its client's port has a new flow           REPLACED, and found by expiry alone
+ *   confirmed                ON_ADOPT_CLOSING   it closed in the pre-upgrade table     CLOSING
+ *   confirmed                ON_ADOPT_ENDED     it ended in the pre-upgrade table      REPLACED, not reported
+ *   ESTABLISHED, SILENT      ON_MOVED_TO_PEER   a peer has seen it more recently       REPLACED, not reported
+ *   REPLACED                 ON_FORGET          a new flow has the same key            REPLACED, with its client erased
  *
- * Half-open flows also end by timeout or eviction, and expiry frees the records of ended ones.
+ * ON_FLAGS and ON_REOPENING_ENDED change only flags. Half-open flows also end by timeout or eviction.
  *
  * Sequence numbers are not tracked, because that would cost a write for each packet. So a client's FIN or RST may be forged, and must
- * not move a connection to another target. An RST of the client alone only sets a flag. CLOSING only shortens the timeout. A SYN
+ * not move a connection to another target. By itself, a client's RST only sets a flag. CLOSING only shortens the timeout. A SYN
  * replaces a flow at once only with FLOW_CLOSED_BY_TARGET, which needs a packet that came from the target's side.
  */
 #ifndef WEIR_FLOW_STATE_H
@@ -38,7 +41,7 @@
 
 enum flow_event {
 	ON_FLAGS, /* only adds flags */
-	ON_REOPENING_ENDED,
+	ON_REOPENING_ENDED, /* only clears FLOW_REOPENING */
 	ON_SYN_ACK,
 	ON_UDP_REPLY,
 	ON_EARLY_FIN,
@@ -53,10 +56,16 @@ enum flow_event {
 	ON_IDLE,
 	ON_ACTIVE,
 	ON_END,
-	ON_CLOSED_BEFORE,
-	ON_ENDED_BEFORE,
+	ON_ADOPT_CLOSING,
+	ON_ADOPT_ENDED,
 	ON_MOVED_TO_PEER,
 	ON_FORGET,
+};
+
+/* What a FIN or RST does to a confirmed flow. */
+struct closing {
+	enum flow_event event;
+	__u32 flags;
 };
 
 #define BOTH_FINS (FLOW_FIN_CLIENT | FLOW_FIN_TARGET)
@@ -66,7 +75,7 @@ static __always_inline __u64 transition(__u64 word, __u32 from, __u8 to, __u8 fl
 	return is_in(from, state_of(word)) ? word_with(word, to, flags) : word;
 }
 
-/* The first word of a record after an event, with these flags added. An event that the state does not allow changes nothing. */
+/* A record's first word (flow/word.h) after an event, with these flags added. An event that the state does not allow changes nothing. */
 static __always_inline __u64 flow_next(__u64 word, enum flow_event event, __u8 added)
 {
 	__u8 state = state_of(word), flags = flags_of(word) | added;
@@ -108,10 +117,10 @@ static __always_inline __u64 flow_next(__u64 word, enum flow_event event, __u8 a
 		return transition(word, STATE(FLOW_ESTABLISHED), FLOW_SILENT, flags);
 	case ON_ACTIVE:
 		return transition(word, STATE(FLOW_SILENT), FLOW_ESTABLISHED, flags);
-	case ON_CLOSED_BEFORE:
+	case ON_ADOPT_CLOSING:
 		return transition(word, CONFIRMED, closed, flags);
 	case ON_END:
-	case ON_ENDED_BEFORE:
+	case ON_ADOPT_ENDED:
 		return transition(word, CONFIRMED, FLOW_REPLACED, flags);
 	case ON_MOVED_TO_PEER:
 		return transition(word, CONFIRMED & ~STATE(FLOW_CLOSING), FLOW_REPLACED, 0);
@@ -150,12 +159,12 @@ static __always_inline void account_change(__u32 id, struct flow *flow, __u8 fro
 		totals_clear(id, flow);
 }
 
-#define CHANGE_TRIES 4 /* each one that fails has lost against a packet of the same flow on another CPU */
+#define CHANGE_TRIES 4 /* a try fails only if another CPU has changed the same flow meanwhile */
 
 /*
- * Applies an event to a confirmed flow. word is the first word that the caller's lookup matched: if the record has become another
- * client's since, it stays as it is. Of several CPUs that end a flow, only one counts the end. Returns the state that the flow had
- * before, or FLOW_NONE if nothing changed.
+ * Applies an event to a confirmed flow. word is the record's first word as the caller's lookup saw it. If the record has been reused
+ * for another client since, nothing changes. If several CPUs end a flow at once, only one counts the end. Returns the previous
+ * state, or FLOW_NONE if nothing changed.
  */
 __noinline enum flow_state flow_change(__u32 id, __u64 word, enum flow_event event, __u32 added)
 {
@@ -173,25 +182,25 @@ __noinline enum flow_state flow_change(__u32 id, __u64 word, enum flow_event eve
 		if (i == CHANGE_TRIES || next == current || !same_client(current, word) ||
 		    !is_in(CONFIRMED | REPLACED, state_of(current)))
 			return FLOW_NONE;
-		if (event == ON_ACTIVE) /* before the state, or expiry could make it silent again */
+		if (event == ON_ACTIVE) /* first, or expiry could see the old time and make the flow silent again */
 			flow->seen = jiffies();
 		if (__sync_val_compare_and_swap((__u64 *)flow, current, next) == current)
 			break;
 	}
 	if (state_of(next) != state_of(current))
 		account_change(id, flow, state_of(current), state_of(next),
-			       event != ON_ENDED_BEFORE && event != ON_MOVED_TO_PEER);
+			       event != ON_ADOPT_ENDED && event != ON_MOVED_TO_PEER);
 	return state_of(current);
 }
 
-/* Whether an operator has ended this TCP flow before its ends did. The record stays, so that the next packet is not picked up. */
+/* Whether an operator has ended this TCP flow while it was still open. The record stays, so that the next packet is not picked up. */
 static __always_inline bool was_deleted(__u64 word)
 {
 	return state_of(word) == FLOW_REPLACED &&
 	       (flags_of(word) & (FLOW_DELETED | BOTH_FINS | FLOW_RESET | FLOW_CLOSED_BY_TARGET)) == FLOW_DELETED;
 }
 
-/* How long a confirmed flow may be idle even if the table is short of room. */
+/* The idle timeout of a confirmed flow, in jiffies. While the table has room, a flow may be kept longer, as FLOW_SILENT. */
 static __always_inline __u32 flow_timeout(const struct settings *settings, __u8 state, __u8 protocol)
 {
 	if (state == FLOW_CLOSING)

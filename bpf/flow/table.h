@@ -22,7 +22,7 @@
 #define NO_FLOW -1
 
 /* The tag of a way that holds the addresses of the IPv6 flow before it. */
-#define TAG_SECOND 1
+#define TAG_V6_ADDRESSES 1
 
 /* The node computes the same bucket, in FlowPlaces. */
 static __always_inline struct flow_home flow_home(const struct settings *settings, __u8 family, const __be32 *client,
@@ -85,7 +85,7 @@ static __always_inline const struct flow_addresses *addresses_in(const struct fl
 }
 
 /*
- * The set of ways with this tag, to be read with first_way(). Four tags are compared at a time, and way 4 i + j has bit 16 j + i. A way
+ * The set of ways with this tag, to be read with first_way(). Four tags are compared at once: way 4*i+j has bit 16*j+i. A way
  * just above a match may be a false positive.
  */
 static __always_inline __u64 tagged_ways(const struct flow_bucket *bucket, __u16 tag)
@@ -100,7 +100,7 @@ static __always_inline __u64 tagged_ways(const struct flow_bucket *bucket, __u16
 
 		ways = ways >> 1 | ((differences - each) & ~differences & each << 15);
 	}
-	return ways >> 8 & 0x007f007f00ff00ffULL; /* the last two halves are no tags */
+	return ways >> 8 & 0x007f007f00ff00ffULL; /* drops the two 16-bit fields behind the last tag */
 }
 
 /* One way of such a set, which is not empty. "ways &= ways - 1" removes it. */

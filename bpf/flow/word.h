@@ -63,8 +63,8 @@ static __always_inline bool same_client(__u64 word, __u64 other)
 }
 
 /*
- * Whether a record that was read without a lock still belongs to the client of this word, so that what was read belongs together.
- * The digest must depend on all that was read: the word is loaded after it.
+ * Validates a read without a lock, like a seqlock's retry check: the record must still belong to the client of this word. The digest
+ * must depend on every field that was read. That dependency orders the second load of the word after those loads, also on arm64.
  */
 static __always_inline bool flow_is_unchanged(const struct flow *flow, __u64 word, __u64 digest)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * Everything that a hook supplies to the pipeline. hook/xdp.h defines all of it, for programs that define HOOK_XDP in their first
- * line. hook/tc.h defines what the programs at TC share, and each of them defines the last group itself.
+ * line. hook/tc.h defines what the programs at TC share, and each of them defines the group "The program" itself.
  */
 #ifndef WEIR_HOOK_HOOK_H
 #define WEIR_HOOK_HOOK_H
@@ -25,7 +25,7 @@ static __always_inline __u32 hook_length(hook_context *context);
 static __always_inline bool hook_is_egress(const struct packet *packet);
 
 /* Whether the card may have stripped a VLAN tag unseen. Then the packet may belong to another interface. */
-static __always_inline bool hook_may_miss_tag(const struct packet *packet);
+static __always_inline bool hook_may_miss_vlan(const struct packet *packet);
 
 /* Whether this hook cannot send the packet by this hop. TC then handles it from the start, so its flow must not change here. */
 static __always_inline bool must_defer_to_tc(const struct packet *packet, const struct hop *hop);
@@ -53,10 +53,10 @@ static __always_inline enum step hook_parse(hook_context *context, struct scratc
 /* Returns the verdict for a packet that has left the pipeline with this step. */
 static __always_inline int hook_divert(hook_context *context, struct scratch *scratch, enum step step, bool egress);
 
-/* Whether this program makes handshakes in the targets' name. The others hand such packets over to it. */
+/* Whether this program is the SYN proxy of delayed binding. The other programs hand its packets over to it. */
 static __always_inline bool hook_proxies_handshakes(void);
 
-/* Whether the packet is a SYN that this program has made for a client whose handshake it has completed. */
+/* Whether the packet is the SYN that the SYN proxy sends to a target, after its own handshake with the client. */
 static __always_inline bool hook_made_syn(void);
 
 /* The route that this program has chosen for that SYN; NULL if the listener's routes apply. */

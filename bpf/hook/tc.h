@@ -21,8 +21,8 @@ static __always_inline bool hook_is_egress(const struct packet *packet)
 	return packet->egress;
 }
 
-/* A tag that the card has stripped is stored beside the packet. */
-static __always_inline bool hook_may_miss_tag(const struct packet *packet)
+/* A VLAN tag that the card has stripped is kept in the socket buffer. */
+static __always_inline bool hook_may_miss_vlan(const struct packet *packet)
 {
 	(void)packet;
 	return false;
@@ -40,7 +40,7 @@ static __always_inline void hook_update_checksum(hook_context *context, __u32 de
 	bpf_csum_update(context, delta);
 }
 
-/* The kernel's helpers are also right for checksums that a card is to finish. */
+/* bpf_l4_csum_replace() also handles checksums that the card will finish (CHECKSUM_PARTIAL). Returns 0 on failure. */
 __noinline int fix_checksum(hook_context *context, struct packet *packet, __u32 address_delta, __u32 header_delta)
 {
 	const __sum16 *check;
@@ -53,18 +53,18 @@ __noinline int fix_checksum(hook_context *context, struct packet *packet, __u32 
 	udp = packet->key.protocol == IPPROTO_UDP;
 	v6 = packet->family == FAMILY_V6;
 	offset = packet->transport + checksum_offset(packet->key.protocol);
-	flags = udp ? BPF_F_MARK_MANGLED_0 : 0; /* a sum of 0 is sent as its other form */
+	flags = udp ? BPF_F_MARK_MANGLED_0 : 0; /* UDP sends a sum of 0 as 0xffff */
 	check = packet_at(context, offset, sizeof(*check));
 	if (!check)
 		return 0;
-	if (udp && !*check) { /* without a checksum it stays without */
+	if (udp && !*check) { /* a datagram without a checksum gets none */
 		hook_update_checksum(context, header_delta + (v6 ? address_delta : 0));
 		return 1;
 	}
 	if (bpf_l4_csum_replace(context, offset, 0, address_delta, flags | BPF_F_PSEUDO_HDR) ||
 	    bpf_l4_csum_replace(context, offset, 0, header_delta, flags))
 		return 0;
-	/* The helper takes the packet for IPv4, where the header's own checksum makes up for the address. */
+	/* bpf_l4_csum_replace() assumes IPv4, where the header checksum cancels the change of the address in skb->csum. */
 	if (v6)
 		hook_update_checksum(context, address_delta);
 	return 1;
@@ -86,11 +86,11 @@ __noinline enum step tc_translate(hook_context *context, struct scratch *scratch
 		return STEP_DEFER;
 	packet = &scratch->packet;
 	obstacle = obstacle_of(context, packet, &scratch->rewrite);
-	scratch->reason = obstacle;
-	if (obstacle != REASON_REPLY_BY_STACK) /* that one is counted at egress */
+	scratch->obstacle = obstacle;
+	if (obstacle != REASON_REPLY_BY_STACK) /* such a reply is counted at egress */
 		count_packet(scratch, settings);
 	if (is_drop(obstacle) || stays_untranslated(obstacle))
-		return STEP_REFUSE;
+		return refuse(scratch, obstacle);
 	if ((is_routed(packet, obstacle) && !pop_vlan_tag(context, packet)) ||
 	    !rewrite_packet(context, packet, &scratch->rewrite,
 			    is_routed(packet, obstacle) ? &scratch->rewrite.hop : NULL,
@@ -106,7 +106,7 @@ static __always_inline enum step hook_translate(hook_context *context, struct sc
 
 static __always_inline int hook_send(hook_context *context, struct scratch *scratch)
 {
-	return tc_send(context, &scratch->packet, &scratch->rewrite, scratch->reason);
+	return tc_send(context, &scratch->packet, &scratch->rewrite, scratch->obstacle);
 }
 
 /* Makes the headers readable in one piece, and fills a packet with what is known of it before it is parsed. */
@@ -120,7 +120,7 @@ static __always_inline void tc_begin(hook_context *context, struct packet *packe
 		.interface = context->ifindex,
 		/* A tag that the card has stripped still means that the packet belongs to another interface. */
 		.flags = (context->vlan_present ? PACKET_VLAN : 0) | (context->gso_size ? PACKET_GSO : 0),
-		.segment = context->gso_size,
+		.gso_size = context->gso_size,
 		.egress = egress,
 	};
 }

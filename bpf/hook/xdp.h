@@ -26,7 +26,7 @@ static __always_inline bool hook_is_egress(const struct packet *packet)
 	return false;
 }
 
-static __always_inline bool hook_may_miss_tag(const struct packet *packet)
+static __always_inline bool hook_may_miss_vlan(const struct packet *packet)
 {
 	return is_special_interface(packet->interface) && interface_has(packet->interface, LINK_UNTAGS);
 }
@@ -55,7 +55,7 @@ static __always_inline bool hook_fix_checksum(hook_context *context, const struc
 	if (!*check && is_udp(packet))
 		return true;
 	fixed = checksum_apply(*check, address_delta + header_delta);
-	/* In UDP 0 means "no checksum", so a sum of 0 is sent in its other form (RFC 768). TCP accepts both. */
+	/* In UDP 0 means "no checksum", so a sum of 0 is sent as 0xffff (RFC 768). TCP accepts both. */
 	*check = fixed ? fixed : 0xffff;
 	return true;
 }

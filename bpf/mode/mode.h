@@ -32,7 +32,7 @@ static __always_inline void mode_key(struct flow_entry *entry, __u8 family, cons
 	entry_locate(entry, settings);
 }
 
-/* The same as a function of its own, for the paths that few packets take. */
+/* mode_key() as a global function, for the paths that few packets take. */
 __noinline int entry_from_key(struct flow_entry *entry, __u32 family, struct flow_key *key, enum direction direction)
 {
 	const struct settings *settings = settings_find();
@@ -56,13 +56,13 @@ static __always_inline bool mode_proxies_listener(const struct service *service)
 	return service && service->flags & SERVICE_SNI;
 }
 
-/* Whether a listener's packets without a confirmed flow belong to another program. */
+/* Whether a listener's packets without a confirmed flow must be handed over to weir_hello. */
 static __always_inline bool mode_hands_over_listener(const struct service *service)
 {
 	return !hook_proxies_handshakes() && mode_proxies_listener(service);
 }
 
-/* Whether a packet of a half-open flow belongs to another program. This also holds if the listener has changed since. */
+/* Whether a packet of a half-open flow must be handed over to weir_hello. This also holds if the listener has changed since. */
 static __always_inline bool mode_hands_over_flow(const struct packet *packet, const struct flow *flow,
 						 enum direction direction)
 {
@@ -97,7 +97,7 @@ static __always_inline bool mode_reply_matters(const struct packet *packet, cons
 	return nat_reply_matters(packet, flow, settings);
 }
 
-/* Applies such a packet, once it is proven to be the target's, and returns whether it confirms the flow. */
+/* Applies a reply that has passed the reverse path check to its half-open flow, and returns whether it confirms the flow. */
 static __always_inline bool mode_reply_confirms(hook_context *context, const struct packet *packet,
 						struct flow_entry *entry, const struct settings *settings)
 {
@@ -112,7 +112,7 @@ static __always_inline bool mode_acknowledges_fin(hook_context *context, const s
 	return !is_spliced(flow) && acknowledges_client_fin(context, packet, flow);
 }
 
-/* The event that a packet with FIN or RST is for its flow. */
+/* Returns the event and the flags that a FIN or an RST applies to its flow. */
 static __always_inline struct closing mode_close(hook_context *context, const struct packet *packet, struct flow *flow,
 						 enum direction direction)
 {
@@ -146,7 +146,7 @@ static __always_inline void mode_rewrite_entry(struct scratch *scratch, enum dir
 }
 
 /* A number that depends on everything that mode_rewrite() has read, for flow_is_unchanged(). */
-static __always_inline __u32 rewrite_digest(const struct rewrite *rewrite)
+static __always_inline __u32 rewrite_dependency(const struct rewrite *rewrite)
 {
 	return rewrite_address_delta(rewrite) + rewrite_port_delta(rewrite) + rewrite->target + rewrite->mode +
 	       rewrite->sequence_offset + rewrite->scales;

@@ -68,7 +68,7 @@ static __always_inline bool nat_request_confirms(hook_context *context, const st
 	const __u8 state = entry->flow.state;
 
 	if (is_udp(packet))
-		return state != FLOW_UDP_NEW || has_lasted(&entry->flow, settings);
+		return state != FLOW_UDP_NEW || is_a_second_old(&entry->flow, settings);
 	if (nat_note_early_fin(context, packet, entry)) {
 		record_write(entry, HALF_OPEN);
 		return false;
@@ -87,7 +87,7 @@ static __always_inline bool nat_reply_matters(const struct packet *packet, const
 					      const struct settings *settings)
 {
 	if (is_udp(packet))
-		return flow->state != FLOW_UDP_ANSWERED || has_lasted(flow, settings);
+		return flow->state != FLOW_UDP_ANSWERED || is_a_second_old(flow, settings);
 	return packet->tcp_flags & (TCP_SYN | TCP_RST) || is_in(PICKED_UP | STATE(FLOW_GUEST), flow->state);
 }
 
@@ -107,17 +107,17 @@ static __always_inline void note_syn_ack(hook_context *context, const struct pac
 	if (!tcp || entry->flow.state == FLOW_GUEST)
 		return;
 	entry->flow.acknowledgment = bpf_ntohl(tcp->seq) + 1;
-	entry_accept(entry);
+	entry_note_syn_ack(entry);
 	record_write(entry, HALF_OPEN);
 }
 
-/* Applies such a packet, and returns whether it confirms the flow. A connection that was picked up is confirmed by any reply. */
+/* Applies a reply to its half-open flow, and returns whether it confirms it. A connection that was picked up is confirmed by any reply. */
 static __always_inline bool nat_reply_confirms(hook_context *context, const struct packet *packet,
 					       struct flow_entry *entry, const struct settings *settings)
 {
 	const bool is_guest = entry->flow.state == FLOW_GUEST;
 
-	if (is_udp(packet) && (is_guest || has_lasted(&entry->flow, settings)))
+	if (is_udp(packet) && (is_guest || is_a_second_old(&entry->flow, settings)))
 		return true;
 	if (is_udp(packet))
 		half_open_change(entry, ON_UDP_REPLY);
@@ -131,12 +131,6 @@ static __always_inline bool nat_reply_confirms(hook_context *context, const stru
 		return true;
 	return false;
 }
-
-/* What a FIN or RST does to a confirmed flow. */
-struct closing {
-	enum flow_event event;
-	__u32 flags;
-};
 
 /* acknowledges_fin: this is a target's packet that acknowledges the client's FIN. */
 static __always_inline struct closing nat_closing(__u8 tcp_flags, enum direction direction, bool acknowledges_fin)

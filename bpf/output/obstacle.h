@@ -7,7 +7,9 @@
 
 static __always_inline bool exceeds_mtu(const struct packet *packet, __u32 mtu)
 {
-	return (packet->flags & PACKET_GSO ? packet->segment : packet->bytes) > mtu;
+	__u32 segment = packet->transport - packet->network + packet->transport_length + packet->gso_size;
+
+	return (packet->flags & PACKET_GSO ? segment : packet->bytes) > mtu;
 }
 
 /*

@@ -28,7 +28,7 @@ enum packet_flag {
 	PACKET_FIRST_FRAGMENT = 4,
 	PACKET_LATER_FRAGMENT = 8, /* has no ports of its own */
 	PACKET_DONT_FRAGMENT = 32, /* must not be fragmented on its way: IPv6, or IPv4 with DF */
-	PACKET_GSO = 16, /* will be cut into segments of at most packet.segment bytes */
+	PACKET_GSO = 16, /* will be cut into segments with packet.gso_size bytes of payload */
 	PACKET_MULTI_BUFFER = 128, /* lies in several buffers */
 };
 

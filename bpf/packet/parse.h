@@ -66,7 +66,7 @@ static __always_inline enum reason parse_transport(struct packet *packet, struct
 		packet->key.source_port = tcp->source;
 		packet->key.destination_port = tcp->dest;
 		packet->tcp_flags = ((__u8 *)tcp)[13];
-		packet->segment += packet->transport - packet->network + tcp->doff * 4;
+		packet->transport_length = tcp->doff * 4;
 		return REASON_NONE;
 	case IPPROTO_UDP:
 		if ((void *)(udp + 1) > cursor.end || exceeds_ip_length(packet, packet->transport, sizeof(*udp)) ||
@@ -74,7 +74,7 @@ static __always_inline enum reason parse_transport(struct packet *packet, struct
 			return REASON_TRUNCATED;
 		packet->key.source_port = udp->source;
 		packet->key.destination_port = udp->dest;
-		packet->segment += packet->transport - packet->network + sizeof(*udp);
+		packet->transport_length = sizeof(*udp);
 		return REASON_NONE;
 	case IPPROTO_ICMP:
 	case IPPROTO_ICMPV6:

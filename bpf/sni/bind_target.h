@@ -89,7 +89,7 @@ __noinline enum reason accept_syn_ack(struct scratch *scratch, struct hello *hel
 	reason = limit_check_handshake(entry, true);
 	if (reason)
 		return reason;
-	entry_accept(entry);
+	entry_note_syn_ack(entry);
 	entry->flow.sequence_offset = hello->cookie - syn_ack->sequence;
 	entry->flow.scales = splice_scales(cookie_scale(hello->cookie), syn_ack->scale);
 	route_mark(entry, hello->route);

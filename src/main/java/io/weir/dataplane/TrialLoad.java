@@ -69,7 +69,7 @@ public record TrialLoad(List<String> stoppers, List<String> losses) {
         return new TrialLoad(List.copyOf(stoppers), List.copyOf(losses));
     }
 
-    /** A kernel that is too old says the same of every program. */
+    /** Equal refusals are listed once, because a kernel that is too old gives the same one for every program. */
     private static List<String> refusals(BpfObjects objects, List<String> programs, String consequence) {
         programs.forEach(objects::expect);
         return programs.stream()

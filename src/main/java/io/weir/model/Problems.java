@@ -2,7 +2,7 @@ package io.weir.model;
 
 import java.util.List;
 
-/** The errors of a configuration, one line each, where there is room for only one. */
+/** Chooses which of a configuration's errors is shown where there is room for only one line. */
 public final class Problems {
 
     /** How the message about a key that does not exist begins. */
@@ -10,7 +10,7 @@ public final class Problems {
 
     private Problems() {}
 
-    /** An unknown key before all others: a mistyped key is also reported as a missing one, at an earlier line. */
+    /** An unknown key comes first, because a mistyped key is also reported as a missing one, at an earlier line. */
     public static String foremost(List<String> lines) {
         return lines.stream()
                 .filter(line -> line.contains(UNKNOWN_KEY))

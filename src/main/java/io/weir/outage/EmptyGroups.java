@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Finds the groups that have no sound target left. A proxy has one outage for all of its groups, of which it may have thousands. */
+/** Finds the groups that have no usable target left. A proxy has one outage for all of its groups, of which it may have thousands. */
 public final class EmptyGroups {
 
     private EmptyGroups() {}

@@ -24,7 +24,7 @@ public final class VipHoldings {
     /** @param masters the instances that were master, each with the time since when */
     record Holding(String interfaceName, Set<String> masters) {}
 
-    /** @param isResumed whether an earlier process has left the data path; else the file is of another one */
+    /** @param isResumed whether an earlier process has left the data path; if not, the file is stale and ignored */
     public VipHoldings(Path file, boolean isResumed) {
         this.file = file;
         this.isResumed = isResumed;
@@ -55,7 +55,7 @@ public final class VipHoldings {
         held.forEach((vip, last) ->
                 lines.add((vip + "\t" + last.interfaceName() + "\t" + String.join("\t", last.masters())).strip()));
         if (!lines.equals(written)) {
-            written = lines; // one failure is logged, and the next look goes on
+            written = lines; // set first, so that a failing write is reported only once
             try {
                 OwnFiles.replace(file, lines, OwnFiles.FOR_ALL);
             } catch (IOException failed) {

@@ -25,7 +25,7 @@ public final class FlowTotals {
         this.counted = FlowAbi.FlowTotals.LAYOUT.allocate(arena);
     }
 
-    /** Empty if none are kept of this flow. */
+    /** Empty if nothing was counted for this flow. */
     public Optional<Flow.Totals> of(StoredFlow flow) {
         return of(flow, flow.state().isConfirmed() ? flow.get(FlowAbi.Flow.RECENT_TOTALS) : 0);
     }

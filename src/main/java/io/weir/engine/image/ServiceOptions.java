@@ -25,7 +25,7 @@ public record ServiceOptions(Set<Flag> flags, Duration helloTimeout) {
     /** Protocols in which the server speaks first wait this long. A far client can send a lost hello twice more meanwhile. */
     private static final Duration HELLO_TIMEOUT = Duration.ofSeconds(3);
 
-    /** Nobody waits for a target then, and browsers open connections long before they use them. */
+    /** A silent client that will be rejected may take longer: browsers open connections long before they use them. */
     private static final Duration HELLO_TIMEOUT_BEFORE_REJECT = Duration.ofSeconds(30);
 
     /** {@code enum service_flag}. */

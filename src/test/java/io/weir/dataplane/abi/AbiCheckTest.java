@@ -174,6 +174,6 @@ class AbiCheckTest {
      */
     @Test
     void the_hash_is_that_of_the_layouts_in_force() {
-        assertThat(AbiCheck.hash()).isEqualTo("eeb728f2808a");
+        assertThat(AbiCheck.hash()).isEqualTo("d087441708b4");
     }
 }
