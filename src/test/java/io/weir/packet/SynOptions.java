@@ -45,9 +45,6 @@ record SynOptions(int mss, boolean sack, int scale) {
 
     /** What the target is told of a client's: without an MSS, the default of RFC 9293 section 3.7.1. */
     SynOptions remembered(Family family) {
-        return new SynOptions(
-                mss != ABSENT ? mss : family == Family.V4 ? 536 : 1220,
-                sack,
-                scale);
+        return new SynOptions(mss != ABSENT ? mss : family == Family.V4 ? 536 : 1220, sack, scale);
     }
 }
