@@ -143,7 +143,9 @@ __noinline int bucket_examine(__u32 number)
 
 		if (bucket->tag[way] <= TAG_V6_ADDRESSES)
 			continue;
-		if (elapsed(flow->created, now) > MAX_AGE && is_in(CONFIRMED | SHADOWED, flow->state))
+		/* Another CPU may have confirmed the flow a tick after now was read. */
+		if (now + settings->hz - flow->created > MAX_AGE + settings->hz &&
+		    is_in(CONFIRMED | SHADOWED, flow->state))
 			flow->created = now - MAX_AGE;
 		if (flow_word(flow) >> 48 != FLOW_ESTABLISHED || elapsed(flow->seen, now) > timeout)
 			flow_examine(flow_id(index, way));
