@@ -33,6 +33,7 @@ import io.weir.model.Change;
 import io.weir.model.Desired;
 import io.weir.model.Flow;
 import io.weir.model.NodeLocation;
+import io.weir.outage.VipHoldings;
 import io.weir.reload.NodeRecord;
 import io.weir.reload.ReloadRecord;
 import io.weir.reload.ReloadSignal;
@@ -251,6 +252,7 @@ final class Wiring implements CommandServices {
                 ReloadRecord.open(ReloadRecord.of(pinPath)).remove(); // left by a node that was killed
                 ReadyFile.remove(pinPath);
                 StateKeeper.forgetHealth(pinPath);
+                VipHoldings.remove(HeldVips.holdings(pinPath));
                 return done;
             }
         });

@@ -49,6 +49,15 @@ public final class VipHoldings {
         }
     }
 
+    /** Removes the file when its data path is gone. */
+    public static void remove(Path file) {
+        try {
+            OwnFiles.remove(file);
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
     /** Does nothing without a change. */
     void write(Map<IpAddress, Holding> held) {
         List<String> lines = new ArrayList<>(List.of(VERSION));
