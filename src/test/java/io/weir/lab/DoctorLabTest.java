@@ -26,6 +26,7 @@ class DoctorLabTest {
             lab.link(lb, "eth1", lab.host("client"), "eth0");
             lb.address("eth0", "10.0.0.251/24");
             web.address("eth0", "10.0.0.1/24");
+            web.address("eth0", "10.0.0.80/32"); // it stands in for the master
             lab.closes(Backend.start(web, "web", 80));
             lb.run("chmod 600 " + lab.write("keyring", KEY));
             Weir weir = new Weir(lb, "lb");

@@ -56,7 +56,8 @@ class SmallHostTest {
             assertThat(host.run("curl -sS -X POST " + API + "reload")).contains("MiB of heap, and " + LIMIT);
 
             Exposition metrics = Exposition.parse(host.run("curl -sSf http://127.0.0.1:9090/metrics"));
-            assertThat(metrics.value("lb_heap_limit_bytes")).isEqualTo(126 << 20);
+            assertThat(metrics.value("lb_heap_limit_bytes"))
+                    .isEqualTo((128 << 20) - (1600 << 10)); // one survivor space, a tenth of 16 MB, is never in use
             assertThat(metrics.value("lb_heap_used_bytes"))
                     .isPositive()
                     .isLessThanOrEqualTo(metrics.value("lb_heap_committed_bytes"));

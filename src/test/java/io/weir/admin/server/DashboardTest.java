@@ -66,6 +66,7 @@ class DashboardTest {
     @AfterEach
     void stop() {
         browser.go("about:blank");
+        browser.complaints(); // or the next test would get those of this one
         rig.close();
     }
 
