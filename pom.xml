@@ -57,7 +57,6 @@
     </resources>
     <testResources>
       <testResource><directory>src/test/resources</directory></testResource>
-      <testResource><directory>target/bpf-poison</directory><targetPath>bpf-poison</targetPath></testResource>
       <testResource><directory>target/bench-bpf</directory><targetPath>bench-bpf</targetPath></testResource>
     </testResources>
     <plugins>

@@ -32,7 +32,6 @@ __noinline enum step tc_parse(hook_context *context, struct scratch *scratch, bo
 
 	if (!scratch)
 		return STEP_DEFER;
-	poison(scratch);
 	packet = &scratch->packet;
 	tc_begin(context, packet, egress);
 	if (!egress && is_for_other_host(context))

@@ -100,7 +100,6 @@ __noinline enum step xdp_parse(hook_context *context, struct scratch *scratch)
 {
 	if (!scratch)
 		return STEP_DEFER;
-	poison(scratch);
 	scratch->packet = (struct packet){ .interface = context->ingress_ifindex };
 	return parse_plain(context, &scratch->packet) ? STEP_FIND_CONFIRMED : STEP_DEFER;
 }

@@ -9,13 +9,6 @@
 #include <bpf/bpf_core_read.h>
 #include <bpf/bpf_helpers.h>
 
-/* Test builds (WEIR_POISON) fill uninitialised memory with a pattern, to find code that relies on zeros. */
-#ifdef WEIR_POISON
-#define poison(place) __builtin_memset(place, 0xa5, sizeof(*(place)))
-#else
-#define poison(place) ((void)(place))
-#endif
-
 #define READ_ONCE(place) (*(const volatile typeof(place) *)&(place))
 
 /* Only kernels for x86 have this type. */

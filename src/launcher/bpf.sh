@@ -4,7 +4,6 @@
 # sources it.
 #
 #   target/bpf/NAME.bpf.o         the data path; on the class path as /bpf/NAME.bpf.o
-#   target/bpf-poison/…           the same with uninitialised memory poisoned (WEIR_POISON), for tests
 #   target/bench-bpf/…            the benchmarks' own programs
 
 compile_bpf() {
@@ -14,12 +13,9 @@ compile_bpf() {
     say "building the data path"
     mkdir -p "$TARGET"
     touch "$stamp.new" # a source saved meanwhile must count as newer
-    rm -rf "$TARGET/bpf" "$TARGET/bpf-poison" "$TARGET/bench-bpf"
+    rm -rf "$TARGET/bpf" "$TARGET/bench-bpf"
     check_layouts
     compile_bpf_directory "$ROOT/bpf" "$TARGET/bpf"
-    if grep -qs WEIR_POISON "$ROOT"/bpf/packet/compiler.h; then
-        compile_bpf_directory "$ROOT/bpf" "$TARGET/bpf-poison" -DWEIR_POISON
-    fi
     compile_bpf_directory "$ROOT/src/bench/bpf" "$TARGET/bench-bpf"
     mv "$stamp.new" "$stamp"
 }

@@ -2,8 +2,8 @@
 # shellcheck shell=bash
 # Runs and counts the tests, and formats the sources. Sourced by weir.
 
-# Those with the tag "alone". Emulated machines need the processors that tests of races keep busy.
-TESTS_ALONE=CardsTest,OldestKernelTest
+# Those with the tag "alone", which are all slow. Emulated cards need the processors that tests of races keep busy.
+TESTS_ALONE=CardsTest
 
 run_tests() {
     local arguments=() names=() excluded=slow quick=0
@@ -32,10 +32,10 @@ run_tests() {
     rm -rf "$TARGET/surefire-reports"
     say "running the tests"
     local status=0
-    if ((${#names[@]} || quick)); then
+    if ((${#names[@]})) || [[ -n $excluded ]]; then
         maven_test -Dweir.excluded="$excluded" "${arguments[@]}" || status=$?
     else
-        maven_test -Dweir.excluded="${excluded:+$excluded,}alone" "${arguments[@]}" || status=$?
+        maven_test -Dweir.excluded=alone "${arguments[@]}" || status=$?
         maven_test -Dweir.excluded="$excluded" -Dtest="$TESTS_ALONE" "${arguments[@]}" || status=$?
     fi
     give_back

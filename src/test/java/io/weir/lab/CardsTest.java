@@ -14,6 +14,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
  */
 @LabTest
 @Tag("alone")
+@Tag("slow")
 class CardsTest {
 
     private static final String LAB = "src/test/kernels/cards.sh --short --mode auto"

@@ -8,7 +8,6 @@ import org.junit.jupiter.api.Test;
 
 /** Debian 12's kernel in qemu: the oldest that is supported, whose verifier refuses the most. */
 @Tag("lab")
-@Tag("alone")
 class OldestKernelTest {
 
     @Test

@@ -151,9 +151,6 @@ public final class DataPath implements AutoCloseable {
 
     /** @param segment the size of the segments into which the packet will be split, for TC programs; 0 if it will not be split */
     public Outcome run(Hook hook, Side side, byte[] frame, int segment) {
-        if (poisoned) {
-            fillScratch();
-        }
         Counters before = last == null ? counters() : last;
         Passage passage = pass(hook, side, frame, segment);
         Counters after = counters();
@@ -166,6 +163,9 @@ public final class DataPath implements AutoCloseable {
 
     /** The same, but does not read the counters. */
     public Passage pass(Hook hook, Side side, byte[] frame, int segment) {
+        if (poisoned) {
+            fillScratch();
+        }
         TestRun.Result result = hand(hook, side, frame, segment);
         Hook.Verdict verdict = hook.verdict(result.action());
         if (hook != Hook.XDP || verdict != Hook.Verdict.PASSED) {
@@ -173,9 +173,6 @@ public final class DataPath implements AutoCloseable {
         }
         if (!Arrays.equals(result.packet(), frame)) {
             throw new AssertionError("XDP left a packet and changed it");
-        }
-        if (poisoned) {
-            fillScratch();
         }
         return pass(Hook.INGRESS, side, frame, segment);
     }

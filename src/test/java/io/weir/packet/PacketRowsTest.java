@@ -15,20 +15,18 @@ import org.junit.jupiter.api.DynamicNode;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
-/** Runs all rows with the real programs. */
+/** Runs all rows with the real programs. Their scratch memory is poisoned before each packet, to find code that relies on zeros. */
 @KernelTest
 class PacketRowsTest {
 
     private static Surroundings surroundings;
-    private static final Map<String, DataPath> PATHS = new HashMap<>();
+    private static final Map<Integer, DataPath> PATHS = new HashMap<>();
 
     @BeforeAll
     static void make() {
         surroundings = new Surroundings();
         for (Row row : Rows.all()) {
-            for (boolean poisoned : new boolean[] {false, true}) {
-                PATHS.computeIfAbsent(name(row.room(), poisoned), name -> load(row.room(), poisoned));
-            }
+            PATHS.computeIfAbsent(row.room(), PacketRowsTest::load);
         }
     }
 
@@ -41,27 +39,22 @@ class PacketRowsTest {
 
     @TestFactory
     Stream<DynamicNode> rows() {
-        return Rows.all().stream().map(row -> container(row, false));
+        return Rows.all().stream().map(PacketRowsTest::container);
     }
 
-    @TestFactory
-    Stream<DynamicNode> rows_with_poisoned_memory() {
-        return Rows.all().stream().map(row -> container(row, true));
-    }
-
-    private static DynamicContainer container(Row row, boolean poisoned) {
+    private static DynamicContainer container(Row row) {
         return DynamicContainer.dynamicContainer(
                 row.sentence(),
                 row.families().stream()
                         .flatMap(family -> row.hooks().stream()
                                 .map(hook -> DynamicTest.dynamicTest(
                                         row.sentence() + " [" + family + " " + hook + "]",
-                                        () -> tell(row, family, hook, poisoned)))));
+                                        () -> tell(row, family, hook)))));
     }
 
-    private static void tell(Row row, Family family, Hook hook, boolean poisoned) {
+    private static void tell(Row row, Family family, Hook hook) {
         surroundings.inside(() -> {
-            Story story = new Story(family, hook, PATHS.get(name(row.room(), poisoned)));
+            Story story = new Story(family, hook, PATHS.get(row.room()));
             row.story().accept(story);
             story.finish();
             assertThat(story.seen()).as("reasons").isEqualTo(row.reasons());
@@ -69,22 +62,11 @@ class PacketRowsTest {
         });
     }
 
-    private static String name(int room, boolean poisoned) {
-        return room + (poisoned ? " poisoned" : "");
-    }
-
-    private static DataPath load(int room, boolean poisoned) {
+    private static DataPath load(int room) {
         return surroundings.inside(() -> {
-            DataPath path = new DataPath(surroundings, poisoned ? poisonedObjects() : ObjectFiles.shipped(), room);
-            if (poisoned) {
-                path.poison();
-            }
+            DataPath path = new DataPath(surroundings, ObjectFiles.shipped(), room);
+            path.poison();
             return path;
         });
-    }
-
-    /** The build that fills uninitialised memory with random bytes. */
-    private static ObjectFiles poisonedObjects() {
-        return ObjectFiles.onClassPath("/bpf-poison");
     }
 }

@@ -22,13 +22,8 @@ public record ObjectFiles(Map<String, byte[]> elf) {
 
     /** The objects on the class path. */
     public static ObjectFiles shipped() {
-        return onClassPath(SHIPPED);
-    }
-
-    /** The objects of a folder of the class path, as in {@code /bpf-poison}. */
-    public static ObjectFiles onClassPath(String folder) {
         Map<String, byte[]> elf = new LinkedHashMap<>();
-        NAMES.forEach(name -> elf.put(name, read(folder, name)));
+        NAMES.forEach(name -> elf.put(name, read(SHIPPED, name)));
         return new ObjectFiles(elf);
     }
 

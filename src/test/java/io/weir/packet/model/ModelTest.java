@@ -64,8 +64,8 @@ class ModelTest {
         try (Surroundings surroundings = new Surroundings()) {
             surroundings.inside(() -> {
                 try (DataPath roomy = new DataPath(surroundings, ObjectFiles.shipped(), ROOMY);
-                        DataPath cramped =
-                                new DataPath(surroundings, ObjectFiles.onClassPath("/bpf-poison"), CRAMPED)) {
+                        DataPath cramped = new DataPath(surroundings, ObjectFiles.shipped(), CRAMPED)) {
+                    cramped.poison();
                     long until = System.nanoTime() + length.toNanos();
                     while (System.nanoTime() < until) {
                         Random random = Seed.random(seed + histories);
