@@ -44,12 +44,8 @@ class SynFloodTest {
 
     private static void flood(Settings settings) throws Exception {
         try (Site site = Site.twoArm(2, Frames.WHOLE);
-                ExecutorService talkers =
-                        Executors.newThreadPerTaskExecutor(Thread.ofVirtual().factory());
-                // Platform threads: a virtual thread that a host's thread wakes would never run while other clients
-                // keep the
-                // processors busy.
-                ExecutorService newClients =
+                // Busy clients on virtual threads would keep the servers' virtual threads from taking new connections.
+                ExecutorService clients =
                         Executors.newThreadPerTaskExecutor(Thread.ofPlatform().factory())) {
             site.balancer().route("10.64.0.0/10", Site.CLIENT_V4);
             Weir weir = new Weir(site.balancer(), "weir");
@@ -64,13 +60,13 @@ class SynFloodTest {
             AtomicBoolean over = new AtomicBoolean();
             AtomicLong questions = new AtomicLong();
             List<Future<?>> talks = busy.stream()
-                    .<Future<?>>map(conversation -> talkers.submit(() -> talk(conversation, over, questions)))
+                    .<Future<?>>map(conversation -> clients.submit(() -> talk(conversation, over, questions)))
                     .toList();
             AtomicLong tried = new AtomicLong();
             AtomicLong succeeded = new AtomicLong();
             List<Future<?>> newcomers = new ArrayList<>();
             for (int i = 0; i < NEWCOMERS; i++) {
-                newcomers.add(newClients.submit(() -> comeAndGo(site, over, tried, succeeded)));
+                newcomers.add(clients.submit(() -> comeAndGo(site, over, tried, succeeded)));
             }
             SynFlood.Sent sent;
             try {
