@@ -168,7 +168,12 @@
           <!-- The same order everywhere, in which the longest test, PackageTest, begins early. -->
           <runOrder>reversealphabetical</runOrder>
           <reuseForks>true</reuseForks>
-          <argLine>--enable-native-access=ALL-UNNAMED -Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=${weir.tier}</argLine>
+          <!-- The second compiler pays for itself only in the simulations, so it is given only the hottest methods. -->
+          <argLine>
+            --enable-native-access=ALL-UNNAMED -Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=${weir.tier}
+            -XX:Tier4InvocationThreshold=200000 -XX:Tier4MinInvocationThreshold=20000 -XX:Tier4CompileThreshold=300000
+            -XX:Tier4BackEdgeThreshold=600000
+          </argLine>
           <excludedGroups>${weir.excluded}</excludedGroups>
           <trimStackTrace>true</trimStackTrace>
           <useFile>true</useFile>

@@ -11,7 +11,8 @@ import java.util.function.Supplier;
 public final class Await {
 
     static final Duration LONG = Duration.ofSeconds(30);
-    private static final long LOOK_EVERY_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long SHORTEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long LONGEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private Await() {}
 
@@ -26,16 +27,18 @@ public final class Await {
 
     /** Waits for a value and returns it. */
     static <T> T present(String what, Duration patience, Supplier<Optional<T>> wanted) {
-        long deadline = System.nanoTime() + patience.toNanos();
+        long began = System.nanoTime();
         while (true) {
             Optional<T> found = wanted.get();
             if (found.isPresent()) {
                 return found.get();
             }
-            if (System.nanoTime() > deadline) {
+            long waited = System.nanoTime() - began;
+            if (waited > patience.toNanos()) {
                 throw new AssertionError("waited in vain, " + patience.toSeconds() + " s, until " + what);
             }
-            LockSupport.parkNanos(LOOK_EVERY_NANOS);
+            // A look often starts a process, which takes the processor from what is awaited.
+            LockSupport.parkNanos(Math.clamp(waited / 8, SHORTEST_PAUSE_NANOS, LONGEST_PAUSE_NANOS));
         }
     }
 }

@@ -126,8 +126,7 @@ class ClusterLabTest {
                             :closing-timeout-sec 1
                             :admin-api {:enabled true}
                             :cluster {:enabled true :node-id "lb-%d" :bind-address "192.0.2.%4$d"
-                                      :seeds ["192.0.2.%d:7946"] :keyring-file "%s"
-                                      :ping-interval-ms 200 :ping-timeout-ms 100}}}
+                                      :seeds ["192.0.2.%d:7946"] :keyring-file "%s"}}}
                 """.formatted(VIP, SERVER, lab.pins("lb-" + number), number, 3 - number, keyring);
     }
 
@@ -166,11 +165,12 @@ class ClusterLabTest {
     void the_nodes_find_each_other_and_are_ready_and_in_sync() {
         for (int number : List.of(1, 2)) {
             String peer = "/lb-" + (3 - number);
-            Await.until(
-                    "lb-" + number + " is in sync with its peer",
-                    () -> get(number, "cluster/nodes").at(peer + "/in-sync").asBoolean());
-            assertThat(get(number, "cluster/nodes").at(peer + "/state").asText())
-                    .isEqualTo("alive");
+            // A node that is still starting on a busy host may miss a ping, and is suspected until it has answered.
+            Await.until("lb-" + number + " sees its peer alive and in sync", () -> {
+                JsonNode seen = get(number, "cluster/nodes").at(peer);
+                return seen.path("in-sync").asBoolean()
+                        && seen.path("state").asText().equals("alive");
+            });
             assertThat(get(number, "cluster/status").path("cluster-size").asInt())
                     .isEqualTo(2);
             Await.until(
@@ -260,7 +260,7 @@ class ClusterLabTest {
             Await.until("the other holds it ready", () -> shadows(2) >= 1);
 
             running.getFirst().stop();
-            startAgain(1, keeping.replace(":ping-interval-ms", ":sync-conntrack false :ping-interval-ms"));
+            startAgain(1, keeping.replace(":keyring-file", ":sync-conntrack false :keyring-file"));
             Await.until("the other forgets it", () -> shadows(2) == 0);
             assertThat(get(1, "cluster/status").at("/sync/unprotected").asInt()).isEqualTo(1);
             Await.until(
