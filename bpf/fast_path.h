@@ -9,8 +9,13 @@
 #include "hook/xdp.h"
 #include "output/next_hop.h"
 
-/* In place of a verdict: balance() must handle the packet, which is unchanged. */
-#define SLOW_PATH -1
+/* In place of a verdict: who must handle the packet, which is unchanged. */
+enum fast_result {
+	SLOW_PATH = -1, /* balance() */
+	FAST_SYN = -2, /* this and the next two: fast_handshake.h, which may still leave it to balance() */
+	FAST_SYN_ACK = -3,
+	FAST_ACK = -4,
+};
 
 /* The record of an established flow without flags, found by a packet's key. */
 struct established {
@@ -68,6 +73,36 @@ static __always_inline const struct hop *cached_hop(union hop_words *to_client, 
 	return target_hop_is_fresh(counters, settings, now) ? &counters->hop : NULL;
 }
 
+/* Rewrites a packet, counts it for its target, and returns its verdict. */
+static __always_inline int translate_and_send(hook_context *context, const struct packet *packet,
+					      const struct rewrite *rewrite, const struct hop *hop, __u32 mode_delta,
+					      struct target_counters *counters)
+{
+	if (!rewrite_packet(context, packet, rewrite, hop, mode_delta)) {
+		count_reason(REASON_REWRITE_FAILED);
+		return XDP_DROP;
+	}
+	counters->packets[rewrite->direction]++;
+	counters->bytes[rewrite->direction] += packet->bytes;
+	return xdp_send(packet, hop);
+}
+
+static __always_inline enum fast_result without_established_flow(const struct packet *packet, enum direction direction)
+{
+	const bool forward = direction == DIRECTION_FORWARD;
+
+	switch (packet->tcp_flags & (TCP_SYN_FIN_RST | TCP_ACK)) {
+	case TCP_SYN:
+		return forward ? FAST_SYN : SLOW_PATH;
+	case TCP_SYN | TCP_ACK:
+		return forward ? SLOW_PATH : FAST_SYN_ACK;
+	case TCP_ACK:
+		return forward ? FAST_ACK : SLOW_PATH;
+	default:
+		return SLOW_PATH;
+	}
+}
+
 static __always_inline int forward_established(hook_context *context, const struct packet *packet,
 					       enum direction direction, bool may_be_partial,
 					       const struct settings *settings)
@@ -82,7 +117,7 @@ static __always_inline int forward_established(hook_context *context, const stru
 	if (may_be_partial && has_partial_checksum(context, packet))
 		return XDP_PASS;
 	if (packet->tcp_flags & TCP_SYN_FIN_RST || !find_established(&found, packet, direction, settings))
-		return SLOW_PATH;
+		return without_established_flow(packet, direction);
 	counters = counters_of(found.flow->target);
 	now = jiffies();
 	hop = counters ? cached_hop(&to_client, &found, counters, direction, settings, now) : NULL;
@@ -92,20 +127,14 @@ static __always_inline int forward_established(hook_context *context, const stru
 	if (!flow_is_unchanged(found.flow, found.word, rewrite_dependency(&rewrite)) ||
 	    !mode_translate_fast(context, packet, &rewrite, &mode_delta))
 		return SLOW_PATH;
-	if (!rewrite_packet(context, packet, &rewrite, hop, mode_delta)) {
-		count_reason(REASON_REWRITE_FAILED);
-		return XDP_DROP;
-	}
 	if ((__s32)(now - found.flow->seen) >= (__s32)settings->hz)
 		found.flow->seen = now;
-	counters->packets[direction]++;
-	counters->bytes[direction] += packet->bytes;
 	if (settings->flags & SETTINGS_TOTALS)
 		totals_count(found.id, found.flow, direction, packet->bytes);
-	return xdp_send(packet, hop);
+	return translate_and_send(context, packet, &rewrite, hop, mode_delta, counters);
 }
 
-/* Returns a verdict or SLOW_PATH. Packets that XDP cannot handle, and those that are not ours, are passed to TC at once. */
+/* Returns a verdict or an enum fast_result. Packets that XDP cannot handle, and those that are not ours, are passed to TC at once. */
 static __always_inline int fast_path(hook_context *context, enum family family, bool may_be_partial,
 				     const struct settings *settings)
 {

@@ -82,11 +82,11 @@ static __always_inline enum reason assign_target(struct scratch *scratch, const 
 	return REASON_NONE;
 }
 
-/* Initializes scratch->entry, whose target is assigned, as a new flow with this packet as its first. */
-static __always_inline void entry_begin(hook_context *context, struct scratch *scratch, const struct settings *settings)
+/* Initializes an entry, whose target is assigned, as a new flow of this proxy with this packet as its first. */
+static __always_inline void entry_begin(hook_context *context, const struct packet *packet, struct flow_entry *entry,
+					__u32 proxy, const struct settings *settings)
 {
-	const struct packet *packet = &scratch->packet;
-	struct flow *flow = &scratch->entry.flow;
+	struct flow *flow = &entry->flow;
 
 	flow->state = is_udp(packet) ? FLOW_UDP_NEW : is_syn(packet) ? FLOW_SYN_SENT : FLOW_PICKED_UP;
 	flow->seen = jiffies();
@@ -94,8 +94,8 @@ static __always_inline void entry_begin(hook_context *context, struct scratch *s
 	flow->acknowledgment = 0;
 	flow->answered = 0;
 	flow->syn_time = is_syn(packet) && settings->flags & SETTINGS_EVENTS ? microseconds() : 0;
-	flow_set_proxy(flow, scratch->service.proxy);
-	mode_begin(context, packet, &scratch->entry);
+	flow_set_proxy(flow, proxy);
+	mode_begin(context, packet, entry);
 }
 
 /* Inserts a new flow and counts it. */
@@ -205,7 +205,7 @@ __noinline enum step open_flow(hook_context *context, struct scratch *scratch)
 	reason = assign_target(scratch, settings);
 	if (reason)
 		return refuse_opening(scratch, reason);
-	entry_begin(context, scratch, settings);
+	entry_begin(context, &scratch->packet, &scratch->entry, scratch->service.proxy, settings);
 	if (!route_request(context, scratch, settings))
 		return STEP_DEFER;
 	reason = check_limits(entry, settings);
@@ -263,7 +263,7 @@ __noinline enum step reselect_target(hook_context *context, struct scratch *scra
 		return STEP_DEFER;
 	if (assign_other_target(scratch, settings)) {
 		record_remove(&scratch->entry, HALF_OPEN);
-		entry_begin(context, scratch, settings);
+		entry_begin(context, &scratch->packet, &scratch->entry, scratch->service.proxy, settings);
 		result = half_open_insert(&scratch->entry);
 		if (result == INSERT_DONE || result == INSERT_EXISTS)
 			return STEP_TRACK_UNCONFIRMED_REQUEST;

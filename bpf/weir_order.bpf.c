@@ -310,8 +310,30 @@ __noinline bool order_run(__u32 index)
 	if (!order || !settings || !scratch || order->work == ORDER_NOTHING)
 		return false;
 	entry_from_order(&scratch->entry, order, settings);
+	if (order->work == ORDER_PUT) /* most often the client is unknown here, which spares two searches */
+		entry_scan_tags(&scratch->entry);
 	scratch->shadow = scratch->entry;
 	order->result = order_dispatch(order, scratch);
+	return true;
+}
+
+/*
+ * Loads the cache lines that an order will need, and returns false at the end of the orders. Nothing here waits for the loads, so the
+ * cache misses of several orders overlap.
+ */
+__noinline bool order_prefetch(__u32 index)
+{
+	const struct flow_order *order = bpf_map_lookup_elem(&flow_orders, &(__u32){ index });
+	const struct settings *settings = settings_find();
+	const struct flow_bucket *bucket;
+	struct flow_home home;
+
+	if (!order || !settings || order->work == ORDER_NOTHING)
+		return false;
+	home = flow_home(settings, order->family, order->client, order->client_port, order->protocol);
+	bucket = bucket_find(home.bucket);
+	if (bucket)
+		bucket_prefetch(bucket, home.way, order->family);
 	return true;
 }
 
@@ -324,6 +346,10 @@ int weir_order(struct __sk_buff *context)
 	if (!state)
 		return 0;
 	state->jiffies = jiffies();
+#pragma clang loop unroll(disable)
+	for (__u32 i = 0; i < FLOW_ORDERS; i++)
+		if (!order_prefetch(i))
+			break;
 #pragma clang loop unroll(disable)
 	for (__u32 i = 0; i < FLOW_ORDERS; i++)
 		if (!order_run(i))

@@ -2,6 +2,7 @@
 /* The programs at XDP. An interface runs one of them, chosen by its kind and its XDP mode. */
 #define HOOK_XDP
 #include "balance.h"
+#include "fast_handshake.h"
 #include "fast_path.h"
 #include "hook/xdp.h"
 
@@ -30,10 +31,18 @@ static __always_inline int xdp_main(struct xdp_md *context, bool may_be_partial)
 	int verdict = try_fast_path(context, may_be_partial);
 	struct scratch *scratch;
 
-	if (verdict != SLOW_PATH)
+	if (verdict >= 0)
 		return verdict;
 	scratch = scratch_find();
-	return scratch ? balance(context, scratch, false) : XDP_PASS;
+	if (!scratch)
+		return XDP_PASS;
+	if (verdict == FAST_SYN)
+		verdict = forward_syn(context, &scratch->entry);
+	else if (verdict == FAST_SYN_ACK)
+		verdict = forward_syn_ack(context, &scratch->entry);
+	else if (verdict == FAST_ACK)
+		verdict = forward_ack(context, &scratch->entry);
+	return verdict == SLOW_PATH ? balance(context, scratch, false) : verdict;
 }
 
 /* For packets from a wire, which are complete and have their checksums. */

@@ -155,33 +155,47 @@ static __always_inline enum confirm_result prepare_confirm(struct flow_entry *en
 	return resolve_conflicts(entry);
 }
 
-/* Confirms the entry's flow, with the state and the flags of this word. Afterwards entry->id is the id of its record. */
-static __always_inline enum confirm_result flow_confirm(struct flow_entry *entry, __u64 word,
-							const struct settings *settings)
+/* Turns the copy of a half-open flow or a shadow into a confirmed flow, with the state and the flags of this word. */
+static __always_inline void entry_confirm(struct flow_entry *entry, __u64 word)
 {
 	struct flow *flow = &entry->flow;
-	const bool is_shadow = flow->state == FLOW_SHADOWED;
-	const __u32 handshake = flow->state == FLOW_SYN_RECEIVED ? flow->handshake : 0;
-	enum confirm_result result = prepare_confirm(entry, settings);
 
-	if (result != CONFIRM_DONE)
-		return result;
+	flow->seen = jiffies();
+	if (flow->protocol == IPPROTO_UDP)
+		flow->target_checked = flow->seen;
+	if (flow->state != FLOW_SHADOWED)
+		flow->created = flow->seen;
 	flow->state = state_of(word);
 	flow->flags = flags_of(word);
 	flow->answered = 0;
 	flow->owner = 0;
 	flow->recent_totals = 0;
-	flow->seen = jiffies();
-	if (flow->protocol == IPPROTO_UDP)
-		flow->target_checked = flow->seen;
-	if (!is_shadow)
-		flow->created = flow->seen;
+}
+
+/* Counts and reports a flow that has just been confirmed. */
+static __always_inline void account_confirmed(const struct flow_entry *entry, bool was_shadow, __u32 handshake,
+					      const struct settings *settings)
+{
+	count_flows(expiry_find(), entry->flow.protocol, 1);
+	count_connections(flow_proxy(&entry->flow), entry->flow.target, !was_shadow, 1);
+	if (settings->flags & SETTINGS_EVENTS)
+		report_flow(entry->id, EVENT_OPENED, was_shadow ? FLOW_PROMOTED : 0, handshake);
+}
+
+/* Confirms the entry's flow, with the state and the flags of this word. Afterwards entry->id is the id of its record. */
+static __always_inline enum confirm_result flow_confirm(struct flow_entry *entry, __u64 word,
+							const struct settings *settings)
+{
+	const bool is_shadow = entry->flow.state == FLOW_SHADOWED;
+	const __u32 handshake = entry->flow.state == FLOW_SYN_RECEIVED ? entry->flow.handshake : 0;
+	enum confirm_result result = prepare_confirm(entry, settings);
+
+	if (result != CONFIRM_DONE)
+		return result;
+	entry_confirm(entry, word);
 	if (!record_write(entry, is_shadow ? SHADOWED : HALF_OPEN))
 		return CONFIRM_ALREADY;
-	count_flows(expiry_find(), flow->protocol, 1);
-	count_connections(flow_proxy(flow), flow->target, !is_shadow, 1);
-	if (settings->flags & SETTINGS_EVENTS)
-		report_flow(entry->id, EVENT_OPENED, is_shadow ? FLOW_PROMOTED : 0, handshake);
+	account_confirmed(entry, is_shadow, handshake, settings);
 	return CONFIRM_DONE;
 }
 

@@ -21,15 +21,11 @@ static __always_inline void entry_locate(struct flow_entry *entry, const struct 
 static __always_inline void entry_scan_tags(struct flow_entry *entry)
 {
 	const struct flow_bucket *bucket = bucket_find(entry->home.bucket);
-	__u64 way = way_of(entry->home.way), ways;
+	__u64 way, ways;
 
 	if (!bucket)
 		return;
-	/* The lock and the home way will be needed, and their cache misses can overlap with that of the tags. */
-	(void)READ_ONCE(bucket->lru_stamp[0]);
-	(void)READ_ONCE(bucket->flows[way].client);
-	if (entry->flow.family == FAMILY_V6)
-		(void)READ_ONCE(addresses_in(bucket, way)->none);
+	bucket_prefetch(bucket, entry->home.way, entry->flow.family);
 	ways = tagged_ways(bucket, entry->home.tag);
 	if (bucket->overflowed || ways & (ways - 1))
 		return;

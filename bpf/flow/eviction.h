@@ -67,16 +67,21 @@ static __always_inline int lru_victim(const struct flow_bucket *bucket, bool nee
 	return needs_pair ? pair_of(best) : way_of(best);
 }
 
-/* The way for a new record: the home way or the other one of its pair, where the fast path looks first, or else the victim's. */
+static __always_inline bool is_free(const struct flow_bucket *bucket, __u64 way, __u8 family)
+{
+	return !(bucket->tag[way] | (family == FAMILY_V6 ? bucket->tag[pair_of(way) + 1] : 0));
+}
+
+/* The way for a new record: the home way or the second way, where the fast path looks first, or else the victim's. */
 static __always_inline int bucket_choose_way(const struct flow_bucket *bucket, const struct flow_entry *entry)
 {
-	__u64 way = way_of(entry->home.way), other = way_of(way ^ 1);
+	const __u8 family = entry->flow.family;
+	__u64 way = way_of(entry->home.way);
 
-	if (entry->flow.family == FAMILY_V6)
-		return bucket->tag[way] | bucket->tag[other] ? lru_victim(bucket, true) : (int)way;
-	if (!bucket->tag[way])
+	if (is_free(bucket, way, family))
 		return way;
-	return bucket->tag[other] ? lru_victim(bucket, false) : (int)other;
+	way = second_way(way, family);
+	return is_free(bucket, way, family) ? (int)way : lru_victim(bucket, family == FAMILY_V6);
 }
 
 /* A way for a new record. It is valid while the bucket's count of inserts is still this one. */

@@ -134,8 +134,8 @@ static __always_inline struct flow *match_established(struct flow *flow, const s
 }
 
 /*
- * The lookup of the fast path. It tries the home way, for IPv4 the other way of the pair, and then two ways with the right tag.
- * NULL means that the general lookup must decide. For IPv6 the caller must still compare the whole addresses.
+ * The lookup of the fast path. It tries the home way, the second way, and then two ways with the right tag. NULL means that the
+ * general lookup must decide. For IPv6 the caller must still compare the whole addresses.
  */
 static __always_inline struct flow *flow_find_established(const struct flow_home *home,
 							  const struct established_key *key, enum direction direction,
@@ -147,16 +147,15 @@ static __always_inline struct flow *flow_find_established(const struct flow_home
 
 	if (!bucket)
 		return NULL;
-	if (family ==
-	    FAMILY_V6) { /* Free pairs are rarer than free ways, so the tags are often needed. Their cache misses overlap. */
+	if (family == FAMILY_V6) /* the cache misses of both lines overlap */
 		(void)READ_ONCE(bucket->flows[way + 1].client);
-		(void)READ_ONCE(bucket->tag[0]);
-	}
 	flow = match_established(&bucket->flows[way], key, direction);
 	if (!flow && same_client(flow_word(&bucket->flows[way]), key->word))
 		return NULL; /* most often it is this flow, in its handshake */
-	if (!flow && family == FAMILY_V4) {
-		way = way_of(way ^ 1);
+	if (!flow) {
+		way = second_way(way, family);
+		if (family == FAMILY_V6) /* free pairs are rarer than free ways, so the tags are often needed too */
+			bucket_prefetch(bucket, way, family);
 		flow = match_established(&bucket->flows[way], key, direction);
 	}
 	ways = flow ? 0 : tagged_ways(bucket, home->tag);

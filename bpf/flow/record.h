@@ -185,18 +185,15 @@ static __always_inline void count_victim(struct victim victim)
 }
 
 /* Puts the entry into a vacancy. False if another CPU has used its bucket since it was found. */
-__noinline bool record_put(struct flow_entry *entry, __u32 id, __u32 inserts)
+static __always_inline bool vacancy_fill(struct flow_bucket *bucket, struct flow_entry *entry, __u32 id, __u32 inserts,
+					 const struct settings *settings)
 {
-	const struct settings *settings = settings_find();
-	struct flow_bucket *bucket = bucket_of(id);
+	const bool v6 = entry->flow.family == FAMILY_V6;
 	struct victim first = {}, second = {};
 	__u64 way = way_of(id);
 	__u32 now = jiffies();
-	bool is_vacant, v6;
+	bool is_vacant;
 
-	if (!entry || !bucket || !settings)
-		return false;
-	v6 = entry->flow.family == FAMILY_V6;
 	bpf_spin_lock(&bucket->lock);
 	is_vacant = bucket->inserts == inserts && is_evictable(bucket, way) &&
 		    (!v6 || is_evictable(bucket, pair_of(way) + 1));
@@ -216,6 +213,14 @@ __noinline bool record_put(struct flow_entry *entry, __u32 id, __u32 inserts)
 		count_half_open(entry->flow.target, 1);
 	entry->id = id;
 	return true;
+}
+
+__noinline bool record_put(struct flow_entry *entry, __u32 id, __u32 inserts)
+{
+	const struct settings *settings = settings_find();
+	struct flow_bucket *bucket = bucket_of(id);
+
+	return entry && bucket && settings && vacancy_fill(bucket, entry, id, inserts, settings);
 }
 
 enum insert_result {

@@ -71,6 +71,12 @@ static __always_inline __u64 pair_of(__u32 way)
 	return at_most(way & ((1 << WAY_BITS) - 2), FLOW_WAYS - 2);
 }
 
+/* The way for a flow whose home way is taken: the neighbouring one, or for IPv6 the neighbouring pair. */
+static __always_inline __u64 second_way(__u32 home, __u8 family)
+{
+	return family == FAMILY_V6 ? pair_of(home ^ 2) : way_of(home ^ 1);
+}
+
 static __always_inline struct flow *flow_at(__u32 id)
 {
 	struct flow_bucket *bucket = bucket_of(id);
@@ -82,6 +88,16 @@ static __always_inline struct flow *flow_at(__u32 id)
 static __always_inline const struct flow_addresses *addresses_in(const struct flow_bucket *bucket, __u32 way)
 {
 	return (const void *)&bucket->flows[pair_of(way) + 1];
+}
+
+/* Loads the tags, the lock and the home way together, so that their cache misses overlap. BPF has no instruction to prefetch. */
+static __always_inline void bucket_prefetch(const struct flow_bucket *bucket, __u32 way, __u8 family)
+{
+	(void)READ_ONCE(bucket->tag[0]);
+	(void)READ_ONCE(bucket->lru_stamp[0]);
+	(void)READ_ONCE(bucket->flows[way_of(way)].client);
+	if (family == FAMILY_V6)
+		(void)READ_ONCE(addresses_in(bucket, way)->none);
 }
 
 /*

@@ -72,6 +72,12 @@ static __always_inline bool mode_hands_over_flow(const struct packet *packet, co
 
 /* Opening, confirming and closing. */
 
+/* Whether a flow's handshake is a SYN, a SYN-ACK and an ACK that all pass here, and only get their addresses and ports changed. */
+static __always_inline bool mode_has_plain_handshake(const struct flow *flow)
+{
+	return flow->mode == MODE_NAT;
+}
+
 /* Gives a new flow its mode, and applies its first packet to it. */
 static __always_inline void mode_begin(hook_context *context, const struct packet *packet, struct flow_entry *entry)
 {

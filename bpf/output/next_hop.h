@@ -90,35 +90,37 @@ static __always_inline void fib_parameters(struct bpf_fib_lookup *fib, const str
 }
 
 /* Asks the kernel for the hop of the packet in hand, and writes it into the rewrite. */
-__noinline int hop_lookup(hook_context *context, struct scratch *scratch)
+static __always_inline void hop_resolve(hook_context *context, const struct packet *packet, struct rewrite *rewrite,
+					const struct settings *settings)
 {
-	const struct settings *settings = settings_find();
 	struct bpf_fib_lookup fib = {};
-	const struct packet *packet;
-	struct rewrite *rewrite;
 	long result;
 
-	if (!scratch || !settings)
-		return 0;
-	packet = &scratch->packet;
-	rewrite = &scratch->rewrite;
 	rewrite->hop = (struct hop){ .generation = settings->generation };
 	fib_parameters(&fib, packet, rewrite);
 	if (rewrite->direction == DIRECTION_FORWARD && address_is_link_local(packet->family, fib.ipv6_dst)) {
 		hop_to_link_local(context, rewrite->target, &rewrite->hop);
-		return 0;
+		return;
 	}
 	/* On the loopback interface, the kernel would give the same answer for a local address as for no route. */
 	if (address_is_loopback(packet->family, fib.ipv6_dst) ||
 	    (packet->interface == LOOPBACK_INTERFACE && is_own_address(packet->family, fib.ipv6_dst))) {
 		hop_to_stack(&rewrite->hop, REASON_LOCAL_TARGET);
-		return 0;
+		return;
 	}
 	result = bpf_fib_lookup(context, &fib, sizeof(fib), 0);
 	if (result == BPF_FIB_LKUP_RET_SUCCESS || result == BPF_FIB_LKUP_RET_NO_NEIGH)
 		hop_from_fib(context, &rewrite->hop, &fib, result == BPF_FIB_LKUP_RET_SUCCESS);
 	else if (result >= 0) /* after an error it stays HOP_UNRESOLVED */
 		hop_to_stack(&rewrite->hop, fib_failure_reason(result, &fib, packet->family));
+}
+
+__noinline int hop_lookup(hook_context *context, struct scratch *scratch)
+{
+	const struct settings *settings = settings_find();
+
+	if (scratch && settings)
+		hop_resolve(context, &scratch->packet, &scratch->rewrite, settings);
 	return 0;
 }
 

@@ -3,6 +3,7 @@ package io.weir.packet;
 import static io.weir.packet.Role.ANYWHERE;
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.NARROW_TARGET;
+import static io.weir.packet.Role.OTHER_CLIENT;
 import static io.weir.packet.Role.OTHER_TARGET;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.UNLINKED_TARGET;
@@ -53,6 +54,22 @@ final class HandshakeRows {
                             assertThat(story.halfOpen(CLIENT, VIP, TCP)).isEmpty();
                         })
                         .everywhere(),
+                Row.of("a handshake whose target's next hop is cached leaves the same records as the first", story -> {
+                    story.handshake(OTHER_CLIENT, VIP, TARGET);
+                    Packet syn = story.syn(CLIENT, VIP);
+                    story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
+                    assertThat(story.halfOpen(CLIENT, VIP, TCP)).contains(halfOpen(story, State.SYN_SENT, 0));
+                    story.answers(story.synAck(TARGET, CLIENT));
+                    assertThat(story.halfOpen(CLIENT, VIP, TCP))
+                            .contains(halfOpen(story, State.SYN_RECEIVED, Story.TARGET_ISN + 1));
+                    Packet ack = story.tcp(CLIENT, VIP, ACK);
+                    story.client(ack)
+                            .counting(Count.HANDSHAKES)
+                            .confirming(TARGET)
+                            .sent(story.forwarded(ack));
+                    assertThat(story.flow(CLIENT, VIP, TCP)).contains(forward(story));
+                    assertThat(story.flow(TARGET, CLIENT, TCP)).contains(reply(story));
+                }),
                 Row.of("a SYN-ACK is translated and what it wants acknowledged is remembered", story -> {
                             Packet syn = story.syn(CLIENT, VIP);
                             story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));

@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * Fast path for TCP handshakes, at XDP. It takes the SYN, the SYN-ACK and the ACK of a client's port that has no other record, while
+ * no limit and no keyed hash is set. It does what the steps of balance() would do, but without their calls and with one lock for each
+ * packet. A function that returns SLOW_PATH has changed nothing that balance() could notice.
+ */
+#ifndef WEIR_FAST_HANDSHAKE_H
+#define WEIR_FAST_HANDSHAKE_H
+
+#include "fast_path.h"
+#include "open_flow.h"
+
+/* Parses the packet again. False if this path cannot take it. */
+static __always_inline bool parse_handshake(hook_context *context, struct packet *packet, enum direction direction,
+					    const struct settings *settings)
+{
+	*packet = (struct packet){ .interface = context->ingress_ifindex };
+	if (settings->flags & (SETTINGS_LIMIT_SOURCES | SETTINGS_LIMIT_TARGETS | SETTINGS_KEYED) ||
+	    is_special_in(settings, packet->interface) || !parse_plain(context, packet))
+		return false;
+	/* A request from a target's port may also be a reply. Only a lookup in both directions can tell. */
+	return direction == DIRECTION_REPLY || !from_target_port(&packet->key);
+}
+
+/* Builds the packet's key in the entry, and returns its home bucket, whose cache lines are then on their way. */
+static __always_inline struct flow_bucket *locate(struct flow_entry *entry, const struct packet *packet,
+						  enum direction direction, const struct settings *settings)
+{
+	struct flow_bucket *bucket;
+
+	mode_key(entry, packet->family, &packet->key, direction, settings);
+	bucket = bucket_find(entry->home.bucket);
+	if (bucket)
+		bucket_prefetch(bucket, entry->home.way, packet->family);
+	return bucket;
+}
+
+/* The counters of a target whose cached hop can take the packet; NULL if there is none. */
+static __always_inline struct target_counters *reachable_target(const struct packet *packet, __u32 index,
+								const struct settings *settings)
+{
+	struct target_counters *counters = counters_of(index);
+
+	if (!counters || !target_hop_is_fresh(counters, settings, jiffies()) ||
+	    must_defer_to_tc(packet, &counters->hop))
+		return NULL;
+	return counters;
+}
+
+static __always_inline int send_request(hook_context *context, const struct packet *packet,
+					const struct flow_entry *entry, struct target_counters *counters)
+{
+	struct rewrite rewrite;
+
+	mode_rewrite(&rewrite, &entry->flow, &entry->addresses, packet->family, DIRECTION_FORWARD);
+	return translate_and_send(context, packet, &rewrite, &counters->hop, 0, counters);
+}
+
+__noinline int forward_syn(hook_context *context, struct flow_entry *entry)
+{
+	const struct settings *settings = settings_find();
+	struct packet packet;
+	const struct service *service;
+	struct target_counters *counters;
+	const struct target *target;
+	struct flow_bucket *bucket;
+	__u32 index = 0, inserts;
+	int way;
+
+	if (!entry || !settings || !parse_handshake(context, &packet, DIRECTION_FORWARD, settings))
+		return SLOW_PATH;
+	bucket = locate(entry, &packet, DIRECTION_FORWARD, settings);
+	service = listener_find(&packet);
+	if (!bucket || !service || mode_proxies_listener(service) || is_multicast(context, &packet) ||
+	    select_target(&packet, service, settings, &index))
+		return SLOW_PATH;
+	target = target_at(index);
+	counters = reachable_target(&packet, index, settings);
+	if (!target || !counters || target->family != packet.family || !can_answer(target, packet.key.source))
+		return SLOW_PATH;
+	entry_assign(entry, index, target);
+	entry_begin(context, &packet, entry, service->proxy, settings);
+	inserts = READ_ONCE(bucket->inserts); /* before the ways, see bucket_put() */
+	bucket = load_after(inserts, bucket);
+	way = bucket_choose_way(bucket, entry);
+	if (way < 0 || bucket->overflowed || tagged_ways(bucket, entry->home.tag) ||
+	    !mode_has_plain_handshake(&entry->flow) ||
+	    !vacancy_fill(bucket, entry, flow_id(entry->home.bucket, way), inserts, settings))
+		return SLOW_PATH;
+	counters->syns++;
+	return send_request(context, &packet, entry, counters);
+}
+
+/* A record that was copied without the lock. The copy is valid while the first word and the bucket's count of inserts are these. */
+struct unlocked_read {
+	struct flow_bucket *bucket;
+	__u64 word;
+	__u32 inserts;
+};
+
+/* Copies the packet's record to the entry, if it is in this state and the only one of the client's port. */
+static __always_inline bool read_sole_record(struct unlocked_read *read, struct flow_entry *entry,
+					     const struct packet *packet, enum direction direction,
+					     enum flow_state state, const struct settings *settings)
+{
+	struct flow_bucket *bucket = locate(entry, packet, direction, settings);
+	__u64 ways, way;
+
+	if (!bucket)
+		return false;
+	read->inserts = READ_ONCE(bucket->inserts);
+	bucket = load_after(read->inserts, bucket);
+	ways = tagged_ways(bucket, entry->home.tag);
+	if (!ways || ways & (ways - 1) || bucket->overflowed)
+		return false;
+	way = first_way(ways);
+	read->word = flow_word(&bucket->flows[way]);
+	bucket = load_after(read->word, bucket);
+	if (state_of(read->word) != state || !has_key(bucket, way, entry, direction, STATE(state)))
+		return false;
+	read->bucket = bucket;
+	entry->id = flow_id(entry->home.bucket, way);
+	entry_load(entry, bucket, way);
+	return mode_has_plain_handshake(&entry->flow) && !entry->flow.answered &&
+	       !has_timed_out(&entry->flow, settings, jiffies());
+}
+
+/* Writes the entry back, unless another CPU has changed its record since it was read. */
+static __always_inline bool write_if_unchanged(const struct unlocked_read *read, const struct flow_entry *entry)
+{
+	struct flow_bucket *bucket = read->bucket;
+	__u64 way = way_of(entry->id);
+	bool is_unchanged;
+
+	bpf_spin_lock(&bucket->lock);
+	is_unchanged = bucket->inserts == read->inserts && flow_word(&bucket->flows[way]) == read->word;
+	if (is_unchanged)
+		record_overwrite(bucket, way, entry);
+	bpf_spin_unlock(&bucket->lock);
+	return is_unchanged;
+}
+
+__noinline int forward_syn_ack(hook_context *context, struct flow_entry *entry)
+{
+	const struct settings *settings = settings_find();
+	struct packet packet;
+	const struct tcphdr *tcp;
+	struct target_counters *counters;
+	struct unlocked_read read;
+	struct rewrite rewrite;
+
+	if (!entry || !settings || !parse_handshake(context, &packet, DIRECTION_REPLY, settings))
+		return SLOW_PATH;
+	tcp = tcp_header(context, &packet);
+	if (!tcp || !read_sole_record(&read, entry, &packet, DIRECTION_REPLY, FLOW_SYN_SENT, settings))
+		return SLOW_PATH;
+	entry->flow.acknowledgment = bpf_ntohl(tcp->seq) + 1;
+	counters = counters_of(entry->flow.target);
+	/* This is the common case of the reverse path check. */
+	if (!counters || !hop_is_current(&counters->hop, settings) || counters->hop.interface != packet.interface)
+		return SLOW_PATH;
+	mode_rewrite(&rewrite, &entry->flow, &entry->addresses, packet.family, DIRECTION_REPLY);
+	hop_resolve(context, &packet, &rewrite, settings);
+	if (must_defer_to_tc(&packet, &rewrite.hop))
+		return SLOW_PATH;
+	client_hop_store(&entry->flow, read.word, (const union hop_words *)&rewrite.hop, settings);
+	entry_note_syn_ack(entry);
+	entry->flow.seen = jiffies();
+	if (!write_if_unchanged(&read, entry))
+		return SLOW_PATH;
+	return translate_and_send(context, &packet, &rewrite, &rewrite.hop, 0, counters);
+}
+
+__noinline int forward_ack(hook_context *context, struct flow_entry *entry)
+{
+	const struct settings *settings = settings_find();
+	struct packet packet;
+	struct target_counters *counters;
+	struct unlocked_read read;
+	__u32 handshake;
+
+	if (!entry || !settings || !parse_handshake(context, &packet, DIRECTION_FORWARD, settings))
+		return SLOW_PATH;
+	if (!read_sole_record(&read, entry, &packet, DIRECTION_FORWARD, FLOW_SYN_RECEIVED, settings) ||
+	    !acknowledges_syn_ack(context, &packet, &entry->flow) || is_full(expiry_find(), settings))
+		return SLOW_PATH;
+	counters = reachable_target(&packet, entry->flow.target, settings);
+	handshake = entry->flow.handshake;
+	entry_confirm(entry, flow_next(read.word, ON_CONFIRM, 0));
+	if (!counters || !write_if_unchanged(&read, entry))
+		return SLOW_PATH;
+	count_half_open(entry->flow.target, -1);
+	counters->handshakes++;
+	account_confirmed(entry, false, handshake, settings);
+	if (settings->flags & SETTINGS_TOTALS) {
+		totals_flush(entry->id, DIRECTION_FORWARD, 0);
+		totals_count(entry->id, &read.bucket->flows[way_of(entry->id)], DIRECTION_FORWARD, packet.bytes);
+	}
+	return send_request(context, &packet, entry, counters);
+}
+
+#endif
