@@ -1,36 +1,41 @@
 package io.weir.cli.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.ExitCode;
 import io.weir.cli.Json;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.net.ConnectException;
+import java.net.HttpURLConnection;
+import java.net.Proxy;
+import java.net.SocketTimeoutException;
+import java.net.URI;
 import java.net.URLEncoder;
-import java.net.http.HttpClient;
-import java.net.http.HttpConnectTimeoutException;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
-import java.net.http.HttpTimeoutException;
-import java.nio.channels.UnresolvedAddressException;
+import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSocketFactory;
 
 /**
- * Calls the admin API of a node. Every method throws {@link CommandFailure} if the request
- * fails.
+ * Calls the admin API of a node. Every method throws {@link CommandFailure} if the request fails. It does not use Java's
+ * newer HTTP client, which would make each verb a third slower.
  */
-public final class NodeClient implements AutoCloseable {
+public final class NodeClient {
 
     private static final String API = "/api/v1/";
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
@@ -38,8 +43,12 @@ public final class NodeClient implements AutoCloseable {
     /** Longer than the longest health check of a target. */
     private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(75);
 
+    private static final int BEGINNING_BYTES = 256;
+
     private final NodeAddress address;
-    private final HttpClient http;
+    private final Optional<SSLSocketFactory> tls;
+
+    private record Response(int status, byte[] body) {}
 
     /** @throws CommandFailure if there is no admin API to call */
     public NodeClient(NodeAddress address) {
@@ -47,12 +56,7 @@ public final class NodeClient implements AutoCloseable {
             throw new CommandFailure(ExitCode.UNREACHABLE, why);
         });
         this.address = address;
-        HttpClient.Builder client = HttpClient.newBuilder()
-                .version(HttpClient.Version.HTTP_1_1)
-                .proxy(HttpClient.Builder.NO_PROXY)
-                .connectTimeout(CONNECT_TIMEOUT);
-        address.trust().ifPresent(client::sslContext);
-        this.http = client.build();
+        this.tls = address.trust().map(SSLContext::getSocketFactory);
     }
 
     public NodeAddress address() {
@@ -66,45 +70,44 @@ public final class NodeClient implements AutoCloseable {
 
     /** Sends a GET without waiting, so that the node can work while the caller does. */
     public Pending ask(String path) {
-        return new Pending(request("GET", API + path, Optional.empty()));
+        return new Pending(API + path);
     }
 
     /** A request that is under way. Its methods wait for the answer. */
     public final class Pending {
-        private final Future<HttpResponse<byte[]>> response;
+        private final CompletableFuture<byte[]> beginning = new CompletableFuture<>();
+        private final CompletableFuture<Response> response;
 
-        private Pending(HttpRequest request) {
-            this.response = http.sendAsync(request, BodyHandlers.ofByteArray());
+        private Pending(String path) {
+            this.response = CompletableFuture.supplyAsync(
+                    () -> send("GET", path, Optional.empty(), beginning::complete),
+                    Thread.ofPlatform().daemon()::start);
+            response.whenComplete((_, _) -> beginning.complete(new byte[0]));
         }
 
         public JsonNode answer() {
             return NodeClient.this.answer(response());
         }
 
-        /** A string at the top of the answer, without the time for parsing what follows it. */
+        /** A string at the top of the answer. If it stands first, this does not wait for the rest. */
         public Optional<String> peek(String field) {
-            return Json.peek(response().body(), field);
+            return Json.peek(beginning.join(), field)
+                    .or(() -> Json.peek(response().body(), field));
         }
 
-        private HttpResponse<byte[]> response() {
+        private Response response() {
             try {
-                return response.get();
-            } catch (ExecutionException failed) {
-                IOException cause =
-                        failed.getCause() instanceof IOException io ? io : new IOException(failed.getCause());
-                throw new CommandFailure(
-                        ExitCode.UNREACHABLE, "cannot reach the node at " + address.url() + ": " + why(cause), failed);
-            } catch (InterruptedException interrupted) {
-                Thread.currentThread().interrupt();
-                throw new CommandFailure(ExitCode.FAILED, "interrupted", interrupted);
+                return response.join();
+            } catch (CompletionException failed) {
+                throw failed.getCause() instanceof CommandFailure failure ? failure : failed;
             }
         }
     }
 
     /** Returns empty if the node answers 404. */
     public Optional<JsonNode> find(String path) {
-        HttpResponse<byte[]> response = send("GET", API + path, Optional.empty());
-        return response.statusCode() == 404 ? Optional.empty() : Optional.of(answer(response));
+        Response response = send("GET", API + path, Optional.empty());
+        return response.status() == 404 ? Optional.empty() : Optional.of(answer(response));
     }
 
     public JsonNode post(String path) {
@@ -127,10 +130,10 @@ public final class NodeClient implements AutoCloseable {
         return answer(send(method, API + path, body));
     }
 
-    private JsonNode answer(HttpResponse<byte[]> response) {
+    private JsonNode answer(Response response) {
         JsonNode answer = parsed(response);
-        if (response.statusCode() >= 400) {
-            throw refusal(response.statusCode(), answer);
+        if (response.status() >= 400) {
+            throw refusal(response.status(), answer);
         }
         return answer;
     }
@@ -140,38 +143,79 @@ public final class NodeClient implements AutoCloseable {
 
     /** Whether the node is ready. Needs no key. */
     public Readiness ready() {
-        HttpResponse<byte[]> response = send("GET", "/ready", Optional.empty());
+        Response response = send("GET", "/ready", Optional.empty());
         JsonNode answer = parsed(response);
-        if (response.statusCode() != 200 && !answer.path("code").asText().equals("not-ready")) {
-            throw refusal(response.statusCode(), answer);
+        if (response.status() != 200 && !answer.path("code").asText().equals("not-ready")) {
+            throw refusal(response.status(), answer);
         }
         return new Readiness(Optional.ofNullable(answer.path("error").textValue()));
     }
 
-    private HttpResponse<byte[]> send(String method, String path, Optional<Map<String, ?>> body) {
-        return new Pending(request(method, path, body)).response();
+    private Response send(String method, String path, Optional<Map<String, ?>> body) {
+        return send(method, path, body, _ -> {});
     }
 
-    private HttpRequest request(String method, String path, Optional<Map<String, ?>> body) {
-        HttpRequest.Builder request = HttpRequest.newBuilder(address.url().resolve(address.url() + path))
-                .timeout(ANSWER_TIMEOUT)
-                .method(
-                        method,
-                        body.map(json -> BodyPublishers.ofString(Json.write(json)))
-                                .orElseGet(BodyPublishers::noBody));
-        body.ifPresent(_ -> request.header("Content-Type", "application/json"));
-        address.key().ifPresent(key -> request.header("X-API-Key", key));
-        return request.build();
+    /** @param beginning gets the first bytes of the answer while the others are still on their way */
+    private Response send(String method, String path, Optional<Map<String, ?>> body, Consumer<byte[]> beginning) {
+        try {
+            byte[] content = body.map(Json::write).orElse("").getBytes(StandardCharsets.UTF_8);
+            HttpURLConnection http = connect(method, path, content.length);
+            if (http.getDoOutput()) {
+                try (OutputStream out = http.getOutputStream()) {
+                    out.write(content);
+                }
+            }
+            int status = http.getResponseCode();
+            try (InputStream in = status < 400 ? http.getInputStream() : http.getErrorStream()) {
+                ByteArrayOutputStream answer = new ByteArrayOutputStream();
+                if (in != null) {
+                    answer.write(in.readNBytes(BEGINNING_BYTES));
+                    beginning.accept(answer.toByteArray());
+                    in.transferTo(answer);
+                }
+                return new Response(status, answer.toByteArray());
+            }
+        } catch (IOException failed) {
+            throw unreachable(why(failed), failed);
+        }
+    }
+
+    private HttpURLConnection connect(String method, String path, int length) throws IOException {
+        HttpURLConnection http =
+                (HttpURLConnection) URI.create(address.url() + path).toURL().openConnection(Proxy.NO_PROXY);
+        if (http instanceof HttpsURLConnection https) {
+            tls.ifPresent(https::setSSLSocketFactory);
+        }
+        http.setRequestMethod(method);
+        http.setInstanceFollowRedirects(false);
+        http.setConnectTimeout((int) CONNECT_TIMEOUT.toMillis());
+        http.setReadTimeout((int) ANSWER_TIMEOUT.toMillis());
+        address.key().ifPresent(key -> http.setRequestProperty("X-API-Key", key));
+        if (!method.equals("GET")) {
+            http.setDoOutput(true);
+            // Without a length, Java would send the request again if the connection breaks, although the node may have
+            // carried it out.
+            http.setFixedLengthStreamingMode(length);
+            http.setRequestProperty("Content-Type", "application/json");
+        }
+        try {
+            http.connect();
+        } catch (SocketTimeoutException silent) {
+            throw unreachable("no answer within " + CONNECT_TIMEOUT.toSeconds() + " s; is the host up?", silent);
+        }
+        return http;
+    }
+
+    private CommandFailure unreachable(String why, IOException cause) {
+        return new CommandFailure(
+                ExitCode.UNREACHABLE, "cannot reach the node at " + address.url() + ": " + why, cause);
     }
 
     private String why(IOException failed) {
         return switch (failed) {
-            case HttpConnectTimeoutException _ ->
-                "no answer within " + CONNECT_TIMEOUT.toSeconds() + " s; is the host up?";
-            case HttpTimeoutException _ ->
+            case SocketTimeoutException _ ->
                 "it took the request, and did not answer within " + ANSWER_TIMEOUT.toSeconds() + " s";
-            case ConnectException refused
-            when refused.getCause() instanceof UnresolvedAddressException -> "no address is known for its name";
+            case UnknownHostException _ -> "no address is known for its name";
             case ConnectException _ ->
                 "connection refused; does 'weir run' run there with :admin-api {:enabled true}? --url or -c name another one";
             case SSLException refused ->
@@ -189,7 +233,10 @@ public final class NodeClient implements AutoCloseable {
         return why.contains("subject alternative") || why.contains("No name matching");
     }
 
-    private JsonNode parsed(HttpResponse<byte[]> response) {
+    private JsonNode parsed(Response response) {
+        if (response.status() == 401 && response.body().length == 0) {
+            return MissingNode.getInstance(); // Java drops the body of this answer to a request that it may not repeat
+        }
         try {
             JsonNode answer = Json.read(response.body());
             if (answer.isContainerNode()) {
@@ -200,7 +247,7 @@ public final class NodeClient implements AutoCloseable {
         }
         throw new CommandFailure(
                 ExitCode.UNREACHABLE,
-                "what answers at " + address.url() + " is no weir (HTTP " + response.statusCode()
+                "what answers at " + address.url() + " is no weir (HTTP " + response.status()
                         + " without JSON): name the node with --url or -c");
     }
 
@@ -247,10 +294,5 @@ public final class NodeClient implements AutoCloseable {
                         .map(value -> field.getKey() + "=" + URLEncoder.encode(value, StandardCharsets.UTF_8)))
                 .collect(Collectors.joining("&"));
         return text.isEmpty() ? path : path + "?" + text;
-    }
-
-    @Override
-    public void close() {
-        http.shutdownNow();
     }
 }

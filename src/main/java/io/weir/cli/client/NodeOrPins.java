@@ -76,8 +76,8 @@ public final class NodeOrPins {
             return ofPins.apply(pins);
         }
         NodeAddress address = NodeAddress.of(node, services, note);
-        try (NodeClient client = new NodeClient(address)) {
-            return ofNode.apply(client);
+        try {
+            return ofNode.apply(new NodeClient(address));
         } catch (CommandFailure failed) {
             if (failed.exitCode() != ExitCode.UNREACHABLE || address.isNamed()) {
                 throw failed;

@@ -20,13 +20,13 @@ import java.util.List;
 public record NodeStatus(String url, JsonNode general, JsonNode targets, JsonNode circuits, JsonNode drains) {
 
     public static NodeStatus of(NodeClient node) {
-        JsonNode general = node.get("status");
+        NodeClient.Pending general = node.ask("status");
         NodeClient.Pending health = node.ask("health");
         NodeClient.Pending traffic = node.ask("traffic");
         NodeClient.Pending circuits = node.ask("circuits");
         return new NodeStatus(
                 node.address().url().toString(),
-                general,
+                general.answer(),
                 TargetRows.of(health.answer(), traffic.answer()),
                 circuits.answer(),
                 node.get("drains"));

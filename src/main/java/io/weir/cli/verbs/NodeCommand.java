@@ -24,9 +24,7 @@ abstract class NodeCommand extends PrintingCommand {
     @Override
     public final Integer call() {
         validateOptions();
-        try (NodeClient client = new NodeClient(NodeAddress.of(node, services, this::note))) {
-            return call(client);
-        }
+        return call(new NodeClient(NodeAddress.of(node, services, this::note)));
     }
 
     /**

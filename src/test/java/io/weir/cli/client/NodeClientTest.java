@@ -1,0 +1,116 @@
+package io.weir.cli.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpHandler;
+import com.sun.net.httpserver.HttpServer;
+import io.weir.cli.CommandFailure;
+import io.weir.cli.ExitCode;
+import io.weir.cli.FakeCommandServices;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** The client with a server that answers slowly, in part, or not at all. */
+class NodeClientTest {
+
+    private static final String ROWS = "\"connections\":[" + "{},".repeat(1000) + "{}]";
+
+    private final List<String> requests = new CopyOnWriteArrayList<>();
+    private HttpServer server;
+
+    @AfterEach
+    void stop() {
+        server.stop(0);
+    }
+
+    private NodeClient clientOf(HttpHandler handler) throws IOException {
+        server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", exchange -> {
+            requests.add(exchange.getRequestMethod() + " " + exchange.getRequestURI());
+            exchange.getRequestBody().readAllBytes();
+            handler.handle(exchange);
+            exchange.close();
+        });
+        server.start();
+        FakeCommandServices services = new FakeCommandServices();
+        services.environment.put(
+                "WEIR_URL", "http://127.0.0.1:" + server.getAddress().getPort());
+        return new NodeClient(NodeAddress.of(new NodeOptions(), services, _ -> {}));
+    }
+
+    private static void send(HttpExchange exchange, String text) throws IOException {
+        exchange.getResponseBody().write(text.getBytes(StandardCharsets.UTF_8));
+        exchange.getResponseBody().flush();
+    }
+
+    @Test
+    void a_field_at_the_beginning_is_known_before_the_rest_is_sent() throws IOException {
+        CompletableFuture<Void> peeked = new CompletableFuture<Void>().orTimeout(30, TimeUnit.SECONDS);
+        NodeClient.Pending page = clientOf(exchange -> {
+                    exchange.sendResponseHeaders(200, 0);
+                    send(exchange, "{\"next\":\"there\"," + ROWS);
+                    peeked.join();
+                    send(exchange, "}");
+                })
+                .ask("connections");
+
+        assertThat(page.peek("next")).contains("there");
+        assertThat(peeked.complete(null)).isTrue();
+        assertThat(page.answer().path("connections")).hasSize(1001);
+    }
+
+    @Test
+    void a_field_at_the_end_is_found_too_where_earlier_versions_write_it() throws IOException {
+        NodeClient client = clientOf(exchange -> {
+            exchange.sendResponseHeaders(200, 0);
+            send(exchange, "{" + ROWS + ",\"next\":\"there\"}");
+        });
+
+        assertThat(client.ask("connections").peek("next")).contains("there");
+    }
+
+    @Test
+    void a_post_that_gets_no_answer_is_not_sent_again() throws IOException {
+        NodeClient client = clientOf(_ -> {});
+
+        assertThatThrownBy(() -> client.post("drains", Map.of("target", "10.0.0.1:80")))
+                .isInstanceOfSatisfying(CommandFailure.class, NodeClientTest::isUnreachable);
+        assertThat(requests).containsExactly("POST /api/v1/drains");
+    }
+
+    @Test
+    void an_answer_that_breaks_off_is_a_failure_also_for_who_peeks() throws IOException {
+        NodeClient client = clientOf(exchange -> {
+            exchange.sendResponseHeaders(200, 100);
+            send(exchange, "{}");
+        });
+
+        assertThatThrownBy(() -> client.ask("connections").peek("next"))
+                .isInstanceOfSatisfying(CommandFailure.class, NodeClientTest::isUnreachable);
+    }
+
+    @Test
+    void a_redirect_is_not_followed_because_the_key_would_go_with_it() throws IOException {
+        NodeClient client = clientOf(exchange -> {
+            exchange.getResponseHeaders().add("Location", "/elsewhere");
+            exchange.sendResponseHeaders(302, -1);
+        });
+
+        assertThatThrownBy(() -> client.get("status")).hasMessageContaining("is no weir (HTTP 302");
+        assertThat(requests).containsExactly("GET /api/v1/status");
+    }
+
+    private static void isUnreachable(CommandFailure failure) {
+        assertThat(failure.exitCode()).isEqualTo(ExitCode.UNREACHABLE);
+    }
+}
