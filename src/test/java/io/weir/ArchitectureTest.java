@@ -41,7 +41,9 @@ class ArchitectureTest {
             Map.entry("vip", List.of("model", "policy", "files")),
             Map.entry("libbpf", List.of()),
             Map.entry("flow", List.of("model")),
-            Map.entry("cluster", List.of("model", "files", "policy", "engine", "engine.facts", "engine.loop", "flow")),
+            Map.entry(
+                    "cluster",
+                    List.of("model", "files", "policy", "engine", "engine.facts", "engine.loop", "flow", "libbpf")),
             Map.entry("dataplane.abi", List.of("model", "engine", "libbpf")),
             Map.entry("dataplane.host", List.of("model", "files", "engine", "libbpf", "dataplane.abi")),
             Map.entry(

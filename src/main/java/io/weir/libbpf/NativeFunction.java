@@ -17,7 +17,7 @@ import java.lang.invoke.MethodHandle;
 import java.util.List;
 
 /**
- * A function of libbpf or libc. A call takes about a microsecond, because the arguments are boxed. This is enough for
+ * A function of a C library. A call takes about a microsecond, because the arguments are boxed. This is enough for
  * rare calls. The few frequent calls use {@link #hot} and {@code invokeExact}.
  *
  * <p>Java generates a dozen classes for each signature that it links, and forty signatures would be a fifth of a start. So
@@ -44,7 +44,7 @@ final class NativeFunction {
     private final MemoryLayout result;
     private final List<MemoryLayout> parameters;
 
-    private NativeFunction(SymbolLookup symbols, String name, MemoryLayout result, MemoryLayout... parameters) {
+    NativeFunction(SymbolLookup symbols, String name, MemoryLayout result, MemoryLayout... parameters) {
         if (parameters.length > WORDS || !List.of(JAVA_INT, JAVA_LONG, ADDRESS).contains(result)) {
             throw new IllegalArgumentException(
                     name + " must take at most " + WORDS + " arguments, and return an int, a long or a pointer");

@@ -1,5 +1,6 @@
 package io.weir.cluster.link;
 
+import io.weir.libbpf.NativeGcm;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import javax.crypto.Cipher;
@@ -15,6 +16,9 @@ final class Seal {
     static final int TAG_BYTES = 16;
 
     private static final int NONCE_BYTES = 12;
+
+    /** From this size on, libcrypto takes a frame if the host has it. A node with few connections never loads it. */
+    private static final int LARGE_BYTES = 8 << 10;
 
     private final SecretKey key;
     private final Cipher cipher;
@@ -37,6 +41,14 @@ final class Seal {
 
     /** Writes the encrypted frame and its tag to {@code out} and returns their length. */
     int seal(byte type, byte[] content, byte[] out, int offset) {
+        if (content.length >= LARGE_BYTES && NativeGcm.OF_THIS_HOST.isPresent()) {
+            out[offset] = type;
+            System.arraycopy(content, 0, out, offset + 1, content.length);
+            NativeGcm.OF_THIS_HOST
+                    .get()
+                    .seal(key.getEncoded(), nonce(frames++).getIV(), out, offset, 1 + content.length);
+            return 1 + content.length + TAG_BYTES;
+        }
         try {
             cipher.init(Cipher.ENCRYPT_MODE, key, nonce(frames++));
             int first = cipher.update(new byte[] {type}, 0, 1, out, offset);
@@ -67,6 +79,11 @@ final class Seal {
     }
 
     private int open(long frame, byte[] sealed, int length, byte[] out) {
+        if (length >= LARGE_BYTES && NativeGcm.OF_THIS_HOST.isPresent()) {
+            return NativeGcm.OF_THIS_HOST
+                    .get()
+                    .open(key.getEncoded(), nonce(frame).getIV(), sealed, length, out);
+        }
         try {
             cipher.init(Cipher.DECRYPT_MODE, key, nonce(frame));
             return cipher.doFinal(sealed, 0, length, out, 0);
