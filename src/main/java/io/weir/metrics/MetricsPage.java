@@ -84,18 +84,24 @@ final class MetricsPage extends Handler.Abstract {
     private static void send(
             List<MetricFamily> families, Format format, Response response, boolean head, Callback callback) {
         try {
-            String last = MetricsText.write(families, format, part -> sendPart(part, format, response));
+            byte[] last = MetricsText.write(families, format, part -> sendPart(part, format, response));
             if (response.isCommitted()) {
-                Content.Sink.write(response, true, last, callback);
+                response.write(true, ByteBuffer.wrap(last), callback);
             } else {
-                write(response, HttpStatus.OK_200, format.contentType(), last, head, callback);
+                write(
+                        response,
+                        HttpStatus.OK_200,
+                        format.contentType(),
+                        new String(last, StandardCharsets.UTF_8),
+                        head,
+                        callback);
             }
         } catch (UncheckedIOException gone) {
             callback.failed(gone.getCause());
         }
     }
 
-    private static void sendPart(String part, Format format, Response response) {
+    private static void sendPart(byte[] part, Format format, Response response) {
         if (!response.isCommitted()) {
             response.getHeaders().put(HttpHeader.CONTENT_TYPE, format.contentType());
             response.getHeaders().put(HttpHeader.CONNECTION, "close");
@@ -105,7 +111,7 @@ final class MetricsPage extends Handler.Abstract {
             }
         }
         try {
-            Content.Sink.write(response, false, ByteBuffer.wrap(part.getBytes(StandardCharsets.UTF_8)));
+            Content.Sink.write(response, false, ByteBuffer.wrap(part));
         } catch (IOException gone) {
             throw new UncheckedIOException(gone);
         }

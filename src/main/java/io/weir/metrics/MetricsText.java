@@ -5,6 +5,8 @@ import io.prometheus.client.Collector.Type;
 import io.weir.metrics.MetricFamily.Sample;
 import io.weir.metrics.Metrics.Format;
 import io.weir.stats.Distribution;
+import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -26,34 +28,42 @@ final class MetricsText {
     private static final int PART_CHARACTERS = 32 << 10;
 
     private final Format format;
-    private final Consumer<String> parts;
+    private final Consumer<byte[]> parts;
     private final StringBuilder text = new StringBuilder();
     private final Map<Duration, String> bounds = new HashMap<>();
 
-    private MetricsText(Format format, Consumer<String> parts) {
+    /** Whether all label values so far were plain ASCII, as names and help texts are. Such text is copied, which is several times as fast as encoding it. */
+    private boolean isAscii = true;
+
+    private MetricsText(Format format, Consumer<byte[]> parts) {
         this.format = format;
         this.parts = parts;
     }
 
     /** The families that have a sample, as one text. */
     static String of(List<MetricFamily> families, Format format) {
-        StringBuilder whole = new StringBuilder();
-        String end = write(families, format, whole::append);
-        return whole.append(end).toString();
+        ByteArrayOutputStream whole = new ByteArrayOutputStream();
+        whole.writeBytes(write(families, format, whole::writeBytes));
+        return whole.toString(StandardCharsets.UTF_8);
     }
 
     /**
-     * Writes the families that have a sample in parts, because a text can have hundreds of megabytes.
+     * Writes the families that have a sample in parts of UTF-8, because a text can have hundreds of megabytes.
      *
      * @param parts receives all parts but the last
      * @return the last part
      */
-    static String write(List<MetricFamily> families, Format format, Consumer<String> parts) {
+    static byte[] write(List<MetricFamily> families, Format format, Consumer<byte[]> parts) {
         MetricsText written = new MetricsText(format, parts);
         families.stream().filter(family -> !family.samples().isEmpty()).forEach(written::add);
-        return written.text
-                .append(format == Format.OPEN_METRICS ? "# EOF\n" : "")
-                .toString();
+        written.text.append(format == Format.OPEN_METRICS ? "# EOF\n" : "");
+        return written.takePart();
+    }
+
+    private byte[] takePart() {
+        byte[] part = text.toString().getBytes(isAscii ? StandardCharsets.ISO_8859_1 : StandardCharsets.UTF_8);
+        text.setLength(0);
+        return part;
     }
 
     /** In OpenMetrics, the family of a counter has no {@code _total}, but its samples do. */
@@ -76,8 +86,7 @@ final class MetricsText {
                 case Sample.Times times -> add(name, labels, times.distribution());
             }
             if (text.length() >= PART_CHARACTERS) {
-                parts.accept(text.toString());
-                text.setLength(0);
+                parts.accept(takePart());
             }
         }
     }
@@ -88,7 +97,7 @@ final class MetricsText {
                 : type.name().toLowerCase(Locale.ROOT);
     }
 
-    private static String written(List<String> labels, List<String> values) {
+    private String written(List<String> labels, List<String> values) {
         StringBuilder written = new StringBuilder(128);
         for (int i = 0; i < values.size(); i++) {
             written.append(i == 0 ? "" : ",").append(labels.get(i)).append("=\"");
@@ -97,10 +106,11 @@ final class MetricsText {
         return written.toString();
     }
 
-    private static String escaped(String value) {
+    private String escaped(String value) {
         for (int i = 0; i < value.length(); i++) {
             char character = value.charAt(i);
-            if (character == '"' || character == '\\' || character == '\n') {
+            if (character == '"' || character == '\\' || character == '\n' || character > 127) {
+                isAscii = false;
                 return value.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
             }
         }
