@@ -56,14 +56,13 @@ final class ChangesWriter {
         public boolean equals(Object other) {
             return other instanceof Listener that
                     && protocol == that.protocol
-                    && vip.port() == that.vip.port()
-                    && vip.address().equals(that.vip.address())
+                    && vip.equals(that.vip)
                     && proxy.equals(that.proxy);
         }
 
         @Override
         public int hashCode() {
-            return 31 * vip.address().hashCode() + vip.port();
+            return vip.hashCode();
         }
     }
 

@@ -55,6 +55,18 @@ public record Flow(
      */
     public record Peer(IpAddress address, int port) {
 
+        // Written out, because a record's own are slow without the second compiler, and a list of flows needs them for
+        // each.
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof Peer that && port == that.port && address.equals(that.address);
+        }
+
+        @Override
+        public int hashCode() {
+            return 31 * address.hashCode() + port;
+        }
+
         /** The same format as that of endpoints: {@code 10.0.0.1:80}, {@code [2001:db8::1]:80}. */
         @Override
         public String toString() {

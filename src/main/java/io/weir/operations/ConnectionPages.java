@@ -10,13 +10,13 @@ import io.weir.stats.TrackedFlows.TrackedFlow;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /**
  * Sorted pages of the flow table, which has no order. A walk for each page would make the time of a list grow with the
@@ -120,15 +120,13 @@ final class ConnectionPages {
 
         Page next(int limit) {
             List<Entry> found = new ArrayList<>();
+            Consumer<Entry> add = found::add;
             while (found.size() <= limit) {
                 List<Cursor> positions = positions(limit + 1L - found.size());
                 if (positions.isEmpty()) {
                     return new Page(found, Optional.empty());
                 }
-                flows.find(positions).stream()
-                        .flatMap(tracked -> shown(tracked).stream())
-                        .sorted(Comparator.comparing(entry -> Cursor.of(entry.flow())))
-                        .forEach(found::add);
+                flows.find(positions).forEach(tracked -> shown(tracked).ifPresent(add));
             }
             beyond.add(Cursor.of(found.removeLast().flow()));
             return new Page(found, Optional.of(Cursor.of(found.getLast().flow())));

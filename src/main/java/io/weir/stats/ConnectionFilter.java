@@ -24,13 +24,12 @@ public record ConnectionFilter(
 
     public boolean matches(Connections.Entry entry) {
         Flow flow = entry.flow();
-        return protocol.filter(wanted -> wanted != flow.protocol()).isEmpty()
-                && state.filter(wanted -> wanted != flow.state()).isEmpty()
-                && client.filter(wanted -> !wanted.contains(flow.client().address()))
-                        .isEmpty()
+        return (protocol.isEmpty() || protocol.get() == flow.protocol())
+                && (state.isEmpty() || state.get() == flow.state())
+                && (client.isEmpty() || client.get().contains(flow.client().address()))
                 && (proxy.isEmpty() || proxy.equals(entry.proxy()))
                 && (target.isEmpty()
-                        || entry.target().filter(found -> isAt(found, flow)).isPresent());
+                        || entry.target().isPresent() && isAt(entry.target().get(), flow));
     }
 
     /** Whether the wanted target is the one found. Without a port, it is all at its address. */

@@ -2,6 +2,7 @@ package io.weir.stats;
 
 import io.weir.model.Flow;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -31,7 +32,7 @@ public interface TrackedFlows {
      */
     void walk(Predicate<TrackedFlow> visitor);
 
-    /** The flows at these positions that still exist, in any order. A table that can look them up does that instead of this walk. */
+    /** The flows that still exist at these sorted positions, in their order. A table that can look them up does that instead of this walk. */
     default List<TrackedFlow> find(List<Cursor> positions) {
         Set<Cursor> wanted = Set.copyOf(positions);
         List<TrackedFlow> found = new ArrayList<>();
@@ -41,6 +42,7 @@ public interface TrackedFlows {
             }
             return true;
         });
+        found.sort(Comparator.comparing(tracked -> Cursor.of(tracked.flow())));
         return found;
     }
 

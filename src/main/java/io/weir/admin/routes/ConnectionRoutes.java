@@ -163,12 +163,15 @@ final class ConnectionRoutes {
 
     private static ConnectionView view(Entry entry) {
         Flow flow = entry.flow();
+        Optional<Endpoint> target = entry.target();
         return new ConnectionView(
                 flow.protocol(),
                 flow.client().toString(),
                 flow.vip().toString(),
                 entry.proxy(),
-                entry.target().map(target -> target.orPort(flow.target().port()).toString()),
+                target.isPresent()
+                        ? Optional.of(target.get().orPort(flow.target().port()).toString())
+                        : Optional.empty(),
                 flow.state(),
                 flow.age().toSeconds(),
                 flow.idle().toSeconds(),

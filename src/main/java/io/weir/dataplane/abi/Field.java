@@ -80,7 +80,7 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
     public void set(byte[] struct, int index, long value) {
         int first = (int) place(index);
         long rest = ordered(value);
-        for (int at = first; at < first + width; at++, rest >>>= Byte.SIZE) {
+        for (int at = first, end = first + width; at < end; at++, rest >>>= Byte.SIZE) {
             struct[at] = (byte) rest;
         }
     }

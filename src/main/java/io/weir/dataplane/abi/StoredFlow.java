@@ -20,24 +20,38 @@ public final class StoredFlow {
     /** Where the record starts in the bucket. */
     private int start;
 
-    private int place;
+    private int bucketIndex;
+
+    /** Copies a bucket. {@link #next} then goes to its first record. */
+    public void load(int bucketIndex, MemorySegment bucket) {
+        MemorySegment.copy(bucket, ValueLayout.JAVA_BYTE, WAYS.offset(), this.bucket, 0, this.bucket.length);
+        this.bucketIndex = bucketIndex;
+        start = -WAYS.width();
+    }
+
+    /** Goes to the bucket's next record, and returns whether there is one. */
+    public boolean next() {
+        int state = FlowAbi.Flow.STATE.offset();
+        for (int at = start + WAYS.width(); at < bucket.length; at += WAYS.width()) {
+            if (bucket[at + state] != 0) { // nobody's, or the second line of an IPv6 flow
+                start = at;
+                return true;
+            }
+        }
+        return false;
+    }
 
     /**
      * Visits the records of a bucket.
      *
-     * @param visitor returns whether to go on; if not, this object stays at that record
+     * @param visitor returns whether to go on
      * @return whether to go on
      */
     public boolean each(int bucketIndex, MemorySegment bucket, Predicate<StoredFlow> visitor) {
-        MemorySegment.copy(bucket, ValueLayout.JAVA_BYTE, WAYS.offset(), this.bucket, 0, this.bucket.length);
-        int state = FlowAbi.Flow.STATE.offset();
-        for (int way = 0; way < WAYS.count(); way++) {
-            start = way * WAYS.width();
-            if (this.bucket[start + state] != 0) { // nobody's, or the second line of an IPv6 flow
-                place = bucketIndex << WAY_BITS | way;
-                if (!visitor.test(this)) {
-                    return false;
-                }
+        load(bucketIndex, bucket);
+        while (next()) {
+            if (!visitor.test(this)) {
+                return false;
             }
         }
         return true;
@@ -114,6 +128,6 @@ public final class StoredFlow {
 
     /** The number of its place, by which its totals and its mark are found. */
     public int place() {
-        return place;
+        return bucketIndex << WAY_BITS | start / WAYS.width();
     }
 }

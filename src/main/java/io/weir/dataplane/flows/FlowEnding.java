@@ -15,8 +15,7 @@ public final class FlowEnding {
 
     /** Returns when they have ended. */
     public void end(List<Flow> flows) {
-        FlowOrders.Batch<Flow> batch = orders.batch((flow, result) -> {});
-        flows.forEach(flow -> batch.add(flow, order -> {
+        orders.give(flows, (flow, order) -> {
             OrderCodec.writeEnds(
                     order,
                     flow.client(),
@@ -24,7 +23,6 @@ public final class FlowEnding {
                     flow.target(),
                     flow.protocol().number());
             OrderAbi.FlowOrder.WORK.set(order, OrderAbi.ORDER_END);
-        }));
-        batch.run();
+        });
     }
 }

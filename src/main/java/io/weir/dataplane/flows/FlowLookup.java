@@ -37,25 +37,30 @@ public final class FlowLookup {
 
     /** The first wanted record between a client and a VIP. It is valid until the next call. */
     public Optional<StoredFlow> find(Flow.Peer client, Flow.Peer vip, Protocol protocol, Predicate<StoredFlow> wanted) {
-        // The port comes first, because it rules out the bucket's other records without making an object.
-        Predicate<StoredFlow> matches = stored -> stored.clientPort() == client.port()
-                && stored.protocol() == protocol.number()
-                && stored.client().address().equals(client.address())
-                && stored.vip().equals(vip)
-                && wanted.test(stored);
         int first = places.bucket(client, protocol.number());
         for (int next = 0; next < Sizes.NEIGHBOURS; next++) {
             key.set(ValueLayout.JAVA_INT, 0, first ^ next);
             if (!table.lookup(key, bucket)) {
                 break;
             }
-            if (!record.each(first ^ next, bucket, matches.negate())) {
-                return Optional.of(record);
+            record.load(first ^ next, bucket);
+            while (record.next()) {
+                if (hasEnds(client, vip, protocol) && wanted.test(record)) {
+                    return Optional.of(record);
+                }
             }
             if (FlowAbi.FlowBucket.OVERFLOWED.get(bucket) == 0) {
                 break;
             }
         }
         return Optional.empty();
+    }
+
+    /** The port comes first, because it rules out the bucket's other records without making an object. */
+    private boolean hasEnds(Flow.Peer client, Flow.Peer vip, Protocol protocol) {
+        return record.clientPort() == client.port()
+                && record.protocol() == protocol.number()
+                && record.client().equals(client)
+                && record.vip().equals(vip);
     }
 }

@@ -11,7 +11,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import java.util.function.ObjIntConsumer;
 
 /**
@@ -34,11 +34,19 @@ public final class FlowOrders implements AutoCloseable {
     /**
      * A batch of orders, for one thread.
      *
+     * @param fill writes the order about a subject into zeroed bytes, just before it is given
      * @param results gets enum order_result
      * @param <T> the caller's subject of an order
      */
-    public <T> Batch<T> batch(ObjIntConsumer<T> results) {
-        return new Batch<>(results);
+    public <T> Batch<T> batch(BiConsumer<T, byte[]> fill, ObjIntConsumer<T> results) {
+        return new Batch<>(fill, results);
+    }
+
+    /** Gives an order about each subject, and ignores the results. */
+    public <T> void give(List<T> subjects, BiConsumer<T, byte[]> fill) {
+        Batch<T> batch = batch(fill, (_, _) -> {});
+        subjects.forEach(batch::add);
+        batch.run();
     }
 
     /** The programs' clock. */
@@ -63,41 +71,39 @@ public final class FlowOrders implements AutoCloseable {
 
     /** Orders that are given many at a time. */
     public final class Batch<T> {
+        private final BiConsumer<T, byte[]> fill;
         private final ObjIntConsumer<T> results;
         private final List<T> subjects = new ArrayList<>();
-        private final List<Consumer<byte[]>> pending = new ArrayList<>();
 
-        private Batch(ObjIntConsumer<T> results) {
+        private Batch(BiConsumer<T, byte[]> fill, ObjIntConsumer<T> results) {
+            this.fill = fill;
             this.results = results;
         }
 
-        /** @param fill writes the order, which is zero; may be called later, but before {@link #run} returns */
-        public void add(T about, Consumer<byte[]> fill) {
+        public void add(T about) {
             subjects.add(about);
-            pending.add(fill);
-            if (pending.size() == orders.entries()) {
+            if (subjects.size() == orders.entries()) {
                 run();
             }
         }
 
         /** Gives the orders that are left. */
         public void run() {
-            if (pending.isEmpty()) {
+            if (subjects.isEmpty()) {
                 return;
             }
             int stride = orders.stride();
-            byte[] all = new byte[pending.size() * stride];
-            for (int i = 0; i < pending.size(); i++) {
+            byte[] all = new byte[subjects.size() * stride];
+            for (int i = 0; i < subjects.size(); i++) {
                 byte[] order = new byte[stride];
-                pending.get(i).accept(order);
+                fill.accept(subjects.get(i), order);
                 System.arraycopy(order, 0, all, i * stride, stride);
             }
             FlowOrders.this.run(all);
-            for (int i = 0; i < pending.size(); i++) {
+            for (int i = 0; i < subjects.size(); i++) {
                 results.accept(subjects.get(i), (int) OrderAbi.FlowOrder.RESULT.get(all, i * stride, 0));
             }
             subjects.clear();
-            pending.clear();
         }
     }
 

@@ -18,6 +18,7 @@ import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -68,9 +69,10 @@ public final class FlowTable {
     /** @param visitor returns whether to go on */
     public void walk(Predicate<TrackedFlow> visitor) {
         try (Reader reader = reader()) {
+            Function<TrackedFlow, Boolean> visit = visitor::test;
             walkRecords(
                     maps.apply(MapShape.FLOWS),
-                    stored -> reader.read(stored).map(visitor::test).orElse(true));
+                    stored -> reader.read(stored).map(visit).orElse(true));
         }
     }
 
@@ -112,14 +114,16 @@ public final class FlowTable {
         List<TrackedFlow> found = new ArrayList<>();
         try (Reader reader = reader()) {
             FlowLookup lookup = new FlowLookup(maps, reader.arena);
+            Function<StoredFlow, Optional<TrackedFlow>> read = reader::read;
+            Consumer<TrackedFlow> add = found::add;
             for (Cursor at : positions) {
                 lookup.find(
                                 at.client(),
                                 at.vip(),
                                 at.protocol(),
                                 stored -> stored.state().isConfirmed())
-                        .flatMap(reader::read)
-                        .ifPresent(found::add);
+                        .flatMap(read)
+                        .ifPresent(add);
             }
         }
         return found;

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -80,32 +81,32 @@ public final class ShadowTable implements Shadows, AutoCloseable {
         List<FlowRecord> refused = new ArrayList<>();
         List<FlowRecord> unknown = new ArrayList<>();
         int[] stored = {0};
-        FlowOrders.Batch<FlowRecord> batch = orders.batch((flow, result) -> {
-            switch (result) {
-                case OrderAbi.ORDER_KEPT -> kept.add(flow);
-                case OrderAbi.ORDER_REFUSED -> refused.add(flow);
-                case OrderAbi.ORDER_OUTDATED -> {} // its owner will learn of the later flow
-                default -> {
-                    stored[0]++;
-                    if (result == OrderAbi.ORDER_UNKNOWN || codec.isStrange(flow)) {
-                        unknown.add(flow);
+        FlowOrders.Batch<FlowRecord> batch =
+                orders.batch(writer(OrderAbi.ORDER_PUT, number.getAsInt()), (flow, result) -> {
+                    switch (result) {
+                        case OrderAbi.ORDER_KEPT -> kept.add(flow);
+                        case OrderAbi.ORDER_REFUSED -> refused.add(flow);
+                        case OrderAbi.ORDER_OUTDATED -> {} // its owner will learn of the later flow
+                        default -> {
+                            stored[0]++;
+                            if (result == OrderAbi.ORDER_UNKNOWN || codec.isStrange(flow)) {
+                                unknown.add(flow);
+                            }
+                        }
                     }
-                }
-            }
-        });
-        flows.forEach(
-                flow -> batch.add(flow, order -> codec.write(order, OrderAbi.ORDER_PUT, number.getAsInt(), flow)));
+                });
+        flows.forEach(batch::add);
         batch.run();
         return new Result(stored[0], kept, refused, unknown);
     }
 
     @Override
     public void remove(NodeId owner, List<FlowRecord> flows) {
-        owners.known(owner).ifPresent(number -> {
-            FlowOrders.Batch<FlowRecord> batch = orders.batch((flow, result) -> {});
-            flows.forEach(flow -> batch.add(flow, order -> codec.write(order, OrderAbi.ORDER_REMOVE, number, flow)));
-            batch.run();
-        });
+        owners.known(owner).ifPresent(number -> orders.give(flows, writer(OrderAbi.ORDER_REMOVE, number)));
+    }
+
+    private BiConsumer<FlowRecord, byte[]> writer(int work, int owner) {
+        return (flow, order) -> codec.write(order, work, owner, flow);
     }
 
     @Override
@@ -115,12 +116,10 @@ public final class ShadowTable implements Shadows, AutoCloseable {
         if (owner.isEmpty() || heir.isEmpty()) {
             return; // the flows stay with this owner until it sends all of them again
         }
-        FlowOrders.Batch<FlowRecord> batch = orders.batch((flow, result) -> {});
-        flows.forEach(flow -> batch.add(flow, order -> {
+        orders.give(flows, (flow, order) -> {
             codec.write(order, OrderAbi.ORDER_TURN, owner.getAsInt(), flow);
             OrderAbi.FlowOrder.HEIR.set(order, heir.getAsInt());
-        }));
-        batch.run();
+        });
     }
 
     @Override
@@ -185,14 +184,15 @@ public final class ShadowTable implements Shadows, AutoCloseable {
     private long walk(int work, Set<Integer> numbers, Predicate<FlowRecord> which) {
         long now = orders.now();
         long[] done = {0};
-        FlowOrders.Batch<FlowRecord> batch =
-                orders.batch((flow, result) -> done[0] += result == OrderAbi.ORDER_DONE ? 1 : 0);
+        FlowOrders.Batch<Map.Entry<FlowRecord, Integer>> batch = orders.batch(
+                (owned, order) -> codec.write(order, work, owned.getValue(), owned.getKey()),
+                (_, result) -> done[0] += result == OrderAbi.ORDER_DONE ? 1 : 0);
         FlowTable.walkRecords(objects.map(MapShape.FLOWS), stored -> {
             if (stored.state() == FlowState.SHADOWED && numbers.contains(stored.owner())) {
-                int owner = stored.owner();
+
                 FlowRecord flow = codec.flow(stored, now);
                 if (which.test(flow)) {
-                    batch.add(flow, order -> codec.write(order, work, owner, flow));
+                    batch.add(Map.entry(flow, stored.owner()));
                 }
             }
             return true;

@@ -163,14 +163,15 @@ final class Migration {
     }
 
     private void adopt(Predicate<EarlierFlow> wanted) {
-        FlowOrders.Batch<EarlierFlow> batch = orders.batch((flow, result) -> {
-            moved += result == OrderAbi.ORDER_DONE ? 1 : 0;
-            lost += result == OrderAbi.ORDER_REFUSED && !flow.state().isHalfOpen() ? 1 : 0;
-        });
         LongSupplier clock = clock();
+        FlowOrders.Batch<EarlierFlow> batch =
+                orders.batch((flow, order) -> flow.write(order, flow.state(), clock.getAsLong()), (flow, result) -> {
+                    moved += result == OrderAbi.ORDER_DONE ? 1 : 0;
+                    lost += result == OrderAbi.ORDER_REFUSED && !flow.state().isHalfOpen() ? 1 : 0;
+                });
         flows.each(flow -> {
             if (wanted.test(flow)) {
-                batch.add(flow, order -> flow.write(order, flow.state(), clock.getAsLong()));
+                batch.add(flow);
             }
         });
         batch.run();
@@ -195,8 +196,9 @@ final class Migration {
         if (!isWhole || rests) {
             return;
         }
-        FlowOrders.Batch<EarlierFlow> batch = orders.batch((flow, result) -> {});
         LongSupplier clock = clock();
+        FlowOrders.Batch<EarlierFlow> batch =
+                orders.batch((flow, order) -> flow.write(order, FlowState.CLOSING, clock.getAsLong()), (_, _) -> {});
         FlowTable.walkRecords(table, stored -> {
             long seen = stored.get(FlowAbi.Flow.SEEN);
             long created = stored.get(FlowAbi.Flow.CREATED);
@@ -205,8 +207,7 @@ final class Migration {
                     && !isYounger(seen, switched)
                     && earlier.stream()
                             .noneMatch(other -> other.flows.has(stored.client(), stored.vip(), stored.protocol()))) {
-                EarlierFlow flow = RecordedFlows.flow(stored, EarlierFlow.UNCOUNTED);
-                batch.add(flow, order -> flow.write(order, FlowState.CLOSING, clock.getAsLong()));
+                batch.add(RecordedFlows.flow(stored, EarlierFlow.UNCOUNTED));
             }
             return true;
         });

@@ -45,12 +45,13 @@ public final class AdoptedFlows {
         Map<String, BpfMap> maps = MapSets.open(set);
         try (BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1), maps);
                 FlowOrders orders = new FlowOrders(objects)) {
-            FlowOrders.Batch<EarlierFlow> batch = orders.batch((flow, result) -> {
-                if (result != OrderAbi.ORDER_DONE) {
-                    throw new AssertionError("the result for " + flow + " is " + result);
-                }
-            });
-            flows.forEach(flow -> batch.add(flow, order -> flow.write(order, flow.state(), 0)));
+            FlowOrders.Batch<EarlierFlow> batch =
+                    orders.batch((flow, order) -> flow.write(order, flow.state(), 0), (flow, result) -> {
+                        if (result != OrderAbi.ORDER_DONE) {
+                            throw new AssertionError("the result for " + flow + " is " + result);
+                        }
+                    });
+            flows.forEach(batch::add);
             batch.run();
         } finally {
             maps.values().forEach(BpfMap::close);

@@ -144,9 +144,10 @@ class MigrationTest {
                 seen,
                 EarlierFlow.UNCOUNTED);
         List<Integer> results = new ArrayList<>();
-        FlowOrders.Batch<EarlierFlow> batch = orders.batch((about, result) -> results.add(result));
         long now = orders.now();
-        batch.add(flow, order -> flow.write(order, flow.state(), now));
+        FlowOrders.Batch<EarlierFlow> batch = orders.batch(
+                (about, order) -> about.write(order, about.state(), now), (about, result) -> results.add(result));
+        batch.add(flow);
         batch.run();
         assertThat(results).containsExactly(OrderAbi.ORDER_DONE);
     }
