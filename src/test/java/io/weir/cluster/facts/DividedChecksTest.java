@@ -1,0 +1,171 @@
+package io.weir.cluster.facts;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.engine.Conditions;
+import io.weir.model.Cluster.Sync;
+import io.weir.model.Endpoint;
+import io.weir.model.HealthCheck;
+import io.weir.model.HealthCheck.Type;
+import io.weir.model.ProxyTarget;
+import io.weir.policy.Decision;
+import io.weir.policy.HybridTime;
+import io.weir.policy.SharedFact;
+import io.weir.policy.SharedFact.Kind;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** How nodes divide the health checks, as seen by one node's exchange. */
+class DividedChecksTest extends FactExchangeFixture {
+
+    private static final FactKey HEALTH = new FactKey(TARGET, Kind.HEALTH);
+    private static final Set<ProxyTarget> TARGETS = IntStream.rangeClosed(1, 30)
+            .mapToObj(i -> new ProxyTarget("web", Endpoint.of("10.0.0." + i, 80)))
+            .collect(Collectors.toUnmodifiableSet());
+    private static final Map<ProxyTarget, HealthCheck> CHECKS = checks(HealthCheck.DEFAULT);
+    private static final Sync SHARING = new Sync(true, true, true, true, OptionalInt.of(2));
+
+    @Test
+    void only_peers_that_check_the_same_targets_are_left_a_share_of_them() {
+        FactExchange exchange = exchange(SHARING);
+        exchange.up(OTHER, at(0));
+        exchange.checks(CHECKS, at(1));
+        long fingerprint = ((FactFrame.Digest) sent.getLast()).checks();
+        exchange.received(PEER, digest(fingerprint), at(2));
+        exchange.received(OTHER, digest(fingerprint + 1), at(3));
+        assertThat(news.elsewhere).isEmpty();
+
+        exchange.received(OTHER, digest(fingerprint), at(4));
+        assertThat(news.elsewhere).isNotEmpty();
+        assertThat(news.elsewhere.values()).allMatch(Set.of(PEER, OTHER)::equals);
+        assertThat(news.elsewhere.size()).isLessThan(TARGETS.size());
+
+        exchange.died(OTHER, at(5));
+        assertThat(news.elsewhere).isEmpty();
+    }
+
+    private static Map<ProxyTarget, HealthCheck> checks(HealthCheck check) {
+        return TARGETS.stream().collect(Collectors.toMap(target -> target, _ -> check));
+    }
+
+    @ParameterizedTest
+    @MethodSource("otherChecks")
+    void a_peer_that_checks_the_same_targets_in_another_way_is_left_no_share_of_them(HealthCheck other) {
+        FactExchange exchange = exchange(SHARING);
+        exchange.checks(CHECKS, at(1));
+        long fingerprint = ((FactFrame.Digest) sent.getLast()).checks();
+        exchange.checks(checks(other), at(2));
+        assertThat(((FactFrame.Digest) sent.getLast()).checks()).isNotEqualTo(fingerprint);
+
+        exchange.checks(checks(HealthCheck.DEFAULT), at(3));
+        assertThat(((FactFrame.Digest) sent.getLast()).checks()).isEqualTo(fingerprint);
+    }
+
+    static Stream<HealthCheck> otherChecks() {
+        Optional<String> host = Optional.of("app.example");
+        return Stream.of(
+                check(Type.HTTP, "/health", 2, List.of(200, 201, 202, 204), Optional.empty(), Optional.empty(), false),
+                check(Type.TCP, "/alive", 2, List.of(200, 201, 202, 204), Optional.empty(), Optional.empty(), false),
+                check(Type.TCP, "/health", 3, List.of(200, 201, 202, 204), Optional.empty(), Optional.empty(), false),
+                check(Type.TCP, "/health", 2, List.of(200), Optional.empty(), Optional.empty(), false),
+                check(Type.TCP, "/health", 2, List.of(200, 201, 202, 204), host, Optional.empty(), false),
+                check(Type.TCP, "/health", 2, List.of(200, 201, 202, 204), Optional.empty(), Optional.of(81), false),
+                check(Type.TCP, "/health", 2, List.of(200, 201, 202, 204), Optional.empty(), Optional.empty(), true));
+    }
+
+    private static HealthCheck check(
+            Type type,
+            String path,
+            int healthy,
+            List<Integer> codes,
+            Optional<String> host,
+            Optional<Integer> port,
+            boolean verify) {
+        HealthCheck like = HealthCheck.DEFAULT;
+        return new HealthCheck(
+                type,
+                path,
+                like.interval(),
+                like.timeout(),
+                healthy,
+                like.unhealthyThreshold(),
+                codes,
+                host,
+                port,
+                verify);
+    }
+
+    @Test
+    void a_node_that_is_to_check_all_again_takes_all_back() {
+        FactExchange exchange = exchange(SHARING);
+        exchange.up(OTHER, at(0));
+        exchange.checks(CHECKS, at(1));
+        long fingerprint = ((FactFrame.Digest) sent.getLast()).checks();
+        List.of(PEER, OTHER).forEach(peer -> exchange.received(peer, digest(fingerprint), at(2)));
+        exchange.share(Sync.DEFAULT, () -> Conditions.NONE, at(3));
+
+        assertThat(news.elsewhere).isEmpty();
+        assertThat(((FactFrame.Digest) sent.getLast()).checks()).isZero();
+    }
+
+    @Test
+    void a_peer_whose_answer_is_to_an_earlier_word_on_what_is_checked_is_told_again() {
+        FactExchange exchange = exchange(SHARING);
+        exchange.checks(CHECKS, at(1));
+        long fingerprint = ((FactFrame.Digest) sent.getLast()).checks();
+        exchange.received(PEER, FactWriter.done(0), at(2));
+        sent.clear();
+        exchange.tick(at(1_001));
+        assertThat(sent)
+                .singleElement()
+                .isInstanceOfSatisfying(
+                        FactFrame.Digest.class,
+                        digest -> assertThat(digest.checks()).isEqualTo(fingerprint));
+
+        exchange.received(PEER, FactWriter.done(fingerprint), at(1_002));
+        sent.clear();
+        exchange.tick(at(2_002));
+        assertThat(sent).isEmpty();
+    }
+
+    @Test
+    void where_checks_are_shared_a_target_that_is_well_is_told_of_once() {
+        FactExchange exchange = exchange(SHARING);
+        exchange.checks(CHECKS, at(0));
+        exchange.decided(List.of(new Decision.Checked(TARGET, true, "")), at(1));
+        assertThat(gossiped).isEmpty();
+
+        exchange.received(PEER, FactWriter.done(0), at(2));
+        exchange.tick(at(3));
+        exchange.decided(List.of(new Decision.Checked(TARGET, true, "")), at(4));
+        assertThat(gossiped).hasSize(1);
+        assertThat(exchange.fact(HEALTH))
+                .hasValueSatisfying(
+                        fact -> assertThat(((SharedFact.Health) fact).healthy()).isTrue());
+    }
+
+    @Test
+    void the_first_word_that_a_target_is_well_does_not_hold_against_who_has_seen_it_fail_meanwhile() {
+        FactExchange exchange = exchange(SHARING);
+        exchange.decided(List.of(new Decision.Checked(TARGET, false, "timeout")), at(1));
+        exchange.received(
+                PEER, facts(new SharedFact.Health(true, "", false, new HybridTime(WALL + 2, 0, PEER))), at(3));
+
+        assertThat(exchange.fact(HEALTH))
+                .hasValueSatisfying(
+                        fact -> assertThat(((SharedFact.Health) fact).healthy()).isFalse());
+    }
+
+    private static byte[] digest(long checks) {
+        return FactWriter.digest(new FactFrame.Digest(new Buckets(), Set.of(Kind.values()), checks, List.of()));
+    }
+}

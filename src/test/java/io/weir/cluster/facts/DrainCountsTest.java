@@ -1,0 +1,156 @@
+package io.weir.cluster.facts;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.cluster.facts.FactFrame.Count;
+import io.weir.engine.Conditions;
+import io.weir.model.Cluster.Sync;
+import io.weir.model.NodeId;
+import io.weir.policy.Drain;
+import io.weir.policy.HybridTime;
+import io.weir.policy.SharedFact;
+import io.weir.policy.SharedFact.Kind;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** Whose connections a drain waits for, as seen by one node's exchange. */
+class DrainCountsTest extends FactExchangeFixture {
+
+    @Test
+    void a_peer_that_does_not_share_drains_is_not_waited_for() {
+        FactExchange exchange = exchange(Sync.DEFAULT);
+        assertThat(news.participants).containsExactly(PEER);
+
+        exchange.received(
+                PEER, FactWriter.digest(new FactFrame.Digest(new Buckets(), Set.of(Kind.HEALTH), 0, List.of())), at(1));
+        assertThat(news.participants).isEmpty();
+    }
+
+    @Test
+    void counts_of_another_drain_than_the_one_that_goes_on_are_not_taken() {
+        FactExchange exchange = exchange(Sync.DEFAULT);
+        exchange.received(PEER, facts(drain(WALL)), at(1));
+        exchange.received(PEER, count(WALL - 1, 0), at(2));
+        assertThat(news.drainCounts).allMatch(Map::isEmpty);
+
+        exchange.received(PEER, count(WALL, 3), at(3));
+        assertThat(news.drainCounts.getLast()).containsExactly(Map.entry(PEER, 3L));
+
+        exchange.received(PEER, facts(drain(WALL + 9)), at(10));
+        assertThat(news.drainCounts.getLast()).isEmpty();
+    }
+
+    @Test
+    void connections_of_a_peer_that_is_gone_are_waited_for_until_others_have_had_time_to_claim_and_count_them() {
+        FactExchange exchange = exchange(Sync.DEFAULT);
+        counted(exchange, 3);
+        exchange.died(PEER, at(1_000));
+        exchange.tick(at(10_999));
+        assertThat(news.participants).containsExactly(PEER);
+        assertThat(news.drainCounts.getLast()).containsExactly(Map.entry(PEER, 3L));
+
+        exchange.tick(at(11_000));
+        assertThat(news.participants).isEmpty();
+        assertThat(news.drainCounts.getLast()).isEmpty();
+    }
+
+    @Test
+    void connections_of_a_peer_that_is_gone_are_waited_for_until_none_are_held_for_whoever_claims_them() {
+        FactExchange exchange = exchange(Sync.DEFAULT);
+        Set<NodeId> held = new HashSet<>(Set.of(PEER));
+        exchange.unclaimedFlows(held::contains);
+        counted(exchange, 3);
+        exchange.died(PEER, at(1_000));
+        exchange.tick(at(30_000));
+        assertThat(news.drainCounts.getLast()).containsExactly(Map.entry(PEER, 3L));
+
+        held.clear();
+        exchange.tick(at(39_999));
+        assertThat(news.participants).containsExactly(PEER);
+        exchange.tick(at(40_000));
+        assertThat(news.participants).isEmpty();
+        assertThat(news.drainCounts.getLast()).isEmpty();
+    }
+
+    @Test
+    void connections_of_a_peer_that_said_goodbye_are_waited_for_longer_as_they_are_left_to_it_for_a_while() {
+        FactExchange exchange = exchange(Sync.DEFAULT);
+        counted(exchange, 3);
+        exchange.left(PEER, at(1_000));
+        exchange.tick(at(40_999));
+        assertThat(news.drainCounts.getLast()).containsExactly(Map.entry(PEER, 3L));
+
+        exchange.tick(at(41_000));
+        assertThat(news.participants).isEmpty();
+    }
+
+    @Test
+    void where_connections_are_counted_rarely_those_of_a_peer_that_is_gone_are_waited_for_longer() {
+        FactExchange exchange = exchange(Sync.DEFAULT);
+        exchange.drainCountInterval(Duration.ofSeconds(30));
+        exchange.died(PEER, at(0));
+        exchange.tick(at(59_999));
+        assertThat(news.participants).containsExactly(PEER);
+
+        exchange.tick(at(60_000));
+        assertThat(news.participants).isEmpty();
+    }
+
+    @Test
+    void connections_of_a_peer_that_is_gone_are_not_waited_for_where_nobody_claims_them() {
+        FactExchange exchange = exchange(new Sync(true, true, true, false, OptionalInt.empty()));
+        counted(exchange, 3);
+        exchange.died(PEER, at(1_000));
+
+        assertThat(news.participants).isEmpty();
+        assertThat(news.drainCounts.getLast()).isEmpty();
+    }
+
+    @Test
+    void a_peer_that_is_back_counts_anew() {
+        FactExchange exchange = exchange(Sync.DEFAULT);
+        counted(exchange, 3);
+        exchange.died(PEER, at(1_000));
+        exchange.up(PEER, at(2_000));
+        exchange.tick(at(20_000));
+
+        assertThat(news.participants).containsExactly(PEER);
+        assertThat(news.drainCounts.getLast()).isEmpty();
+    }
+
+    @Test
+    void a_restored_drain_waits_for_its_peers_a_while_and_one_without_a_fact_loses_against_any_undrain() {
+        FactExchange exchange = exchange(Sync.DEFAULT);
+        Drain running = Drain.start(new Drain.Event.Start(TIMEOUT, 0), 0);
+        exchange.restore(Map.of(), Conditions.NONE.withDrains(Map.of(TARGET, running)), Set.of(OTHER), at(0));
+        exchange.configured(Set.of(TARGET), at(0));
+        assertThat(((SharedFact.Drain) exchange.fact(DRAIN).orElseThrow()).isDrained())
+                .isTrue();
+
+        exchange.tick(at(9_999));
+        assertThat(news.participants).containsExactly(PEER, OTHER);
+        exchange.tick(at(10_000));
+        assertThat(news.participants).containsExactly(PEER);
+
+        HybridTime longAgo = new HybridTime(1, 0, PEER);
+        exchange.received(PEER, facts(new SharedFact.Drain(longAgo, TIMEOUT, Optional.of(longAgo))), at(10_001));
+        assertThat(((SharedFact.Drain) exchange.fact(DRAIN).orElseThrow()).isDrained())
+                .isFalse();
+    }
+
+    private static byte[] count(long drain, long connections) {
+        return FactWriter.counts(List.of(new Count(TARGET, new HybridTime(drain, 0, PEER), connections)))
+                .getFirst();
+    }
+
+    private static void counted(FactExchange exchange, long connections) {
+        exchange.received(PEER, facts(drain(WALL)), at(1));
+        exchange.received(PEER, count(WALL, connections), at(2));
+    }
+}

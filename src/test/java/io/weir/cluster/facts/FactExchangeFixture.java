@@ -1,0 +1,114 @@
+package io.weir.cluster.facts;
+
+
+import io.weir.cluster.facts.FactFrame.AgedFact;
+import io.weir.model.Cluster.Sync;
+import io.weir.model.Endpoint;
+import io.weir.model.NodeId;
+import io.weir.model.ProxyTarget;
+import io.weir.policy.HybridTime;
+import io.weir.policy.SharedFact;
+import io.weir.policy.SharedFact.Kind;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+
+/** One node's exchange with one peer. It records what the exchange sends and what it tells its listener. */
+abstract class FactExchangeFixture {
+
+    static final NodeId SELF = new NodeId("lb-1");
+    static final NodeId PEER = new NodeId("lb-2");
+    static final ProxyTarget TARGET = new ProxyTarget("web", Endpoint.of("10.0.0.1", 80));
+    static final FactKey DRAIN = new FactKey(TARGET, Kind.DRAIN);
+    static final NodeId OTHER = new NodeId("lb-3");
+    static final Duration TIMEOUT = Duration.ofSeconds(30);
+    static final long WALL = 1_770_000_000_000L;
+
+    final List<FactFrame> sent = new ArrayList<>();
+    final List<FactFrame> gossiped = new ArrayList<>();
+    final News news = new News();
+
+    static final class News implements FactListener {
+        final List<Map<FactKey, SharedFact>> learned = new ArrayList<>();
+        final List<Map<NodeId, Long>> drainCounts = new ArrayList<>();
+        Set<NodeId> participants = Set.of();
+        Set<ProxyTarget> doubted = Set.of();
+        Set<Kind> unshared = Set.of();
+        Map<ProxyTarget, Set<NodeId>> elsewhere = Map.of();
+
+        @Override
+        public void learned(Map<FactKey, SharedFact> facts) {
+            learned.add(facts);
+        }
+
+        @Override
+        public void participants(Set<NodeId> peers) {
+            participants = peers;
+        }
+
+        @Override
+        public void drainCounts(ProxyTarget target, HybridTime drain, Map<NodeId, Long> connections) {
+            drainCounts.add(connections);
+        }
+
+        @Override
+        public void recheck(Set<ProxyTarget> targets) {
+            doubted = targets;
+        }
+
+        @Override
+        public void unshared(Set<Kind> kinds) {
+            unshared = kinds;
+        }
+
+        @Override
+        public void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets) {
+            elsewhere = targets;
+        }
+    }
+
+    FactExchange exchange(Sync sync) {
+        FactNetwork network = new FactNetwork() {
+            @Override
+            public void gossip(byte[] frame) {
+                gossiped.add(read(frame));
+            }
+
+            @Override
+            public boolean send(NodeId peer, byte[] frame) {
+                return sent.add(read(frame));
+            }
+        };
+        FactExchange exchange =
+                new FactExchange(SELF, sync, Duration.ofSeconds(10), network, news, new Random(1), at(0));
+        exchange.configured(Set.of(TARGET), at(0));
+        exchange.up(PEER, at(0));
+        sent.clear();
+        return exchange;
+    }
+
+    static FactFrame read(byte[] frame) {
+        try {
+            return FactReader.read(frame);
+        } catch (MalformedFactsException impossible) {
+            throw new AssertionError(impossible);
+        }
+    }
+
+    static ClockReading at(long now) {
+        return new ClockReading(now, WALL + now);
+    }
+
+    static byte[] facts(SharedFact fact) {
+        return FactWriter.facts(List.of(new AgedFact(new FactKey(TARGET, fact.kind()), fact, 0)), 8_000)
+                .getFirst();
+    }
+
+    static SharedFact.Drain drain(long millis) {
+        return new SharedFact.Drain(new HybridTime(millis, 0, PEER), TIMEOUT, Optional.empty());
+    }
+}
