@@ -1,0 +1,112 @@
+package io.weir;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.config.ConfigException;
+import io.weir.engine.DataplaneException;
+import io.weir.engine.Snapshot;
+import io.weir.metrics.Metrics.Format;
+import io.weir.metrics.ReloadCounts;
+import io.weir.model.Endpoint;
+import io.weir.peers.ClusterReload;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Reloads that are refused or fail, and so change nothing. */
+class RefusedReloadTest extends ReloadFixture {
+
+    @Test
+    void a_bad_file_changes_nothing_and_says_all_that_is_wrong_with_path_and_line() {
+        Snapshot before = snapshot();
+        write(WEB.replaceFirst(":weight 50", ":weight 60"), ":udp-timeout-sec 0 :max-conections 5");
+
+        assertThatThrownBy(this::reload)
+                .isInstanceOfSatisfying(
+                        ConfigException.class,
+                        refused -> assertThat(refused.lines())
+                                .hasSize(3)
+                                .anySatisfy(line -> assertThat(line)
+                                        .contains("weir.edn:2: proxies[0].default-target: ")
+                                        .contains("110"))
+                                .anySatisfy(line -> assertThat(line).contains("weir.edn:4: settings.udp-timeout-sec: "))
+                                .anySatisfy(line -> assertThat(line).contains("max-connections")));
+
+        assertThat(snapshot()).isSameAs(before);
+        assertThat(dataplane.writes).isEmpty();
+        assertThat(count(ReloadCounts.Result.REFUSED)).isEqualTo("1");
+        assertThat(metrics.text(Format.PROMETHEUS)).contains("lb_config_last_reload_successful 0\n");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "settings.max-connections | :max-connections 500",
+                "settings.pin-path        | :pin-path \"/sys/fs/bpf/other\"",
+                "settings.route-localnet  | :route-localnet true",
+                "settings.dns-cache-path  | :dns-cache-path \"/var/cache/names\"",
+                "settings.admin-api.enabled | :admin-api {:enabled true}"
+            })
+    void what_needs_a_restart_is_refused_by_name_and_nothing_else_of_the_file_is_taken(String path, String setting) {
+        write(WEB, ":udp-timeout-sec 20 " + setting);
+
+        assertThatThrownBy(this::reload)
+                .isInstanceOf(ConfigException.class)
+                .hasMessageContaining("weir.edn:4: " + path + ": cannot change while weir runs");
+
+        assertThat(dataplane.writes).isEmpty();
+        assertThat(snapshot().settings().orElseThrow().timeouts().udp()).hasSeconds(60);
+    }
+
+    @Test
+    void a_new_name_that_nobody_knows_is_refused_where_it_stands() {
+        write(WEB + """
+                {:name "named" :listen {:interfaces ["eth0"] :port 81}
+                 :default-target {:host "nowhere.example" :port 80}}""", "");
+
+        assertThatThrownBy(this::reload)
+                .isInstanceOf(ConfigException.class)
+                .hasMessageContaining(
+                        "weir.edn:4: proxies[1].default-target[0].host: no address is known for nowhere.example");
+        assertThat(snapshot().proxies()).hasSize(1);
+    }
+
+    @Test
+    void what_the_data_path_refuses_is_taken_back_with_all_else() throws Exception {
+        int port = freePort();
+        write(WEB.replaceAll("10.0.0.2", "10.0.0.3"), ":metrics {:enabled true :port " + port + "}");
+        dataplane.refuses = _ -> true;
+
+        assertThatThrownBy(this::reload).isInstanceOf(DataplaneException.class);
+
+        assertThat(snapshot().proxy("web").orElseThrow().endpoints())
+                .containsExactly(Endpoint.parse("10.0.0.1:8080"), Endpoint.parse("10.0.0.2:8080"));
+        assertThat(snapshot().settings().orElseThrow().control().metrics().enabled())
+                .isFalse();
+        assertThat(opened).hasSize(1);
+        new java.net.ServerSocket(port).close(); // nobody listens
+        assertThat(count(ReloadCounts.Result.FAILED)).isEqualTo("1");
+        dataplane.refuses = _ -> false;
+
+        assertThat(reload()).isNotEmpty();
+        assertThat(snapshot().proxy("web").orElseThrow().endpoints()).contains(Endpoint.parse("10.0.0.3:8080"));
+    }
+
+    @Test
+    void keys_for_peers_that_are_no_good_refuse_it_and_good_ones_are_taken_when_all_else_is_done() {
+        List<String> taken = new ArrayList<>();
+        keys = () -> new ClusterReload(Optional.empty(), () -> taken.add("keys"));
+        reload();
+        assertThat(taken).containsExactly("keys");
+        keys = () -> {
+            throw new IllegalStateException("the keyring F is open to everyone");
+        };
+        assertThatThrownBy(this::reload).hasMessageContaining("open to everyone");
+        assertThat(taken).hasSize(1);
+    }
+}

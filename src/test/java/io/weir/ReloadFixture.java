@@ -1,0 +1,168 @@
+package io.weir;
+
+
+import io.weir.api.Cluster;
+import io.weir.api.Operations;
+import io.weir.config.ConfigFile;
+import io.weir.engine.Snapshot;
+import io.weir.engine.facts.Event;
+import io.weir.engine.image.Tallies;
+import io.weir.engine.loop.Engine;
+import io.weir.metrics.CheckLatencies;
+import io.weir.metrics.Metrics;
+import io.weir.metrics.Metrics.Format;
+import io.weir.metrics.MetricsServer;
+import io.weir.metrics.ReloadCounts;
+import io.weir.model.Change;
+import io.weir.model.ControlPlane;
+import io.weir.model.Desired;
+import io.weir.model.ProxyTarget;
+import io.weir.operations.EngineOperations;
+import io.weir.operations.Probes;
+import io.weir.peers.ClusterReload;
+import io.weir.reload.ConfigSource;
+import io.weir.reload.ManagementServers;
+import io.weir.reload.Reload;
+import io.weir.reload.ReloadRecord;
+import io.weir.stats.Latencies;
+import io.weir.testing.FakeCounts;
+import io.weir.testing.MemoryDataplane;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A node that reloads its configuration file, with a real engine and a data path in memory. */
+abstract class ReloadFixture {
+
+    static final String WEB = """
+            {:name "web" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 80}
+             :default-target [{:ip "10.0.0.1" :port 8080 :weight 50} {:ip "10.0.0.2" :port 8080 :weight 50}]}
+            """;
+
+    @TempDir
+    Path directory;
+
+    final MemoryDataplane dataplane = new MemoryDataplane();
+    private final Engine engine = new Engine(dataplane, index -> 0, Tallies.NONE).start();
+    final Operations operations = new EngineOperations(engine, new NoProbes(), () -> {});
+    private final ReloadCounts counts = new ReloadCounts(0);
+    final Metrics metrics = new Metrics(
+            engine::snapshot,
+            new FakeCounts(),
+            new CheckLatencies(),
+            new Latencies(),
+            _ -> Optional.empty(),
+            counts,
+            Map::of,
+            Map::of,
+            List::of,
+            Cluster.NONE::status,
+            "1");
+    final List<ControlPlane.Metrics> opened = new ArrayList<>();
+    private final ManagementServers servers = new ManagementServers(
+            _ -> {
+                throw new AssertionError("no admin API is wanted");
+            },
+            this::open);
+    Reload reload;
+    Path file;
+
+    private MetricsServer open(ControlPlane.Metrics settings) {
+        opened.add(settings);
+        return MetricsServer.start(settings, metrics);
+    }
+
+    private record NoProbes() implements Probes {
+        @Override
+        public List<io.weir.model.IpAddress> resolve(String host) {
+            return List.of();
+        }
+
+        @Override
+        public Optional<java.util.concurrent.CompletionStage<io.weir.probe.CheckResult>> checkNow(ProxyTarget target) {
+            return Optional.empty();
+        }
+
+        @Override
+        public java.util.Collection<io.weir.probe.NameStatus> names() {
+            return List.of();
+        }
+
+        @Override
+        public Optional<java.util.concurrent.CompletionStage<io.weir.probe.NameStatus>> resolveNow(String host) {
+            return Optional.empty();
+        }
+    }
+
+    Supplier<ClusterReload> keys = () -> ClusterReload.NONE;
+    Runnable ended = () -> {};
+
+    @BeforeEach
+    void run() {
+        file = directory.resolve("weir.edn");
+        reload = new Reload(
+                operations,
+                hosts -> hosts.stream().filter(host -> host.startsWith("no")).collect(Collectors.toSet()),
+                _ -> keys.get(),
+                servers,
+                counts,
+                ReloadRecord.open(directory.resolve("record")),
+                () -> ended.run());
+        engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
+        engine.tell(new Event.PathsChanged(Map.of()));
+        Desired desired = ConfigFile.load(write(WEB, ""));
+        operations.apply(desired);
+        servers.start(desired.settings().control());
+        dataplane.writes.clear();
+    }
+
+    @AfterEach
+    void close() {
+        servers.close();
+        operations.close();
+    }
+
+    Path write(String proxies, String settings) {
+        try {
+            return Files.writeString(file, "{:proxies [" + proxies + "]\n :settings {" + settings + "}}\n");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    List<Change> reload() {
+        return reload.run("test", new ConfigSource(file, false)::read);
+    }
+
+    List<String> lines() {
+        return reload().stream().map(Change::line).toList();
+    }
+
+    String count(ReloadCounts.Result result) {
+        return metrics.text(Format.PROMETHEUS)
+                .lines()
+                .filter(line -> line.startsWith("lb_config_reloads_total{result=\"" + result.word()))
+                .map(line -> line.substring(line.lastIndexOf(' ') + 1))
+                .collect(Collectors.joining());
+    }
+
+    Snapshot snapshot() {
+        return operations.status();
+    }
+
+    static int freePort() throws IOException {
+        try (var socket = new java.net.ServerSocket(0)) {
+            return socket.getLocalPort();
+        }
+    }
+}

@@ -1,0 +1,95 @@
+package io.weir;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.config.ConfigException;
+import io.weir.config.ConfigFile;
+import io.weir.engine.RouteChange;
+import io.weir.host.NodeSummary;
+import io.weir.metrics.ReloadCounts;
+import io.weir.model.Change;
+import io.weir.model.Subscription;
+import io.weir.reload.ReloadRecord;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+/** Who learns of a reload: systemd, the readers of its record, and subscribers. */
+class ReloadReportTest extends ReloadFixture {
+
+    @Test
+    void systemd_can_be_told_the_new_status_before_the_caller_learns_the_result() {
+        List<String> told = new ArrayList<>();
+        ended = () -> {
+            assertThat(ReloadRecord.read(directory.resolve("record")).flatMap(ReloadRecord.Entry::result))
+                    .isEmpty();
+            told.add(NodeSummary.of(snapshot()));
+        };
+        write("", "");
+        reload();
+        write(WEB, "");
+        reload();
+
+        assertThat(told).containsExactly("no proxy, so nothing is forwarded", "1 proxy, 2 targets");
+    }
+
+    @Test
+    void the_record_tells_whoever_asks_how_the_last_one_ended() {
+        Path record = directory.resolve("record");
+        assertThat(ReloadRecord.read(record)).isEmpty();
+        reload();
+        write("{:name", "");
+        assertThatThrownBy(this::reload).isInstanceOf(ConfigException.class);
+
+        ReloadRecord.Entry entry = ReloadRecord.read(record).orElseThrow();
+
+        assertThat(entry.number()).isEqualTo(2);
+        assertThat(entry.result()).contains(ReloadCounts.Result.REFUSED);
+        assertThat(entry.lines()).isNotEmpty().allMatch(line -> line.contains("weir.edn:"));
+        ReloadRecord.open(record).begin();
+        assertThat(ReloadRecord.read(record)).contains(new ReloadRecord.Entry(3, Optional.empty(), List.of()));
+    }
+
+    @Test
+    void the_record_keeps_changes_and_what_runs_now() {
+        Path record = directory.resolve("record");
+        write(WEB, ":udp-timeout-sec 20 :reply-interfaces [\"eth0\"]");
+
+        List<Change> changes = reload();
+
+        assertThat(ReloadRecord.read(record).orElseThrow().changes()).hasSize(2).isEqualTo(changes);
+        assertThat(ConfigFile.load(ReloadRecord.configuration(record))).isEqualTo(ConfigFile.load(file));
+    }
+
+    @Test
+    void the_routes_that_a_reload_changes_are_told_together_and_no_others() {
+        String one = "{:ip \"10.0.0.1\" :port 1 :weight 50 :health-check {:type :http :path \"/\"}}";
+        String two = one.replace(":port 1", ":port 2");
+        String routed = WEB.replace(":default-target", """
+                :source-routes [{:source "10.0.0.0/8" :targets [%1$s]}]
+                :sni-routes [{:sni-hostname "a.example" :targets [%1$s] :session-persistence %2$s}]
+                :default-target""");
+        try (Subscription<List<RouteChange>> changes = operations.proxies().subscribeRoutes(4)) {
+            for (String proxies : List.of(
+                    routed.formatted(one + two, false),
+                    routed.formatted(two + one, false),
+                    routed.formatted(two + one, true),
+                    "")) {
+                write(proxies, "");
+                reload();
+            }
+            assertThat(changes.take(4))
+                    .map(step -> step.stream()
+                            .map(change -> change.action() + " " + change.route())
+                            .collect(Collectors.joining(", ")))
+                    .containsExactly(
+                            "ADDED 10.0.0.0/8, ADDED a.example",
+                            "REPLACED a.example",
+                            "REMOVED 10.0.0.0/8, REMOVED a.example");
+        }
+    }
+}
