@@ -12,6 +12,8 @@ final class Rows {
         return Stream.of(
                         HandshakeRows.all(),
                         FlowRows.all(),
+                        ClosingRows.all(),
+                        GuestRows.all(),
                         LeavingRows.all(),
                         PickUpRows.all(),
                         ForwardRows.all(),
