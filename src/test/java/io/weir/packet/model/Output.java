@@ -1,0 +1,128 @@
+package io.weir.packet.model;
+
+
+import io.weir.dataplane.abi.Reason;
+import io.weir.packet.Hook;
+import io.weir.packet.Side;
+import io.weir.packet.model.Model.Outcome;
+import java.util.Set;
+
+/** How a packet leaves, what keeps it from leaving, and the check of the reverse path. */
+final class Output {
+
+    /** Obstacles for which the kernel's stack finds the next hop's MAC and sends the packet. */
+    private static final Set<Reason> NEIGHBOUR_ASKED =
+            Set.of(Reason.NO_NEIGHBOUR, Reason.REPLY_NO_NEIGHBOUR, Reason.LINK_LOCAL);
+
+    private final Memory memory;
+
+    Output(Memory memory) {
+        this.memory = memory;
+    }
+
+    /**
+     * Whether a packet with a target's address came from the interface that leads to the target. With a VLAN tag, this cannot
+     * always be known.
+     */
+    boolean isFromTarget(Hook hook, Side side, Reading packet) {
+        boolean isHidden = packet.tagged && hook != Hook.EGRESS && Way.mayBeTagged(packet.source);
+        if (isHidden || Way.leadsTo(packet.source, side)) {
+            return true;
+        }
+        memory.count(Reason.REPLY_UNPROVEN);
+        return false;
+    }
+
+    /** Ends the translation for obstacles that drop the packet or pass it on unchanged. */
+    static void requireNoRefusal(Reason obstacle) throws Refusal {
+        if (obstacle.verdict() == Reason.Verdict.DROPPED || obstacle.verdict() == Reason.Verdict.PASSED) {
+            throw new Refusal(obstacle);
+        }
+    }
+
+    Outcome leave(Hook hook, Rewrite flow, Translation translation, Way way, Reason obstacle) {
+        if (hook == Hook.EGRESS) {
+            return new Outcome(Hook.Verdict.PASSED, translation.bytes());
+        }
+        if (obstacle == Reason.NONE) {
+            translation.route(way);
+            return new Outcome(Hook.Verdict.SENT, translation.bytes());
+        }
+        memory.count(obstacle);
+        if (NEIGHBOUR_ASKED.contains(obstacle)) {
+            translation.routeToNeighbour();
+            return new Outcome(Hook.Verdict.SENT, translation.bytes());
+        }
+        boolean toLoopback6 = obstacle == Reason.LOCAL_TARGET
+                && !flow.reply()
+                && flow.address().toString().equals("::1");
+        if (toLoopback6) {
+            translation.toLoopback();
+            return new Outcome(Hook.Verdict.SENT, translation.bytes());
+        }
+        return new Outcome(Hook.Verdict.PASSED, translation.bytes());
+    }
+
+    /**
+     * Packets to a link-local address that need the kernel's stack are not sent: the stack would use another interface or none.
+     */
+    private static Reason linkObstacle(Reading packet, Way way) {
+        if (packet.tagged || packet.options || packet.bytes() > way.side().mtu()) {
+            return Reason.LINK_UNREACHABLE;
+        }
+        return packet.hops <= 1 ? Reason.TTL_EXCEEDED : Reason.LINK_LOCAL;
+    }
+
+    static Reason obstacle(Hook hook, Side side, Reading packet, Way way, Rewrite flow) {
+        if (hook == Hook.EGRESS) {
+            return Reason.NONE;
+        }
+        Reason obstacle = obstacle(side, packet, way);
+        return flow.reply() ? replyObstacle(packet, way, obstacle) : obstacle;
+    }
+
+    /**
+     * Whether TC translates the packet later, when the kernel's stack sends it. That needs an attached interface, and no tunnel
+     * that hides the header.
+     */
+    private static boolean isTranslatedLater(Way way) {
+        return switch (way.obstacle()) {
+            case NOT_REDIRECTABLE -> false;
+            case NO_ROUTE, LOCAL_TARGET -> true;
+            default -> way.side() != Side.QUIET;
+        };
+    }
+
+    private static Reason replyObstacle(Reading packet, Way way, Reason obstacle) {
+        return switch (obstacle) {
+            case NONE, LOCAL_TARGET -> obstacle;
+            case NO_NEIGHBOUR -> Reason.REPLY_NO_NEIGHBOUR;
+            case TTL_EXCEEDED -> Reason.REPLY_TTL_EXCEEDED;
+            case MTU_EXCEEDED ->
+                packet.whole ? Reason.REPLY_MTU_EXCEEDED : isTranslatedLater(way) ? Reason.REPLY_BY_STACK : obstacle;
+            default -> isTranslatedLater(way) ? Reason.REPLY_BY_STACK : obstacle;
+        };
+    }
+
+    private static Reason obstacle(Side side, Reading packet, Way way) {
+        if (way.obstacle() == Reason.LINK_LOCAL) {
+            return linkObstacle(packet, way);
+        }
+        if (packet.tagged) {
+            return Reason.VLAN;
+        }
+        if (packet.options) {
+            return Reason.IP_OPTIONS;
+        }
+        if (way.obstacle() != Reason.NONE && way.obstacle() != Reason.NO_NEIGHBOUR) {
+            return way.obstacle();
+        }
+        if (packet.hops <= 1) {
+            return Reason.TTL_EXCEEDED;
+        }
+        int mtu = Math.min(way.side().mtu(), 1500);
+        boolean isPieceOfLarger =
+                (packet.first || packet.later) && !packet.whole && (side == Side.LOOPBACK || mtu < side.mtu());
+        return packet.bytes() > mtu || isPieceOfLarger ? Reason.MTU_EXCEEDED : way.obstacle();
+    }
+}

@@ -1,0 +1,32 @@
+package io.weir.packet.model;
+
+import static io.weir.packet.Transport.ACK;
+import static io.weir.packet.Transport.FIN;
+import static io.weir.packet.Transport.RST;
+import static io.weir.packet.Transport.SYN;
+
+/** What the header of a TCP segment says. */
+final class Segments {
+
+    private Segments() {}
+
+    static boolean isOpening(Reading packet) {
+        return (packet.tcpFlags & (SYN | ACK | RST | FIN)) == SYN;
+    }
+
+    /** Whether a target's packet acknowledges the client's FIN. */
+    static boolean takesFin(Reading packet, Flow flow) {
+        return (packet.tcpFlags & ACK) != 0
+                && (flow.flags & Flow.FIN_CLIENT) != 0
+                && ((packet.frame.u32(packet.transport + 8) - flow.acknowledgment) & 0xffffff) == 0;
+    }
+
+    /** The number that acknowledges a packet with FIN. */
+    static int behindFin(Reading packet) {
+        return packet.frame.u32(packet.transport + 4) + payload(packet) + 1;
+    }
+
+    static int payload(Reading packet) {
+        return packet.end - packet.transport - (packet.frame.u8(packet.transport + 12) >> 4) * 4;
+    }
+}
