@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Fast path for TCP handshakes, at XDP. It takes the SYN, the SYN-ACK and the ACK of a client's port that has no other record, while
- * no limit and no keyed hash is set. It does what the steps of balance() would do, but without their calls and with one lock for each
- * packet. A function that returns SLOW_PATH has changed nothing that balance() could notice.
+ * Fast path for TCP handshakes, at XDP. It takes the SYN, the SYN-ACK and the ACK if the client's address and port have no other
+ * record, and neither a rate limit nor :hash-seed is set. It does what the steps of balance() would do, but without their calls and
+ * with one lock for each packet. A function that returns SLOW_PATH has changed nothing that balance() could notice.
  */
 #ifndef WEIR_FAST_HANDSHAKE_H
 #define WEIR_FAST_HANDSHAKE_H
@@ -10,7 +10,7 @@
 #include "fast_path.h"
 #include "open_flow.h"
 
-/* Parses the packet again. False if this path cannot take it. */
+/* Parses the packet again, because try_fast_path() keeps nothing. False if this path cannot take it. */
 static __always_inline bool parse_handshake(hook_context *context, struct packet *packet, enum direction direction,
 					    const struct settings *settings)
 {
@@ -22,9 +22,10 @@ static __always_inline bool parse_handshake(hook_context *context, struct packet
 	return direction == DIRECTION_REPLY || !from_target_port(&packet->key);
 }
 
-/* Builds the packet's key in the entry, and returns its home bucket, whose cache lines are then on their way. */
-static __always_inline struct flow_bucket *locate(struct flow_entry *entry, const struct packet *packet,
-						  enum direction direction, const struct settings *settings)
+/* Builds the packet's key in the entry, and prefetches and returns its home bucket. */
+static __always_inline struct flow_bucket *prefetch_home_bucket(struct flow_entry *entry, const struct packet *packet,
+								enum direction direction,
+								const struct settings *settings)
 {
 	struct flow_bucket *bucket;
 
@@ -63,15 +64,13 @@ __noinline int forward_syn(hook_context *context, struct flow_entry *entry)
 	const struct service *service;
 	struct target_counters *counters;
 	const struct target *target;
-	struct flow_bucket *bucket;
-	__u32 index = 0, inserts;
-	int way;
+	__u32 index = 0;
 
 	if (!entry || !settings || !parse_handshake(context, &packet, DIRECTION_FORWARD, settings))
 		return SLOW_PATH;
-	bucket = locate(entry, &packet, DIRECTION_FORWARD, settings);
+	prefetch_home_bucket(entry, &packet, DIRECTION_FORWARD, settings);
 	service = listener_find(&packet);
-	if (!bucket || !service || mode_proxies_listener(service) || is_multicast(context, &packet) ||
+	if (!service || mode_proxies_listener(service) || is_multicast(context, &packet) ||
 	    select_target(&packet, service, settings, &index))
 		return SLOW_PATH;
 	target = target_at(index);
@@ -80,18 +79,13 @@ __noinline int forward_syn(hook_context *context, struct flow_entry *entry)
 		return SLOW_PATH;
 	entry_assign(entry, index, target);
 	entry_begin(context, &packet, entry, service->proxy, settings);
-	inserts = READ_ONCE(bucket->inserts); /* before the ways, see bucket_put() */
-	bucket = load_after(inserts, bucket);
-	way = bucket_choose_way(bucket, entry);
-	if (way < 0 || bucket->overflowed || tagged_ways(bucket, entry->home.tag) ||
-	    !mode_has_plain_handshake(&entry->flow) ||
-	    !vacancy_fill(bucket, entry, flow_id(entry->home.bucket, way), inserts, settings))
+	if (!mode_has_plain_handshake(&entry->flow) || !record_insert_first(entry))
 		return SLOW_PATH;
 	counters->syns++;
 	return send_request(context, &packet, entry, counters);
 }
 
-/* A record that was copied without the lock. The copy is valid while the first word and the bucket's count of inserts are these. */
+/* A record that was copied without the lock. The copy is valid while its first word and the bucket's count of inserts are unchanged. */
 struct unlocked_read {
 	struct flow_bucket *bucket;
 	__u64 word;
@@ -103,7 +97,7 @@ static __always_inline bool read_sole_record(struct unlocked_read *read, struct 
 					     const struct packet *packet, enum direction direction,
 					     enum flow_state state, const struct settings *settings)
 {
-	struct flow_bucket *bucket = locate(entry, packet, direction, settings);
+	struct flow_bucket *bucket = prefetch_home_bucket(entry, packet, direction, settings);
 	__u64 ways, way;
 
 	if (!bucket)
@@ -156,7 +150,7 @@ __noinline int forward_syn_ack(hook_context *context, struct flow_entry *entry)
 		return SLOW_PATH;
 	entry->flow.acknowledgment = bpf_ntohl(tcp->seq) + 1;
 	counters = counters_of(entry->flow.target);
-	/* This is the common case of the reverse path check. */
+	/* Reverse path check: it must arrive by the interface of the target's cached hop. balance() decides all other cases. */
 	if (!counters || !hop_is_current(&counters->hop, settings) || counters->hop.interface != packet.interface)
 		return SLOW_PATH;
 	mode_rewrite(&rewrite, &entry->flow, &entry->addresses, packet.family, DIRECTION_REPLY);
@@ -177,7 +171,7 @@ __noinline int forward_ack(hook_context *context, struct flow_entry *entry)
 	struct packet packet;
 	struct target_counters *counters;
 	struct unlocked_read read;
-	__u32 handshake;
+	__u32 handshake_us;
 
 	if (!entry || !settings || !parse_handshake(context, &packet, DIRECTION_FORWARD, settings))
 		return SLOW_PATH;
@@ -185,15 +179,15 @@ __noinline int forward_ack(hook_context *context, struct flow_entry *entry)
 	    !acknowledges_syn_ack(context, &packet, &entry->flow) || is_full(expiry_find(), settings))
 		return SLOW_PATH;
 	counters = reachable_target(&packet, entry->flow.target, settings);
-	handshake = entry->flow.handshake;
+	handshake_us = entry->flow.handshake; /* entry_confirm() overwrites it */
 	entry_confirm(entry, flow_next(read.word, ON_CONFIRM, 0));
 	if (!counters || !write_if_unchanged(&read, entry))
 		return SLOW_PATH;
-	count_half_open(entry->flow.target, -1);
+	count_half_open(entry->flow.target, -1); /* as record_store() does in the slow path */
 	counters->handshakes++;
-	account_confirmed(entry, false, handshake, settings);
+	account_confirmed(entry, false, handshake_us, settings);
 	if (settings->flags & SETTINGS_TOTALS) {
-		totals_flush(entry->id, DIRECTION_FORWARD, 0);
+		totals_flush(entry->id, DIRECTION_FORWARD, 0); /* reserves the memory, see confirm_by_packet() */
 		totals_count(entry->id, &read.bucket->flows[way_of(entry->id)], DIRECTION_FORWARD, packet.bytes);
 	}
 	return send_request(context, &packet, entry, counters);

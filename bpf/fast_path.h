@@ -2,6 +2,7 @@
 /*
  * Fast path for established flows, at XDP. It takes packets that change nothing but their flow's time and counters, and whose next hop
  * is cached. It does what balance() would do, but in registers: each function here is inlined for one family and one direction.
+ * Packets that may belong to a handshake are left to fast_handshake.h.
  */
 #ifndef WEIR_FAST_PATH_H
 #define WEIR_FAST_PATH_H
@@ -9,12 +10,12 @@
 #include "hook/xdp.h"
 #include "output/next_hop.h"
 
-/* In place of a verdict: who must handle the packet, which is unchanged. */
+/* Returned in place of a verdict, with the packet unchanged. It names the function that takes the packet next. */
 enum fast_result {
 	SLOW_PATH = -1, /* balance() */
-	FAST_SYN = -2, /* this and the next two: fast_handshake.h, which may still leave it to balance() */
-	FAST_SYN_ACK = -3,
-	FAST_ACK = -4,
+	FAST_SYN = -2, /* forward_syn() */
+	FAST_SYN_ACK = -3, /* forward_syn_ack() */
+	FAST_ACK = -4, /* forward_ack() */
 };
 
 /* The record of an established flow without flags, found by a packet's key. */
@@ -87,7 +88,8 @@ static __always_inline int translate_and_send(hook_context *context, const struc
 	return xdp_send(packet, hop);
 }
 
-static __always_inline enum fast_result without_established_flow(const struct packet *packet, enum direction direction)
+/* Which packet of a handshake this may be, given that it has SYN, FIN or RST, or no established flow. */
+static __always_inline enum fast_result classify_handshake(const struct packet *packet, enum direction direction)
 {
 	const bool forward = direction == DIRECTION_FORWARD;
 
@@ -117,7 +119,7 @@ static __always_inline int forward_established(hook_context *context, const stru
 	if (may_be_partial && has_partial_checksum(context, packet))
 		return XDP_PASS;
 	if (packet->tcp_flags & TCP_SYN_FIN_RST || !find_established(&found, packet, direction, settings))
-		return without_established_flow(packet, direction);
+		return classify_handshake(packet, direction);
 	counters = counters_of(found.flow->target);
 	now = jiffies();
 	hop = counters ? cached_hop(&to_client, &found, counters, direction, settings, now) : NULL;

@@ -310,7 +310,7 @@ __noinline bool order_run(__u32 index)
 	if (!order || !settings || !scratch || order->work == ORDER_NOTHING)
 		return false;
 	entry_from_order(&scratch->entry, order, settings);
-	if (order->work == ORDER_PUT) /* most often the client is unknown here, which spares two searches */
+	if (order->work == ORDER_PUT) /* the client usually has no record here, and then the scan saves two searches */
 		entry_scan_tags(&scratch->entry);
 	scratch->shadow = scratch->entry;
 	order->result = order_dispatch(order, scratch);

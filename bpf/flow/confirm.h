@@ -173,13 +173,13 @@ static __always_inline void entry_confirm(struct flow_entry *entry, __u64 word)
 }
 
 /* Counts and reports a flow that has just been confirmed. */
-static __always_inline void account_confirmed(const struct flow_entry *entry, bool was_shadow, __u32 handshake,
+static __always_inline void account_confirmed(const struct flow_entry *entry, bool was_shadow, __u32 handshake_us,
 					      const struct settings *settings)
 {
 	count_flows(expiry_find(), entry->flow.protocol, 1);
 	count_connections(flow_proxy(&entry->flow), entry->flow.target, !was_shadow, 1);
 	if (settings->flags & SETTINGS_EVENTS)
-		report_flow(entry->id, EVENT_OPENED, was_shadow ? FLOW_PROMOTED : 0, handshake);
+		report_flow(entry->id, EVENT_OPENED, was_shadow ? FLOW_PROMOTED : 0, handshake_us);
 }
 
 /* Confirms the entry's flow, with the state and the flags of this word. Afterwards entry->id is the id of its record. */
@@ -187,7 +187,7 @@ static __always_inline enum confirm_result flow_confirm(struct flow_entry *entry
 							const struct settings *settings)
 {
 	const bool is_shadow = entry->flow.state == FLOW_SHADOWED;
-	const __u32 handshake = entry->flow.state == FLOW_SYN_RECEIVED ? entry->flow.handshake : 0;
+	const __u32 handshake_us = entry->flow.state == FLOW_SYN_RECEIVED ? entry->flow.handshake : 0;
 	enum confirm_result result = prepare_confirm(entry, settings);
 
 	if (result != CONFIRM_DONE)
@@ -195,7 +195,7 @@ static __always_inline enum confirm_result flow_confirm(struct flow_entry *entry
 	entry_confirm(entry, word);
 	if (!record_write(entry, is_shadow ? SHADOWED : HALF_OPEN))
 		return CONFIRM_ALREADY;
-	account_confirmed(entry, is_shadow, handshake, settings);
+	account_confirmed(entry, is_shadow, handshake_us, settings);
 	return CONFIRM_DONE;
 }
 

@@ -185,7 +185,7 @@ static __always_inline void count_victim(struct victim victim)
 }
 
 /* Puts the entry into a vacancy. False if another CPU has used its bucket since it was found. */
-static __always_inline bool vacancy_fill(struct flow_bucket *bucket, struct flow_entry *entry, __u32 id, __u32 inserts,
+static __always_inline bool fill_vacancy(struct flow_bucket *bucket, struct flow_entry *entry, __u32 id, __u32 inserts,
 					 const struct settings *settings)
 {
 	const bool v6 = entry->flow.family == FAMILY_V6;
@@ -215,12 +215,31 @@ static __always_inline bool vacancy_fill(struct flow_bucket *bucket, struct flow
 	return true;
 }
 
+/* fill_vacancy() as a global function. */
 __noinline bool record_put(struct flow_entry *entry, __u32 id, __u32 inserts)
 {
 	const struct settings *settings = settings_find();
 	struct flow_bucket *bucket = bucket_of(id);
 
-	return entry && bucket && settings && vacancy_fill(bucket, entry, id, inserts, settings);
+	return entry && bucket && settings && fill_vacancy(bucket, entry, id, inserts, settings);
+}
+
+/* Inserts the entry into its home bucket, unless the client's port may have another record. False if record_insert() must decide. */
+__noinline bool record_insert_first(struct flow_entry *entry)
+{
+	const struct settings *settings = settings_find();
+	struct flow_bucket *bucket = entry ? bucket_find(entry->home.bucket) : NULL;
+	__u32 inserts;
+	int way;
+
+	if (!bucket || !settings)
+		return false;
+	inserts = READ_ONCE(bucket->inserts); /* it must be read before the tags, see bucket_put() */
+	bucket = load_after(inserts, bucket);
+	if (bucket->overflowed || tagged_ways(bucket, entry->home.tag))
+		return false;
+	way = bucket_choose_way(bucket, entry);
+	return way >= 0 && fill_vacancy(bucket, entry, flow_id(entry->home.bucket, way), inserts, settings);
 }
 
 enum insert_result {

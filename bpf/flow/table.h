@@ -90,7 +90,7 @@ static __always_inline const struct flow_addresses *addresses_in(const struct fl
 	return (const void *)&bucket->flows[pair_of(way) + 1];
 }
 
-/* Loads the tags, the lock and the home way together, so that their cache misses overlap. BPF has no instruction to prefetch. */
+/* Loads the cache lines of the tags, of the lock and of one way together, so that their misses overlap. BPF has no prefetch instruction. */
 static __always_inline void bucket_prefetch(const struct flow_bucket *bucket, __u32 way, __u8 family)
 {
 	(void)READ_ONCE(bucket->tag[0]);

@@ -89,7 +89,7 @@ static __always_inline void fib_parameters(struct bpf_fib_lookup *fib, const str
 	end_address(fib->ipv6_dst, &rewrite->destination, packet->key.destination);
 }
 
-/* Asks the kernel for the hop of the packet in hand, and writes it into the rewrite. */
+/* Asks the kernel for this packet's next hop, and writes it into the rewrite. */
 static __always_inline void hop_resolve(hook_context *context, const struct packet *packet, struct rewrite *rewrite,
 					const struct settings *settings)
 {
@@ -115,6 +115,7 @@ static __always_inline void hop_resolve(hook_context *context, const struct pack
 		hop_to_stack(&rewrite->hop, fib_failure_reason(result, &fib, packet->family));
 }
 
+/* hop_resolve() as a global function, for the packet in the scratch memory. */
 __noinline int hop_lookup(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();

@@ -59,10 +59,10 @@ static __always_inline __u32 min_u32(__u32 one, __u32 other)
 /* The minimum of two numbers below 2^31. It has no branch, because in a loop the verifier would follow both sides in each turn. */
 static __always_inline __u32 branchless_min(__u32 one, __u32 other)
 {
-	__s32 difference = one - other;
+	__s32 difference = one - other, sign = difference >> 31;
 
-	barrier_var(difference);
-	return other + (difference & difference >> 31);
+	barrier_var(sign); /* or the compiler turns this into a branch again */
+	return other + (difference & sign);
 }
 
 /* The minimum with a constant, in a form whose bound every verifier sees. The compiler would compare a copy of the register. */
