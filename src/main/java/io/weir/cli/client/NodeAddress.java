@@ -101,7 +101,8 @@ public record NodeAddress(
             boolean isWeb = "http".equals(url.getScheme()) || "https".equals(url.getScheme());
             if (isWeb
                     && url.getHost() != null
-                    && (url.getPath() == null || url.getPath().isEmpty())) {
+                    && url.getPort() <= 65_535
+                    && given.equals(url.getScheme() + "://" + url.getRawAuthority())) {
                 return url;
             }
         } catch (URISyntaxException wrong) {

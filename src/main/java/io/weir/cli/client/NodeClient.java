@@ -17,6 +17,7 @@ import java.net.URI;
 import java.net.URLEncoder;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
+import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -43,7 +44,7 @@ public final class NodeClient {
     /** Longer than the longest health check of a target. */
     private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(75);
 
-    private static final int BEGINNING_BYTES = 256;
+    private static final int PREFIX_BYTES = 256;
 
     private final NodeAddress address;
     private final Optional<SSLSocketFactory> tls;
@@ -75,24 +76,23 @@ public final class NodeClient {
 
     /** A request that is under way. Its methods wait for the answer. */
     public final class Pending {
-        private final CompletableFuture<byte[]> beginning = new CompletableFuture<>();
+        private final CompletableFuture<byte[]> prefix = new CompletableFuture<>();
         private final CompletableFuture<Response> response;
 
         private Pending(String path) {
             this.response = CompletableFuture.supplyAsync(
-                    () -> send("GET", path, Optional.empty(), beginning::complete),
+                    () -> send("GET", path, Optional.empty(), prefix::complete),
                     Thread.ofPlatform().daemon()::start);
-            response.whenComplete((_, _) -> beginning.complete(new byte[0]));
+            response.whenComplete((_, _) -> prefix.complete(new byte[0]));
         }
 
         public JsonNode answer() {
             return NodeClient.this.answer(response());
         }
 
-        /** A string at the top of the answer. If it stands first, this does not wait for the rest. */
+        /** A top-level string field. If it lies in the first bytes of the answer, this does not wait for the rest. */
         public Optional<String> peek(String field) {
-            return Json.peek(beginning.join(), field)
-                    .or(() -> Json.peek(response().body(), field));
+            return Json.peek(prefix.join(), field).or(() -> Json.peek(response().body(), field));
         }
 
         private Response response() {
@@ -116,6 +116,12 @@ public final class NodeClient {
 
     public JsonNode post(String path, Map<String, ?> body) {
         return call("POST", path, Optional.of(body));
+    }
+
+    /** Returns empty if the node answers 409, as it does when this is done already. */
+    public Optional<JsonNode> postUnlessDone(String path, Map<String, ?> body) {
+        Response response = send("POST", API + path, Optional.of(body));
+        return response.status() == 409 ? Optional.empty() : Optional.of(answer(response));
     }
 
     public JsonNode put(String path, Map<String, ?> body) {
@@ -148,6 +154,9 @@ public final class NodeClient {
         if (response.status() != 200 && !answer.path("code").asText().equals("not-ready")) {
             throw refusal(response.status(), answer);
         }
+        if (response.status() == 200 && !answer.path("ready").asBoolean()) {
+            throw foreign("it does not say whether it is ready");
+        }
         return new Readiness(Optional.ofNullable(answer.path("error").textValue()));
     }
 
@@ -155,11 +164,11 @@ public final class NodeClient {
         return send(method, path, body, _ -> {});
     }
 
-    /** @param beginning gets the first bytes of the answer while the others are still on their way */
-    private Response send(String method, String path, Optional<Map<String, ?>> body, Consumer<byte[]> beginning) {
+    /** @param prefix gets the first bytes of the answer while the others are still on their way */
+    private Response send(String method, String path, Optional<Map<String, ?>> body, Consumer<byte[]> prefix) {
         try {
             byte[] content = body.map(Json::write).orElse("").getBytes(StandardCharsets.UTF_8);
-            HttpURLConnection http = connect(method, path, content.length);
+            HttpURLConnection http = request(method, path, content.length);
             if (http.getDoOutput()) {
                 try (OutputStream out = http.getOutputStream()) {
                     out.write(content);
@@ -169,18 +178,19 @@ public final class NodeClient {
             try (InputStream in = status < 400 ? http.getInputStream() : http.getErrorStream()) {
                 ByteArrayOutputStream answer = new ByteArrayOutputStream();
                 if (in != null) {
-                    answer.write(in.readNBytes(BEGINNING_BYTES));
-                    beginning.accept(answer.toByteArray());
+                    answer.write(in.readNBytes(PREFIX_BYTES));
+                    prefix.accept(answer.toByteArray());
                     in.transferTo(answer);
                 }
                 return new Response(status, answer.toByteArray());
             }
         } catch (IOException failed) {
-            throw unreachable(why(failed), failed);
+            throw new CommandFailure(
+                    ExitCode.UNREACHABLE, "cannot reach the node at " + address.url() + ": " + why(failed), failed);
         }
     }
 
-    private HttpURLConnection connect(String method, String path, int length) throws IOException {
+    private HttpURLConnection request(String method, String path, int length) throws IOException {
         HttpURLConnection http =
                 (HttpURLConnection) URI.create(address.url() + path).toURL().openConnection(Proxy.NO_PROXY);
         if (http instanceof HttpsURLConnection https) {
@@ -198,33 +208,35 @@ public final class NodeClient {
             http.setFixedLengthStreamingMode(length);
             http.setRequestProperty("Content-Type", "application/json");
         }
-        try {
-            http.connect();
-        } catch (SocketTimeoutException silent) {
-            throw unreachable("no answer within " + CONNECT_TIMEOUT.toSeconds() + " s; is the host up?", silent);
-        }
-        return http;
-    }
 
-    private CommandFailure unreachable(String why, IOException cause) {
-        return new CommandFailure(
-                ExitCode.UNREACHABLE, "cannot reach the node at " + address.url() + ": " + why, cause);
+        return http;
     }
 
     private String why(IOException failed) {
         return switch (failed) {
+            case SocketTimeoutException silent
+            when String.valueOf(silent.getMessage()).startsWith("Connect") ->
+                "no answer within " + CONNECT_TIMEOUT.toSeconds() + " s; is the host up?";
             case SocketTimeoutException _ ->
-                "it took the request, and did not answer within " + ANSWER_TIMEOUT.toSeconds() + " s";
+                "it took the connection, and did not answer within " + ANSWER_TIMEOUT.toSeconds() + " s";
             case UnknownHostException _ -> "no address is known for its name";
             case ConnectException _ ->
                 "connection refused; does 'weir run' run there with :admin-api {:enabled true}? --url or -c name another one";
-            case SSLException refused ->
-                "its certificate is not trusted (" + refused.getMessage() + "); "
+            case SSLException refused
+            when refused.getCause() instanceof CertificateException ->
+                "its certificate is not trusted (" + innermost(refused).getMessage() + "); "
                         + (isForAnotherName(refused)
                                 ? "it must have " + address.url().getHost() + " as a subjectAltName"
                                 : "name its authority with --ca-file");
-            default -> failed.getMessage() + "; is that the address of an admin API?";
+            case SSLException _ ->
+                "the TLS handshake failed (" + failed.getMessage() + "); an admin API without :tls needs http://";
+            default ->
+                failed.getMessage() + "; is that the address of an admin API, and does one with :tls have https://?";
         };
+    }
+
+    private static Throwable innermost(Throwable failed) {
+        return failed.getCause() == null ? failed : innermost(failed.getCause());
     }
 
     /** Java has no type for this, but says so in each of its messages about names. */
@@ -235,7 +247,7 @@ public final class NodeClient {
 
     private JsonNode parsed(Response response) {
         if (response.status() == 401 && response.body().length == 0) {
-            return MissingNode.getInstance(); // Java drops the body of this answer to a request that it may not repeat
+            return MissingNode.getInstance(); // HttpURLConnection discards the body of a 401 in streaming mode
         }
         try {
             JsonNode answer = Json.read(response.body());
@@ -245,10 +257,13 @@ public final class NodeClient {
         } catch (IOException foreign) {
             // reported below
         }
-        throw new CommandFailure(
+        throw foreign("HTTP " + response.status() + " without JSON");
+    }
+
+    private CommandFailure foreign(String why) {
+        return new CommandFailure(
                 ExitCode.UNREACHABLE,
-                "what answers at " + address.url() + " is no weir (HTTP " + response.status()
-                        + " without JSON): name the node with --url or -c");
+                "what answers at " + address.url() + " is no weir (" + why + "): name the node with --url or -c");
     }
 
     private CommandFailure refusal(int status, JsonNode answer) {

@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
             "Show how the node stands among its peers (status), all nodes of the cluster (nodes), or have it exchange facts"
                     + " with all of them now and wait until connections and facts agree (sync).",
             "",
-            "Exit codes: 0 done; 1 sync ended before all agreed, or the node has no cluster; 3 no node answers."
+            "Exit codes: 0 done; 1 sync ended before all agreed, or found no cluster; 3 no node answers."
         })
 final class ClusterCommand extends NodeCommand {
 

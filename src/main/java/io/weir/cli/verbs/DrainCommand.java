@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
                     + " the drain is over: completed with its last connection, or timed out.",
             "",
             "With --wait, exit code 0 says that the last connection has ended, and 1 that the drain timed out or was undone."
-                    + " Interrupting the wait does not end the drain.",
+                    + " Interrupting the wait does not end the drain, and the same command takes the wait up again.",
             "",
             "Example: weir drain 10.0.0.1:8080 --wait --timeout 300 && ssh 10.0.0.1 reboot"
         })
@@ -36,6 +36,9 @@ final class DrainCommand extends NodeCommand {
 
     /** The interval between two requests while waiting. The node counts connections at most ten times a second. */
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+
+    /** How long a wait goes on without an answer. The drain outlives a restart of the node. */
+    private static final Duration RESTART = Duration.ofSeconds(60);
 
     @Parameters(paramLabel = "TARGET", description = "Address and port, as in 10.0.0.1:8080 or [2001:db8::1]:8080")
     private String target = "";
@@ -73,11 +76,13 @@ final class DrainCommand extends NodeCommand {
         if (timeout != null) {
             request.put("timeout-ms", timeout * 1000L);
         }
-        JsonNode begun = ofProxy(node.post("drains", request));
         if (!wait) {
+            JsonNode begun = ofProxy(node.post("drains", request));
             show(begun, () -> DrainRows.print(begun, out()));
             return ExitCode.DONE;
         }
+        JsonNode begun =
+                node.postUnlessDone("drains", request).map(this::ofProxy).orElseGet(() -> drains(node));
         if (!isJson()) {
             out().println(target + " gets no new connections; " + DrainRows.remaining(begun));
         }
@@ -104,6 +109,7 @@ final class DrainCommand extends NodeCommand {
 
     private JsonNode await(NodeClient node, JsonNode begun) {
         JsonNode now = begun;
+        long answered = System.nanoTime();
         while (now.findValuesAsText("status").contains("draining")) {
             try {
                 Thread.sleep(POLL_INTERVAL);
@@ -111,14 +117,23 @@ final class DrainCommand extends NodeCommand {
                 Thread.currentThread().interrupt();
                 throw new CommandFailure(ExitCode.FAILED, "interrupted; the drain goes on", interrupted);
             }
-            now = node.find(NodeClient.path("drains", target))
-                    .map(this::ofProxy)
-                    .orElseThrow(this::undone);
-        }
-        if (now.isEmpty()) {
-            throw undone();
+            try {
+                now = drains(node);
+                answered = System.nanoTime();
+            } catch (CommandFailure failed) {
+                if (failed.exitCode() != ExitCode.UNREACHABLE || System.nanoTime() - answered > RESTART.toNanos()) {
+                    throw failed;
+                }
+            }
         }
         return now;
+    }
+
+    private JsonNode drains(NodeClient node) {
+        return node.find(NodeClient.path("drains", target))
+                .map(this::ofProxy)
+                .filter(drains -> !drains.isEmpty())
+                .orElseThrow(this::undone);
     }
 
     private CommandFailure undone() {

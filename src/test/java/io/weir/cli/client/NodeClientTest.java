@@ -110,6 +110,16 @@ class NodeClientTest {
         assertThat(requests).containsExactly("GET /api/v1/status");
     }
 
+    @Test
+    void a_server_that_answers_everything_is_not_taken_for_a_ready_node() throws IOException {
+        NodeClient client = clientOf(exchange -> {
+            exchange.sendResponseHeaders(200, 0);
+            send(exchange, "{}");
+        });
+
+        assertThatThrownBy(client::ready).hasMessageContaining("is no weir (it does not say whether it is ready)");
+    }
+
     private static void isUnreachable(CommandFailure failure) {
         assertThat(failure.exitCode()).isEqualTo(ExitCode.UNREACHABLE);
     }

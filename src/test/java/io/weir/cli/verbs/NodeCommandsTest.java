@@ -82,8 +82,26 @@ class NodeCommandsTest extends NodeCommandFixture {
         }
     }
 
+    @Test
+    void tls_to_a_plain_node_does_not_blame_a_certificate() {
+        assertThat(run("ready", "--url", rig.admin.url().replace("http:", "https:")))
+                .isEqualTo(ExitCode.UNREACHABLE);
+        assertThat(err.toString())
+                .contains("the TLS handshake failed", "needs http://")
+                .doesNotContain("certificate");
+    }
+
     @ParameterizedTest
-    @ValueSource(strings = {"localhost:8081", "ftp://a", "http://a/api/v1", "http:// a"})
+    @ValueSource(
+            strings = {
+                "localhost:8081",
+                "ftp://a",
+                "http://a/api/v1",
+                "http:// a",
+                "http://a:99999",
+                "http://a?b=c",
+                "http://a#b"
+            })
     void an_address_that_is_none_is_bad_usage(String url) {
         assertThat(run("ready", "--url", url)).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString())

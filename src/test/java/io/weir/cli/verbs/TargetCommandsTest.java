@@ -3,12 +3,17 @@ package io.weir.cli.verbs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.sun.net.httpserver.HttpServer;
 import io.weir.cli.ExitCode;
 import io.weir.lab.Await;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -34,6 +39,50 @@ class TargetCommandsTest extends NodeCommandFixture {
         assertThat(out.toString()).isEqualTo("10.0.0.1:8080 gets new connections again\n");
         assertThat(run("status")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).contains("as configured").doesNotContain("DRAIN OF", "drained");
+    }
+
+    @Test
+    void a_wait_takes_up_a_drain_that_is_under_way_or_complete() throws Exception {
+        rig.active.set(2);
+        assertThat(run("drain", FIRST.toString())).isEqualTo(ExitCode.DONE);
+        assertThat(run("drain", FIRST.toString())).isEqualTo(ExitCode.FAILED);
+        out.getBuffer().setLength(0);
+        Thread ends = Thread.ofVirtual().start(() -> {
+            Await.until("the wait has begun", () -> out.toString().contains("2 left"));
+            rig.active.set(0);
+        });
+
+        assertThat(run("drain", FIRST.toString(), "--wait")).as(err.toString()).isEqualTo(ExitCode.DONE);
+        ends.join();
+        assertThat(out.toString()).containsPattern("web +completed +0 +2 ");
+        assertThat(run("drain", FIRST.toString(), "--wait")).as(err.toString()).isEqualTo(ExitCode.DONE);
+    }
+
+    @Test
+    void a_wait_goes_on_when_the_node_answers_again() throws Exception {
+        AtomicInteger requests = new AtomicInteger();
+        HttpServer node =
+                HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", call -> {
+                    int number = requests.incrementAndGet();
+                    call.getRequestBody().readAllBytes();
+                    if (number == 1 || number > 5) { // the others get no answer, as from a node that has just died
+                        String status = number == 1 ? "draining" : "completed";
+                        call.sendResponseHeaders(200, 0);
+                        call.getResponseBody()
+                                .write(("[{\"status\": \"" + status + "\"}]").getBytes(StandardCharsets.UTF_8));
+                    }
+                    call.close();
+                });
+        node.start();
+        try {
+            String url = "http://127.0.0.1:" + node.getAddress().getPort();
+            assertThat(run("drain", FIRST.toString(), "--wait", "--url", url))
+                    .as(err.toString())
+                    .isEqualTo(ExitCode.DONE);
+            assertThat(requests).hasValue(6);
+        } finally {
+            node.stop(0);
+        }
     }
 
     @Test
