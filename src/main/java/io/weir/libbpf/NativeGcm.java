@@ -12,8 +12,8 @@ import java.lang.foreign.SymbolLookup;
 import java.util.Optional;
 
 /**
- * AES-256-GCM with a nonce of 12 bytes and a tag of 16, by OpenSSL's libcrypto. Without its second compiler, Java does not use
- * the processor's instructions for AES, and encrypts only 20 MB a second. For several threads.
+ * AES-256-GCM with a nonce of 12 bytes and a tag of 16, by OpenSSL's libcrypto. Without its second compiler (C2), Java does not use
+ * the processor's instructions for AES, and encrypts only 20 MB a second. Thread-safe.
  */
 @SuppressWarnings("restricted") // this package exists for native access
 public final class NativeGcm {
@@ -68,7 +68,7 @@ public final class NativeGcm {
             MemorySegment text = arena.allocate((long) length + TAG_BYTES);
             MemorySegment.copy(bytes, offset, text, JAVA_BYTE, 0, length);
             if (!apply(true, key, nonce, text, arena)) {
-                throw new IllegalStateException("libcrypto does not seal");
+                throw new IllegalStateException("libcrypto failed to encrypt a frame");
             }
             MemorySegment.copy(text, JAVA_BYTE, 0, bytes, offset, length + TAG_BYTES);
         }

@@ -88,13 +88,7 @@ final class MetricsPage extends Handler.Abstract {
             if (response.isCommitted()) {
                 response.write(true, ByteBuffer.wrap(last), callback);
             } else {
-                write(
-                        response,
-                        HttpStatus.OK_200,
-                        format.contentType(),
-                        new String(last, StandardCharsets.UTF_8),
-                        head,
-                        callback);
+                write(response, HttpStatus.OK_200, format.contentType(), last, head, callback);
             }
         } catch (UncheckedIOException gone) {
             callback.failed(gone.getCause());
@@ -125,7 +119,12 @@ final class MetricsPage extends Handler.Abstract {
 
     private static void write(
             Response response, int status, String contentType, String text, boolean head, Callback callback) {
-        ByteBuffer body = ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
+        write(response, status, contentType, text.getBytes(StandardCharsets.UTF_8), head, callback);
+    }
+
+    private static void write(
+            Response response, int status, String contentType, byte[] text, boolean head, Callback callback) {
+        ByteBuffer body = ByteBuffer.wrap(text);
         response.setStatus(status);
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, contentType);
         response.getHeaders().put(HttpHeader.CONTENT_LENGTH, body.remaining());

@@ -32,8 +32,8 @@ final class MetricsText {
     private final StringBuilder text = new StringBuilder();
     private final Map<Duration, String> bounds = new HashMap<>();
 
-    /** Whether all label values so far were plain ASCII, as names and help texts are. Such text is copied, which is several times as fast as encoding it. */
-    private boolean isAscii = true;
+    /** Whether no label value so far had a character to escape or outside ASCII. Such text is copied, which is several times as fast as encoding it. */
+    private boolean isPlain = true;
 
     private MetricsText(Format format, Consumer<byte[]> parts) {
         this.format = format;
@@ -61,7 +61,7 @@ final class MetricsText {
     }
 
     private byte[] takePart() {
-        byte[] part = text.toString().getBytes(isAscii ? StandardCharsets.ISO_8859_1 : StandardCharsets.UTF_8);
+        byte[] part = text.toString().getBytes(isPlain ? StandardCharsets.ISO_8859_1 : StandardCharsets.UTF_8);
         text.setLength(0);
         return part;
     }
@@ -110,7 +110,7 @@ final class MetricsText {
         for (int i = 0; i < value.length(); i++) {
             char character = value.charAt(i);
             if (character == '"' || character == '\\' || character == '\n' || character > 127) {
-                isAscii = false;
+                isPlain = false;
                 return value.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
             }
         }

@@ -120,7 +120,7 @@ final class ConnectionPages {
 
         Page next(int limit) {
             List<Entry> found = new ArrayList<>();
-            Consumer<Entry> add = found::add;
+            Consumer<Entry> add = found::add; // made once: without the second compiler, making it calls into the JVM
             while (found.size() <= limit) {
                 List<Cursor> positions = positions(limit + 1L - found.size());
                 if (positions.isEmpty()) {

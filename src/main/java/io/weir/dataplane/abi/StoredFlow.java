@@ -33,7 +33,7 @@ public final class StoredFlow {
     public boolean next() {
         int state = FlowAbi.Flow.STATE.offset();
         for (int at = start + WAYS.width(); at < bucket.length; at += WAYS.width()) {
-            if (bucket[at + state] != 0) { // nobody's, or the second line of an IPv6 flow
+            if (bucket[at + state] != 0) { // 0 is a free way, or the second line of an IPv6 flow
                 start = at;
                 return true;
             }

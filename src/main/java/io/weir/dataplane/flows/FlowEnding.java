@@ -15,7 +15,7 @@ public final class FlowEnding {
 
     /** Returns when they have ended. */
     public void end(List<Flow> flows) {
-        orders.give(flows, (flow, order) -> {
+        orders.runAll(flows, (flow, order) -> {
             OrderCodec.writeEnds(
                     order,
                     flow.client(),

@@ -45,7 +45,7 @@ public final class FlowLookup {
             }
             record.load(first ^ next, bucket);
             while (record.next()) {
-                if (hasEnds(client, vip, protocol) && wanted.test(record)) {
+                if (recordMatches(client, vip, protocol) && wanted.test(record)) {
                     return Optional.of(record);
                 }
             }
@@ -57,7 +57,7 @@ public final class FlowLookup {
     }
 
     /** The port comes first, because it rules out the bucket's other records without making an object. */
-    private boolean hasEnds(Flow.Peer client, Flow.Peer vip, Protocol protocol) {
+    private boolean recordMatches(Flow.Peer client, Flow.Peer vip, Protocol protocol) {
         return record.clientPort() == client.port()
                 && record.protocol() == protocol.number()
                 && record.client().equals(client)

@@ -43,7 +43,7 @@ public final class FlowOrders implements AutoCloseable {
     }
 
     /** Gives an order about each subject, and ignores the results. */
-    public <T> void give(List<T> subjects, BiConsumer<T, byte[]> fill) {
+    public <T> void runAll(List<T> subjects, BiConsumer<T, byte[]> fill) {
         Batch<T> batch = batch(fill, (_, _) -> {});
         subjects.forEach(batch::add);
         batch.run();
@@ -80,8 +80,8 @@ public final class FlowOrders implements AutoCloseable {
             this.results = results;
         }
 
-        public void add(T about) {
-            subjects.add(about);
+        public void add(T subject) {
+            subjects.add(subject);
             if (subjects.size() == orders.entries()) {
                 run();
             }

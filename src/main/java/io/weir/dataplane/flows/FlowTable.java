@@ -69,7 +69,7 @@ public final class FlowTable {
     /** @param visitor returns whether to go on */
     public void walk(Predicate<TrackedFlow> visitor) {
         try (Reader reader = reader()) {
-            Function<TrackedFlow, Boolean> visit = visitor::test;
+            Function<TrackedFlow, Boolean> visit = visitor::test; // made once, see Reader.read()
             walkRecords(
                     maps.apply(MapShape.FLOWS),
                     stored -> reader.read(stored).map(visit).orElse(true));
@@ -114,7 +114,7 @@ public final class FlowTable {
         List<TrackedFlow> found = new ArrayList<>();
         try (Reader reader = reader()) {
             FlowLookup lookup = new FlowLookup(maps, reader.arena);
-            Function<StoredFlow, Optional<TrackedFlow>> read = reader::read;
+            Function<StoredFlow, Optional<TrackedFlow>> read = reader::read; // made once, see Reader.read()
             Consumer<TrackedFlow> add = found::add;
             for (Cursor at : positions) {
                 lookup.find(

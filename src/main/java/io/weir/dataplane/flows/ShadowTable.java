@@ -102,7 +102,7 @@ public final class ShadowTable implements Shadows, AutoCloseable {
 
     @Override
     public void remove(NodeId owner, List<FlowRecord> flows) {
-        owners.known(owner).ifPresent(number -> orders.give(flows, writer(OrderAbi.ORDER_REMOVE, number)));
+        owners.known(owner).ifPresent(number -> orders.runAll(flows, writer(OrderAbi.ORDER_REMOVE, number)));
     }
 
     private BiConsumer<FlowRecord, byte[]> writer(int work, int owner) {
@@ -116,7 +116,7 @@ public final class ShadowTable implements Shadows, AutoCloseable {
         if (owner.isEmpty() || heir.isEmpty()) {
             return; // the flows stay with this owner until it sends all of them again
         }
-        orders.give(flows, (flow, order) -> {
+        orders.runAll(flows, (flow, order) -> {
             codec.write(order, OrderAbi.ORDER_TURN, owner.getAsInt(), flow);
             OrderAbi.FlowOrder.HEIR.set(order, heir.getAsInt());
         });
