@@ -26,7 +26,7 @@ class PackageTest {
     private Path directory;
 
     @Test
-    @Timeout(value = 10, unit = TimeUnit.MINUTES)
+    @Timeout(value = 15, unit = TimeUnit.MINUTES) // only ends a hang; beside other tests it takes eight
     void a_bare_debian_serves_reloads_reboots_upgrades_and_is_bare_again() throws Exception {
         // Each of the two keeps one processor busy.
         try (ExecutorService beside = Executors.newSingleThreadExecutor()) {
