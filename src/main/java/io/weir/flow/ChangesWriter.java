@@ -85,8 +85,8 @@ final class ChangesWriter {
         flowBytes
                 .put((byte) ((open ? 0 : CLOSED) | (flow.splice().isPresent() ? SPLICED : 0)))
                 .putShort((short) listener)
-                .putShort((short) target)
-                .put(flow.client().address().bytes())
+                .putShort((short) target);
+        write(flowBytes, flow.client().address())
                 .putShort((short) flow.client().port())
                 .putInt(millis(flow.age()))
                 .putInt(millis(flow.idle()));
@@ -148,6 +148,12 @@ final class ChangesWriter {
     private void write(Flow.Splice splice) {
         flowBytes.putInt(splice.offset()).put((byte) splice.scales());
         hasSplices = true;
+    }
+
+    private static ByteBuffer write(ByteBuffer to, IpAddress address) {
+        return address.family() == IpAddress.Family.V4
+                ? to.putInt((int) address.low())
+                : to.putLong(address.high()).putLong(address.low());
     }
 
     private static int family(IpAddress address) {

@@ -23,6 +23,7 @@ public final class ReadyFile implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReadyFile.class);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+    private static final Duration SYNC_POLL_INTERVAL = Duration.ofMillis(50);
     private static final String READY = "ready";
 
     /** A reason names interfaces or peers. */
@@ -79,7 +80,7 @@ public final class ReadyFile implements AutoCloseable {
     private void run() {
         try {
             while (true) {
-                Thread.sleep(POLL_INTERVAL);
+                Thread.sleep(wasInSync ? POLL_INTERVAL : SYNC_POLL_INTERVAL);
                 updateOrKeep();
             }
         } catch (InterruptedException ended) {

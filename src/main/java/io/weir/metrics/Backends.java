@@ -2,9 +2,11 @@ package io.weir.metrics;
 
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.model.Endpoint;
 import io.weir.model.ProxyTarget;
 import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -14,8 +16,9 @@ record Backends(Map<ProxyTarget, Backend> all) {
     /**
      * @param proxy the proxy's number
      * @param index the target's index; 0 while it has none
+     * @param labels the values of {@code proxy_name}, {@code target_ip} and {@code target_port}
      */
-    record Backend(ProxyStatus status, int proxy, int index) {}
+    record Backend(ProxyStatus status, int proxy, int index, List<String> labels) {}
 
     static Backends of(Snapshot snapshot) {
         Map<ProxyTarget, Backend> all = new TreeMap<>();
@@ -24,15 +27,16 @@ record Backends(Map<ProxyTarget, Backend> all) {
                     .forEach(target -> target.endpoint()
                             .ifPresent(endpoint -> all.putIfAbsent(
                                     new ProxyTarget(status.proxy().name(), endpoint),
-                                    new Backend(status, status.number(), target.index()))));
+                                    new Backend(
+                                            status,
+                                            status.number(),
+                                            target.index(),
+                                            labels(status.proxy().name(), endpoint)))));
         }
         return new Backends(Collections.unmodifiableMap(new LinkedHashMap<>(all)));
     }
 
-    /** The values of the labels {@code proxy_name}, {@code target_ip} and {@code target_port}. */
-    static String[] labels(ProxyTarget target) {
-        return new String[] {
-            target.proxy(), target.endpoint().scopedAddress(), target.endpoint().portText()
-        };
+    static List<String> labels(String proxy, Endpoint target) {
+        return List.of(proxy, target.scopedAddress(), target.portText());
     }
 }

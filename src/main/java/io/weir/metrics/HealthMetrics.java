@@ -33,8 +33,8 @@ final class HealthMetrics {
                 "Share of a backend's connections that failed, as its circuit breaker counts them (0 to 1).",
                 LABELS);
         backends.all().forEach((target, backend) -> {
-            String[] labels = Backends.labels(target);
-            health.add(isHealthy(snapshot, target), labels);
+            List<String> labels = backend.labels();
+            health.add(isHealthy(snapshot, target) ? 1 : 0, labels);
             if (hasCircuit(snapshot, target, backend)) {
                 CircuitStatus circuit = snapshot.conditions().circuit(target);
                 state.add(number(circuit.state()), labels);

@@ -52,6 +52,10 @@ final class MetricFamily {
     }
 
     void add(double value, String... labelValues) {
+        add(value, List.of(labelValues));
+    }
+
+    void add(double value, List<String> labelValues) {
         samples.add(new Sample.Value(checked(labelValues), value));
     }
 
@@ -61,15 +65,15 @@ final class MetricFamily {
     }
 
     void add(Distribution distribution, String... labelValues) {
-        samples.add(new Sample.Times(checked(labelValues), distribution));
+        samples.add(new Sample.Times(checked(List.of(labelValues)), distribution));
     }
 
-    private List<String> checked(String... values) {
-        if (values.length != labels.size()) {
+    private List<String> checked(List<String> values) {
+        if (values.size() != labels.size()) {
             throw new IllegalArgumentException(
-                    name + " has " + Plural.of(labels.size(), "label") + ", not " + values.length);
+                    name + " has " + Plural.of(labels.size(), "label") + ", not " + values.size());
         }
-        return List.of(values);
+        return values;
     }
 
     /** Converts to seconds, the unit of all times in metrics. */

@@ -30,6 +30,7 @@ final class MetricsText {
     private final Format format;
     private final Consumer<byte[]> parts;
     private final StringBuilder text = new StringBuilder();
+    private final StringBuilder written = new StringBuilder();
     private final Map<Duration, String> bounds = new HashMap<>();
 
     /** Whether no label value so far had a character to escape or outside ASCII. Such text is copied, which is several times as fast as encoding it. */
@@ -54,10 +55,10 @@ final class MetricsText {
      * @return the last part
      */
     static byte[] write(List<MetricFamily> families, Format format, Consumer<byte[]> parts) {
-        MetricsText written = new MetricsText(format, parts);
-        families.stream().filter(family -> !family.samples().isEmpty()).forEach(written::add);
-        written.text.append(format == Format.OPEN_METRICS ? "# EOF\n" : "");
-        return written.takePart();
+        MetricsText page = new MetricsText(format, parts);
+        families.stream().filter(family -> !family.samples().isEmpty()).forEach(page::add);
+        page.text.append(format == Format.OPEN_METRICS ? "# EOF\n" : "");
+        return page.takePart();
     }
 
     private byte[] takePart() {
@@ -80,7 +81,7 @@ final class MetricsText {
         text.append("# TYPE ").append(published).append(' ');
         text.append(word(family.type())).append('\n');
         for (Sample sample : family.samples()) {
-            String labels = written(family.labels(), sample.labelValues());
+            StringBuilder labels = written(family.labels(), sample.labelValues());
             switch (sample) {
                 case Sample.Value one -> add(name, labels, one.value());
                 case Sample.Times times -> add(name, labels, times.distribution());
@@ -97,13 +98,14 @@ final class MetricsText {
                 : type.name().toLowerCase(Locale.ROOT);
     }
 
-    private String written(List<String> labels, List<String> values) {
-        StringBuilder written = new StringBuilder(128);
+    /** The result is valid until the next call. */
+    private StringBuilder written(List<String> labels, List<String> values) {
+        written.setLength(0);
         for (int i = 0; i < values.size(); i++) {
             written.append(i == 0 ? "" : ",").append(labels.get(i)).append("=\"");
             written.append(escaped(values.get(i))).append('"');
         }
-        return written.toString();
+        return written;
     }
 
     private String escaped(String value) {
@@ -118,7 +120,7 @@ final class MetricsText {
     }
 
     /** @param labels names and values, as they are written between the braces */
-    private void add(String name, String labels, Distribution distribution) {
+    private void add(String name, StringBuilder labels, Distribution distribution) {
         String bucket = name + "_bucket{" + labels + (labels.isEmpty() ? "le=\"" : ",le=\"");
         for (Distribution.Bucket below : distribution.buckets()) {
             String bound = bounds.computeIfAbsent(
@@ -134,7 +136,7 @@ final class MetricsText {
         add(name + "_sum", labels, MetricFamily.seconds(distribution.sum()));
     }
 
-    private void add(String name, String labels, double value) {
+    private void add(String name, StringBuilder labels, double value) {
         text.append(name);
         if (!labels.isEmpty()) {
             text.append('{').append(labels).append('}');

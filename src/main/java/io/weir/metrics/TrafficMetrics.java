@@ -56,8 +56,8 @@ final class TrafficMetrics {
         MetricFamily bytes = MetricFamily.counter("lb_bytes_total", "Bytes transferred, with IP headers.", DIRECTED);
         MetricFamily packets = MetricFamily.counter("lb_packets_total", "Packets transferred.", DIRECTED);
         volumes.settle(volumes(targets, traffic)).forEach((endpoint, row) -> {
-            String[] forward = labels(endpoint, "forward");
-            String[] reverse = labels(endpoint, "reverse");
+            List<String> forward = List.of(endpoint.scopedAddress(), endpoint.portText(), "forward");
+            List<String> reverse = List.of(forward.get(0), forward.get(1), "reverse");
             packets.add(row[0], forward);
             packets.add(row[1], reverse);
             bytes.add(row[2], forward);
@@ -122,7 +122,7 @@ final class TrafficMetrics {
                 "lb_backend_connections", "Current connections of a backend that came by the proxy.", PROXY_TARGET);
         backends.all().forEach((target, backend) -> {
             if (target.endpoint().equals(targets.get(backend.index()))) { // 0 until the first connection
-                family.add(active.getOrDefault(target, 0L), Backends.labels(target));
+                family.add(active.getOrDefault(target, 0L), backend.labels());
             }
         });
         return family;
@@ -147,7 +147,8 @@ final class TrafficMetrics {
                 .ifPresent(target ->
                         rows.merge(target, Map.of(place, new long[] {of.opened()}), TrafficMetrics::both)));
         MetricFamily family = MetricFamily.counter("lb_new_connections_total", "Connections opened.", PROXY_TARGET);
-        openings.settle(rows).forEach((target, row) -> family.add(row[0], Backends.labels(target)));
+        openings.settle(rows)
+                .forEach((target, row) -> family.add(row[0], Backends.labels(target.proxy(), target.endpoint())));
         return family;
     }
 
@@ -161,9 +162,5 @@ final class TrafficMetrics {
                 .handshakes()
                 .forEach((endpoint, times) -> family.add(times, endpoint.scopedAddress(), endpoint.portText()));
         return family;
-    }
-
-    private static String[] labels(Endpoint endpoint, String direction) {
-        return new String[] {endpoint.scopedAddress(), endpoint.portText(), direction};
     }
 }

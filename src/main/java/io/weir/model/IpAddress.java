@@ -136,7 +136,7 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
 
     @Override
     public int compareTo(IpAddress other) {
-        int byFamily = family.compareTo(other.family);
+        int byFamily = family.ordinal() - other.family.ordinal();
         int byHigh = byFamily != 0 ? byFamily : Long.compareUnsigned(high, other.high);
         return byHigh != 0 ? byHigh : Long.compareUnsigned(low, other.low);
     }

@@ -18,7 +18,8 @@ import java.util.Queue;
  */
 final class SortedCursors implements AutoCloseable {
 
-    private static final int RUN = 8192;
+    /** A run's objects fit a processor's own cache. */
+    private static final int RUN = 2048;
 
     /** Two ends, each of family, address and port, and the protocol. */
     private static final int BYTES = 2 * (1 + 16 + 2) + 1;

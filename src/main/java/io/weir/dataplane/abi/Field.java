@@ -55,21 +55,13 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
      * @param struct where the struct starts in the bytes
      */
     public long get(byte[] bytes, int struct, int index) {
-        int first = struct + (int) place(index);
-        return switch (width) {
-            case 1 -> bytes[first] & 0xffL;
-            case 2 -> ordered(bytes[first] & 0xffL | (bytes[first + 1] & 0xffL) << 8);
-            case 4 -> ordered(word(bytes, first));
-            default -> ordered(word(bytes, first) | word(bytes, first + 4) << 32);
-        };
-    }
-
-    /** The data path builds only for little-endian hosts. */
-    private static long word(byte[] bytes, int at) {
-        return bytes[at] & 0xffL
-                | (bytes[at + 1] & 0xffL) << 8
-                | (bytes[at + 2] & 0xffL) << 16
-                | (bytes[at + 3] & 0xffL) << 24;
+        int step = bigEndian ? 1 : -1; // the data path builds only for little-endian hosts
+        int at = struct + place(index) + (bigEndian ? 0 : width - 1);
+        long value = 0;
+        for (int left = width; left > 0; left--, at += step) {
+            value = value << Byte.SIZE | bytes[at] & 0xffL;
+        }
+        return value;
     }
 
     /** Writes to a struct that will be copied, for the same reason. */
@@ -78,9 +70,10 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
     }
 
     public void set(byte[] struct, int index, long value) {
-        int first = (int) place(index);
-        long rest = ordered(value);
-        for (int at = first, end = first + width; at < end; at++, rest >>>= Byte.SIZE) {
+        int step = bigEndian ? -1 : 1;
+        int at = place(index) + (bigEndian ? width - 1 : 0);
+        long rest = value;
+        for (int left = width; left > 0; left--, at += step, rest >>>= Byte.SIZE) {
             struct[at] = (byte) rest;
         }
     }
@@ -110,7 +103,7 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
         return struct.asSlice(place(index), width);
     }
 
-    private long place(int index) {
-        return offset + (long) Objects.checkIndex(index, count) * width;
+    private int place(int index) {
+        return index == 0 ? offset : offset + Objects.checkIndex(index, count) * width;
     }
 }
