@@ -39,19 +39,10 @@ public final class FlowTable {
      * @param marks of SNI routes; a data path that never had such a route has none
      */
     public FlowTable(Function<String, BpfMap> maps, SettingsTable settings, Optional<BpfMap> marks) {
-        this(maps, settings.jiffies(), settings.parameters(settings.jiffies()).totals(), marks);
-    }
-
-    private FlowTable(Function<String, BpfMap> maps, Jiffies jiffies, boolean counting, Optional<BpfMap> marks) {
         this.maps = maps;
-        this.jiffies = jiffies;
-        this.counting = counting;
+        this.jiffies = settings.jiffies();
+        this.counting = settings.parameters(jiffies).totals();
         this.marks = marks;
-    }
-
-    /** A table that reads neither totals nor SNI routes. */
-    static FlowTable ofRecordsAlone(Function<String, BpfMap> maps, Jiffies jiffies) {
-        return new FlowTable(maps, jiffies, false, Optional.empty());
     }
 
     /** At most {@code limit} of the wanted flows, in no order. */
@@ -68,7 +59,7 @@ public final class FlowTable {
 
     /** @param visitor returns whether to go on */
     public void walk(Predicate<TrackedFlow> visitor) {
-        try (Reader reader = reader()) {
+        try (Reader reader = new Reader()) {
             Function<TrackedFlow, Boolean> visit = visitor::test; // made once, see Reader.read()
             walkRecords(
                     maps.apply(MapShape.FLOWS),
@@ -99,20 +90,10 @@ public final class FlowTable {
         return table.slices(SLICE);
     }
 
-    /** A reader of records. Ages are relative to the time of this call. */
-    Reader reader() {
-        return new Reader();
-    }
-
-    /** This node's flow between a client and a VIP. */
-    Optional<TrackedFlow> find(Flow.Peer client, Flow.Peer vip, Protocol protocol) {
-        return find(List.of(new Cursor(client, vip, protocol))).stream().findFirst();
-    }
-
     /** This node's flows at these positions, in their order. */
     public List<TrackedFlow> find(List<Cursor> positions) {
         List<TrackedFlow> found = new ArrayList<>();
-        try (Reader reader = reader()) {
+        try (Reader reader = new Reader()) {
             FlowLookup lookup = new FlowLookup(maps, reader.arena);
             Function<StoredFlow, Optional<TrackedFlow>> read = reader::read; // made once, see Reader.read()
             Consumer<TrackedFlow> add = found::add;
@@ -129,16 +110,14 @@ public final class FlowTable {
         return found;
     }
 
-    /** Turns records into flows. */
-    final class Reader implements AutoCloseable {
+    /** Turns records into flows. Ages are relative to the time when it was made. */
+    private final class Reader implements AutoCloseable {
         private final Arena arena = Arena.ofConfined();
         private final Optional<FlowTotals> totals =
                 counting ? Optional.of(new FlowTotals(maps.apply(MapShape.TOTALS), arena)) : Optional.empty();
         private final Optional<RouteMarks> routes =
                 marks.map(map -> new RouteMarks(map, maps.apply(MapShape.SNI_ROUTES), arena));
         private final long now = Counters.jiffies(maps.apply(MapShape.EXPIRY));
-
-        private Reader() {}
 
         /** Empty unless the flow is this node's own, confirmed, and has not ended. */
         Optional<TrackedFlow> read(StoredFlow stored) {

@@ -14,7 +14,7 @@ import io.weir.model.Protocol;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Writes orders about flows of peers, and reads those flows from their records. */
+/** Writes orders about flows of peers, and reads records in the form for peers. */
 public final class OrderCodec {
 
     /** Jiffies: the data path reckons with differences of 32-bit numbers, which are right only below 2^31. */
@@ -74,7 +74,7 @@ public final class OrderCodec {
     }
 
     /**
-     * The flow of a peer.
+     * The flow of a record.
      *
      * @param now jiffies
      */

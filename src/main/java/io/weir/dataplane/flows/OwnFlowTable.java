@@ -1,5 +1,6 @@
 package io.weir.dataplane.flows;
 
+import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.StoredFlow;
@@ -10,12 +11,10 @@ import io.weir.flow.FlowRecord;
 import io.weir.flow.OwnFlows;
 import io.weir.libbpf.BpfMap;
 import io.weir.libbpf.MapSlices;
-import io.weir.model.Endpoint;
-import io.weir.model.Flow;
 import io.weir.model.Protocol;
-import io.weir.stats.TrackedFlows.TrackedFlow;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.foreign.Arena;
 import java.lang.foreign.ValueLayout;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,7 +23,6 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** Reads this node's flows in the form for peers. For one thread. */
@@ -33,16 +31,14 @@ public final class OwnFlowTable implements OwnFlows {
     private static final Path BOOT = Path.of("/proc/sys/kernel/random/boot_id");
 
     private final Function<String, BpfMap> maps;
-    private final Jiffies jiffies;
-    private final ProxyNames proxies;
+    private final OrderCodec codec;
     private final Counters counters;
     private final long table;
 
     /** @param maps the maps by name; the caller closes them */
     public OwnFlowTable(Function<String, BpfMap> maps, Jiffies jiffies, ProxyNames proxies, Counters counters) {
         this.maps = maps;
-        this.jiffies = jiffies;
-        this.proxies = proxies;
+        this.codec = new OrderCodec(jiffies, proxies);
         this.counters = counters;
         // The kernel never gives a map's number to another one, and this map also stays when the flow table is resized.
         this.table = boot() ^ maps.apply(MapShape.TARGETS).info().id();
@@ -64,10 +60,13 @@ public final class OwnFlowTable implements OwnFlows {
 
     @Override
     public Optional<FlowRecord> find(FlowRecord flow) {
-        return KernelErrors.translate(() -> FlowTable.ofRecordsAlone(maps, jiffies)
-                .find(flow.client(), flow.vip(), flow.protocol())
-                .filter(OwnFlowTable::isToldOf)
-                .map(this::record));
+        return KernelErrors.translate(() -> {
+            try (Arena arena = Arena.ofConfined()) {
+                return new FlowLookup(maps, arena)
+                        .find(flow.client(), flow.vip(), flow.protocol(), OwnFlowTable::isToldOf)
+                        .map(stored -> codec.flow(stored, now()));
+            }
+        });
     }
 
     @Override
@@ -95,22 +94,13 @@ public final class OwnFlowTable implements OwnFlows {
     }
 
     /** Silent datagrams have ended for peers: an event has told them so, and another tells when they go on. */
-    private static boolean isToldOf(TrackedFlow tracked) {
-        return !tracked.silent() || tracked.flow().protocol() != Protocol.UDP;
+    private static boolean isToldOf(StoredFlow stored) {
+        FlowState state = stored.state();
+        return state.isConfirmed() && (state != FlowState.SILENT || stored.protocol() != Protocol.UDP.number());
     }
 
-    private FlowRecord record(TrackedFlow tracked) {
-        Flow flow = tracked.flow();
-        return new FlowRecord(
-                flow.protocol(),
-                flow.client(),
-                flow.vip(),
-                new Endpoint(
-                        flow.target().address(), Optional.empty(), flow.target().port()),
-                proxies.name(tracked.proxy()),
-                flow.age(),
-                flow.idle(),
-                flow.splice());
+    private long now() {
+        return Counters.jiffies(maps.apply(MapShape.EXPIRY));
     }
 
     private final class Slices implements Walk {
@@ -123,15 +113,16 @@ public final class OwnFlowTable implements OwnFlows {
                 if (!slices.hasNext()) {
                     return false;
                 }
-                try (FlowTable.Reader reader =
-                        FlowTable.ofRecordsAlone(maps, jiffies).reader()) {
-                    Consumer<TrackedFlow> tell = tracked -> consumer.accept(record(tracked));
-                    Predicate<StoredFlow> visitor = found -> {
-                        reader.read(found).filter(OwnFlowTable::isToldOf).ifPresent(tell);
-                        return true;
-                    };
-                    slices.next((key, bucket) -> stored.each(key.get(ValueLayout.JAVA_INT, 0), bucket, visitor));
-                }
+                long now = now();
+                slices.next((key, bucket) -> {
+                    stored.load(key.get(ValueLayout.JAVA_INT, 0), bucket);
+                    while (stored.next()) {
+                        if (isToldOf(stored)) {
+                            consumer.accept(codec.flow(stored, now));
+                        }
+                    }
+                    return true;
+                });
                 return slices.hasNext();
             });
         }
