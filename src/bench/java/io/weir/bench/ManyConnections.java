@@ -36,7 +36,7 @@ final class ManyConnections implements Part {
 
     @Override
     public String method() {
-        return "Two processes with the program's own JVM options, a keyring, and a router between them. One gets half of the"
+        return "Two processes with the program's own JVM options, a keyring, and a router between them, with offloads as cards have them. One gets half of the"
                 + " connections, 'weir connections --limit' lists them into a pipe, and it gets the rest. Then the other is started; the time"
                 + " runs from its command until it says that it is ready. With --long, also ten million connections.";
     }
@@ -80,6 +80,7 @@ final class ManyConnections implements Part {
 
     private static Site.Lane lane(Site site, String name) {
         Site.Lane lane = site.lane(name);
+        site.offloads(lane, true);
         site.in(lane.role(), "ip link set lo up; ip route add 10.2.0.0/16 via " + lane.backend());
         return lane;
     }

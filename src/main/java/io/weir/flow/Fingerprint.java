@@ -3,6 +3,7 @@ package io.weir.flow;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
+import java.util.Arrays;
 
 /**
  * A 64-bit hash of a flow, keyed with a secret that the two comparing nodes share. Without the secret, clients could
@@ -51,6 +52,24 @@ final class Fingerprint {
     /** Whether two fingerprints have the same identity, whatever their targets. */
     static boolean same(long one, long other) {
         return identity(one) == identity(other);
+    }
+
+    /** The index of the last fingerprint of each flow, in ascending order. A map would box each of a million. */
+    static int[] lastOfEach(long[] fingerprints) {
+        long[] seen = new long[4 * Integer.highestOneBit(fingerprints.length + 1)];
+        int[] last = new int[fingerprints.length];
+        int first = last.length;
+        for (int i = fingerprints.length - 1; i >= 0; i--) {
+            int slot = spread(fingerprints[i]) & seen.length - 1;
+            while (seen[slot] != 0 && !same(seen[slot], fingerprints[i])) {
+                slot = slot + 1 & seen.length - 1;
+            }
+            if (seen[slot] == 0) {
+                seen[slot] = fingerprints[i];
+                last[--first] = i;
+            }
+        }
+        return Arrays.copyOfRange(last, first, last.length);
     }
 
     /** The identity: equal for all fingerprints of one flow, whatever its target. */

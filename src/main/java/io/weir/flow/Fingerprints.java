@@ -5,6 +5,7 @@ import java.nio.ByteOrder;
 import java.nio.LongBuffer;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
@@ -44,6 +45,18 @@ final class Fingerprints {
     /** The fingerprint of a flow under this set's secret. */
     long of(FlowRecord flow) {
         return Fingerprint.of(flow, secret);
+    }
+
+    /** The fingerprints of these flows. Their slots are loaded into the cache together, so that the misses overlap. */
+    long[] of(List<FlowRecord> flows) {
+        long[] fingerprints = new long[flows.size()];
+        for (int i = 0; i < fingerprints.length; i++) {
+            fingerprints[i] = of(flows.get(i));
+        }
+        for (long fingerprint : fingerprints) {
+            slots.get(Fingerprint.spread(fingerprint) & slots.length - 1);
+        }
+        return fingerprints;
     }
 
     int size() {

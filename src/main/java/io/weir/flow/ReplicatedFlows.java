@@ -2,12 +2,12 @@ package io.weir.flow;
 
 import io.weir.flow.FlowFrame.Change;
 import io.weir.flow.Shadows.Result;
+import io.weir.model.MappedList;
 import io.weir.model.NodeId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -265,17 +265,11 @@ final class ReplicatedFlows {
     /** @param late delay of the frame in milliseconds */
     void apply(List<Change> changes, long late, long now) {
         long most = most();
-        long[] fingerprints = new long[changes.size()];
-        // Only the last change of each flow matters.
-        Map<Long, Integer> last = new LinkedHashMap<>(changes.size() * 2);
-        for (int i = 0; i < fingerprints.length; i++) {
-            fingerprints[i] = flows.of(changes.get(i).flow());
-            last.put(Fingerprint.identity(fingerprints[i]), i);
-        }
+        long[] fingerprints = flows.of(MappedList.of(changes, Change::flow));
         List<FlowRecord> open = new ArrayList<>();
         List<FlowRecord> both = new ArrayList<>();
         List<FlowRecord> closed = new ArrayList<>();
-        for (int i : last.values()) {
+        for (int i : Fingerprint.lastOfEach(fingerprints)) { // only the last change of each flow matters
             Change change = changes.get(i);
             if (!change.open()) {
                 closed.add(change.flow());

@@ -45,13 +45,17 @@ final class TableSync implements AutoCloseable {
             return true;
         }
         lastSlice = now;
-        boolean more = walk.next(flow -> {
-            long fingerprint = carried.flows().of(flow);
-            carried.put(flow, fingerprint);
-            for (OutgoingStream peer : peers) {
-                peer.walked(flow, fingerprint, now);
+        List<FlowRecord> slice = new ArrayList<>();
+        boolean more = walk.next(slice::add);
+        long[] fingerprints = carried.flows().of(slice);
+        for (int i = 0; i < fingerprints.length; i++) {
+            carried.put(slice.get(i), fingerprints[i]);
+        }
+        for (OutgoingStream peer : peers) {
+            for (int i = 0; i < fingerprints.length; i++) {
+                peer.walked(slice.get(i), fingerprints[i], now);
             }
-        });
+        }
         if (!more) {
             carried.end();
             peers.forEach(peer -> peer.end(now));
