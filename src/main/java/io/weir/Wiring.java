@@ -1,5 +1,6 @@
 package io.weir;
 
+import io.weir.admin.server.AdminServer;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import io.weir.cli.Configuration;
@@ -48,6 +49,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -170,7 +172,16 @@ final class Wiring implements CommandServices {
         Desired desired = request.desired();
         return checked(() -> translated(() -> {
             AdminApiSetup.requireFiles(desired.settings().control().adminApi());
-            Daemon daemon = new Daemon(started(request), request);
+            // One processor is idle while the kernel clears the memory of the tables.
+            CompletableFuture<Void> classes =
+                    desired.settings().control().adminApi().enabled()
+                            ? CompletableFuture.runAsync(
+                                    AdminServer::loadClasses,
+                                    Thread.ofPlatform().name("weir-warm-up").daemon()::start)
+                            : CompletableFuture.completedFuture(null);
+            LoadBalancer loadBalancer = started(request);
+            classes.exceptionally(_ -> null).join(); // the server's own start reports what fails
+            Daemon daemon = new Daemon(loadBalancer, request);
             NodeRecord.write(request.file(), NodeLocation.of(desired.settings()));
             return daemon;
         }));

@@ -19,9 +19,11 @@ import io.weir.admin.routes.Route.Access;
 import io.weir.admin.routes.Route.Method;
 import io.weir.admin.routes.RouteTable;
 import io.weir.admin.routes.Shape;
+import io.weir.admin.views.Json;
 import io.weir.model.AdminApi;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
@@ -68,6 +70,12 @@ public final class AdminServer implements AutoCloseable {
         admin.events.remember();
         LOG.info("admin API: {}", admin.url());
         return admin;
+    }
+
+    /** Initializes the classes of the server's libraries, which is most of the time of {@link #start}. */
+    public static void loadClasses() {
+        Javalin.create();
+        Json.bytes(Map.of());
     }
 
     /**
