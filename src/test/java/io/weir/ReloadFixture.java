@@ -1,6 +1,5 @@
 package io.weir;
 
-
 import io.weir.api.Cluster;
 import io.weir.api.Operations;
 import io.weir.config.ConfigFile;

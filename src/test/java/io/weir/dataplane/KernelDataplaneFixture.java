@@ -1,6 +1,5 @@
 package io.weir.dataplane;
 
-
 import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.attach.Detach;
 import io.weir.engine.image.Image;

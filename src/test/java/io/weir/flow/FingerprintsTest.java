@@ -19,6 +19,22 @@ class FingerprintsTest {
     private static final long SECRET = 4711;
 
     @Test
+    void of_several_changes_of_a_flow_only_the_last_is_kept_whatever_its_target() {
+        Seed.times(50, random -> {
+            long[] fingerprints = new long[random.nextInt(300)];
+            Map<Integer, Integer> last = new HashMap<>();
+            for (int i = 0; i < fingerprints.length; i++) {
+                int number = random.nextInt(200);
+                FlowRecord flow = Flows.to(Flows.numbered(number), "10.1.0." + (1 + random.nextInt(2)) + ":80");
+                fingerprints[i] = Fingerprint.of(flow, SECRET);
+                last.put(number, i);
+            }
+            assertThat(Fingerprint.lastOfEach(fingerprints))
+                    .isEqualTo(last.values().stream().mapToInt(i -> i).sorted().toArray());
+        });
+    }
+
+    @Test
     void it_holds_what_a_map_would_hold() {
         Seed.times(10, random -> {
             Fingerprints flows = new Fingerprints(SECRET);

@@ -1,6 +1,5 @@
 package io.weir.cluster.facts;
 
-
 import io.weir.cluster.facts.FactFrame.AgedFact;
 import io.weir.model.Cluster.Sync;
 import io.weir.model.Endpoint;

@@ -1,6 +1,5 @@
 package io.weir.packet.model;
 
-
 import io.weir.dataplane.abi.Reason;
 import io.weir.packet.Hook;
 import io.weir.packet.Side;
