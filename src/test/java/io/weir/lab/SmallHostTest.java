@@ -17,7 +17,7 @@ class SmallHostTest {
 
     private static final List<String> SMALL = List.of("env", "JAVA_TOOL_OPTIONS=-XX:MaxRAM=256m");
     private static final String API = "http://127.0.0.1:8081/api/v1/";
-    private static final String LIMIT = "the heap is limited to 126 MiB";
+    private static final String LIMIT = "the heap is limited to 124 MiB";
 
     /** All proxies have the same fifty targets, whose checks are counted for the heap but never made. */
     private static String config(Weir weir, int proxies) {
@@ -57,7 +57,7 @@ class SmallHostTest {
 
             Exposition metrics = Exposition.parse(host.run("curl -sSf http://127.0.0.1:9090/metrics"));
             assertThat(metrics.value("lb_heap_limit_bytes"))
-                    .isEqualTo((128 << 20) - (1600 << 10)); // one survivor space, a tenth of 16 MB, is never in use
+                    .isEqualTo((128 << 20) - (3264 << 10)); // one survivor space, a tenth of 32 MB, is never in use
             assertThat(metrics.value("lb_heap_used_bytes"))
                     .isPositive()
                     .isLessThanOrEqualTo(metrics.value("lb_heap_committed_bytes"));
