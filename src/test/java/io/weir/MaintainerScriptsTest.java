@@ -63,6 +63,7 @@ class MaintainerScriptsTest {
                         .replaceAll("(?<![\\w.])/(run|sys|etc|var|usr)/", host + "/$1/"));
         ProcessBuilder builder = new ProcessBuilder("sh", file.toString());
         builder.command().addAll(List.of(arguments));
+        builder.environment().clear(); // the commands above read names such as WEIR, which a developer may have set
         builder.environment().putAll(environment);
         builder.environment().put("CALLS", calls.toString());
         builder.environment().put("PATH", host.resolve("bin") + ":/usr/bin:/bin");
