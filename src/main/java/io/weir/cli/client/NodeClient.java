@@ -118,10 +118,12 @@ public final class NodeClient {
         return call("POST", path, Optional.of(body));
     }
 
-    /** Returns empty if the node answers 409, as it does when this is done already. */
+    /** Returns empty if the node answers that this is done already. A full table has the same status, but another code. */
     public Optional<JsonNode> postUnlessDone(String path, Map<String, ?> body) {
         Response response = send("POST", API + path, Optional.of(body));
-        return response.status() == 409 ? Optional.empty() : Optional.of(answer(response));
+        boolean isDone = response.status() == 409
+                && parsed(response).path("code").asText().equals("not-now");
+        return isDone ? Optional.empty() : Optional.of(answer(response));
     }
 
     public JsonNode put(String path, Map<String, ?> body) {

@@ -120,6 +120,16 @@ class NodeClientTest {
         assertThatThrownBy(client::ready).hasMessageContaining("is no weir (it does not say whether it is ready)");
     }
 
+    @Test
+    void a_refusal_for_lack_of_room_is_not_taken_for_done_already() throws IOException {
+        NodeClient client = clientOf(exchange -> {
+            exchange.sendResponseHeaders(409, 0);
+            send(exchange, "{\"code\": \"no-room\", \"error\": \"the table is full\"}");
+        });
+
+        assertThatThrownBy(() -> client.postUnlessDone("drains", Map.of())).hasMessage("the table is full");
+    }
+
     private static void isUnreachable(CommandFailure failure) {
         assertThat(failure.exitCode()).isEqualTo(ExitCode.UNREACHABLE);
     }
