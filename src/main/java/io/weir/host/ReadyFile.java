@@ -23,7 +23,10 @@ public final class ReadyFile implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReadyFile.class);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+
+    /** No event tells when the first sync ends, and until then the host protects nobody. */
     private static final Duration SYNC_POLL_INTERVAL = Duration.ofMillis(50);
+
     private static final String READY = "ready";
 
     /** A reason names interfaces or peers. */
