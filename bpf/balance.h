@@ -15,14 +15,12 @@
 #include "open_flow.h"
 #include "unconfirmed.h"
 
-/* Returns the verdict. Only replies are translated at egress. The flag is a constant, so the steps for requests are compiled out. */
-static __always_inline int balance(hook_context *context, struct scratch *scratch, bool egress)
+/* The steps that find a packet's flow, or its listener. */
+static __always_inline enum step find_flow(hook_context *context, struct scratch *scratch, bool egress)
 {
-	enum step step = hook_parse(context, scratch, egress);
-
 	/* A packet of a confirmed flow gets that flow's target, whatever the configuration says now. */
-	if (step == STEP_FIND_CONFIRMED)
-		step = find_confirmed(context, scratch);
+	enum step step = find_confirmed(context, scratch);
+
 	if (step == STEP_TRACK_CONFIRMED_REQUEST && !egress)
 		step = track_confirmed_request(context, scratch);
 	if (step == STEP_TRACK_CONFIRMED_REPLY)
@@ -33,16 +31,35 @@ static __always_inline int balance(hook_context *context, struct scratch *scratc
 		step = find_unconfirmed_reply(context, scratch);
 	if (step == STEP_FIND_UNCONFIRMED_REQUEST && !egress)
 		step = find_unconfirmed_request(context, scratch);
+	return step;
+}
+
+/* Returns the verdict. Only replies are translated at egress. The flag is a constant, so the steps for requests are compiled out. */
+static __always_inline int balance(hook_context *context, struct scratch *scratch, bool egress)
+{
+	enum step step = hook_parse(context, scratch, egress);
+
+	if (step == STEP_FIND_CONFIRMED)
+		step = find_flow(context, scratch, egress);
+	if (step == STEP_FIND_CONFIRMED) /* another CPU has confirmed the flow meanwhile */
+		step = find_flow(context, scratch, egress);
+	if (step == STEP_FIND_CONFIRMED)
+		step = refuse(scratch, REASON_FLOW_PENDING);
+
 	if (step == STEP_OPEN_FLOW && !egress)
 		step = open_flow(context, scratch);
 	if (step == STEP_RESELECT && !egress)
 		step = reselect_target(context, scratch);
+	if (step == STEP_TAKE_PORT && !egress)
+		step = take_port(context, scratch);
 
 	/* The packet advances the handshake. A complete handshake confirms the flow, and so does the first packet of a shadow. */
 	if (step == STEP_TRACK_UNCONFIRMED_REQUEST && !egress)
 		step = track_unconfirmed_request(context, scratch);
 	if (step == STEP_TRACK_UNCONFIRMED_REPLY)
 		step = track_unconfirmed_reply(context, scratch);
+	if (step == STEP_TRACK_HEADER)
+		step = hook_track_header(context, scratch, egress);
 	if (step == STEP_CONFIRM)
 		step = confirm_flow(context, scratch);
 

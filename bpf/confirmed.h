@@ -11,14 +11,13 @@
 /* Builds the packet's lookup key for this direction in scratch->entry. Returns the id of its confirmed flow, or NO_FLOW. */
 __noinline int confirmed_lookup(struct scratch *scratch, enum direction direction)
 {
-	const struct settings *settings = settings_find();
 	const struct flow_bucket *bucket;
 	struct flow_entry *entry;
 
-	if (!scratch || !settings)
+	if (!scratch)
 		return NO_FLOW;
 	entry = &scratch->entry;
-	mode_key(entry, scratch->packet.family, &scratch->packet.key, direction, settings);
+	entry_from_key(entry, scratch->packet.family, &scratch->packet.key, direction);
 	entry_scan_tags(entry);
 	if (!(entry->states & CONFIRMED))
 		return NO_FLOW;
@@ -29,16 +28,21 @@ __noinline int confirmed_lookup(struct scratch *scratch, enum direction directio
 }
 
 /* Fills scratch->rewrite from the confirmed flow that was found for scratch->entry. False if the record has been reused since. */
-static __always_inline bool confirmed_read(struct scratch *scratch, const struct flow_bucket *bucket, __u32 id,
-					   enum direction direction)
+__noinline bool confirmed_read(struct scratch *scratch, __u32 id, enum direction direction)
 {
-	const struct flow *flow = &bucket->flows[way_of(id)];
-	__u64 word = flow_word(flow);
+	const struct flow_bucket *bucket = bucket_of(id);
+	const struct flow *flow;
+	__u64 word;
+
+	if (!scratch || !bucket)
+		return false;
+	flow = &bucket->flows[way_of(id)];
+	word = flow_word(flow);
 
 	bucket = load_after(word, bucket);
 	scratch->word = word;
 	mode_rewrite(&scratch->rewrite, &bucket->flows[way_of(id)], addresses_in(bucket, id), scratch->packet.family,
-		     direction);
+		     direction, mode_translates_source(&bucket->flows[way_of(id)]));
 	return same_client(word, flow_word(&scratch->entry.flow)) &&
 	       flow_is_unchanged(flow, word, rewrite_dependency(&scratch->rewrite));
 }
@@ -72,7 +76,7 @@ __noinline enum step find_confirmed(hook_context *context, struct scratch *scrat
 		id = confirmed_lookup(scratch, DIRECTION_REPLY);
 	bucket = id < 0 ? NULL : bucket_of(id);
 	direction = scratch->entry.direction;
-	if (!bucket || !confirmed_read(scratch, bucket, id, direction))
+	if (!bucket || !confirmed_read(scratch, id, direction))
 		return without_confirmed_flow(scratch);
 	scratch->id = id;
 	if (direction == DIRECTION_FORWARD)
@@ -152,7 +156,7 @@ static __always_inline enum step track_syn(struct scratch *scratch, struct flow 
 	}
 	if (hook_made_syn()) /* delayed binding has repeated its SYN while another CPU confirmed the flow */
 		return STEP_TRANSLATE;
-	if (mode_proxies_handshake(flow) ||
+	if (mode_reopens(flow, listener_find(&scratch->packet)) ||
 	    !may_serve(&scratch->packet, flow->target, is_stale ? SERVES_IF_SELECTED : SERVES_NEW)) {
 		confirmed_change(scratch, ON_FLAGS, FLOW_REOPENING);
 		return without_confirmed_flow(scratch);
@@ -232,12 +236,15 @@ __noinline enum step track_confirmed_request(hook_context *context, struct scrat
  */
 static __always_inline bool reply_belongs_to_newer_flow(struct scratch *scratch, const struct flow *flow)
 {
+	const bool is_established = state_of(scratch->word) == FLOW_ESTABLISHED;
 	const __u8 flags = flags_of(scratch->word);
+	const struct flow *newer;
 
-	if (state_of(scratch->word) == FLOW_ESTABLISHED && !(flags & FLOW_REOPENING && mode_proxies_handshake(flow)))
+	if ((is_established && !(flags & FLOW_REOPENING)) ||
+	    !(flags & FLOW_CLOSED_BY_TARGET || scratch->packet.tcp_flags & (TCP_SYN | TCP_RST)))
 		return false;
-	return (flags & FLOW_CLOSED_BY_TARGET || scratch->packet.tcp_flags & (TCP_SYN | TCP_RST)) &&
-	       flow_find(&scratch->entry, DIRECTION_REPLY, HALF_OPEN) >= 0;
+	newer = flow_at(flow_find(&scratch->entry, DIRECTION_REPLY, HALF_OPEN));
+	return newer && (!is_established || mode_proxies_handshake(flow) || mode_is_single_use(newer));
 }
 
 /*
@@ -252,8 +259,8 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 		confirmed_change(scratch, ON_END, 0);
 		return without_confirmed_flow(scratch);
 	}
-	/* With a proxied handshake, a client's new SYN never reaches the target by this flow, so there is nothing to restart. */
-	if (flow->state == FLOW_CLOSING && !(flow->flags & FLOW_CLOSED_BY_TARGET) && !mode_proxies_handshake(flow))
+	/* If a client's new SYN never reaches the target by this flow, there is nothing to restart. */
+	if (flow->state == FLOW_CLOSING && !(flow->flags & FLOW_CLOSED_BY_TARGET) && !mode_reopens(flow, NULL))
 		confirmed_change(scratch, ON_RESTART, 0);
 	return STEP_TRANSLATE;
 }

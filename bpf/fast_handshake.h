@@ -29,7 +29,7 @@ static __always_inline struct flow_bucket *prefetch_home_bucket(struct flow_entr
 {
 	struct flow_bucket *bucket;
 
-	mode_key(entry, packet->family, &packet->key, direction, settings);
+	mode_plain_key(entry, packet->family, &packet->key, direction, settings);
 	bucket = bucket_find(entry->home.bucket);
 	if (bucket)
 		bucket_prefetch(bucket, entry->home.way, packet->family);
@@ -53,7 +53,7 @@ static __always_inline int send_request(hook_context *context, const struct pack
 {
 	struct rewrite rewrite;
 
-	mode_rewrite(&rewrite, &entry->flow, &entry->addresses, packet->family, DIRECTION_FORWARD);
+	mode_rewrite(&rewrite, &entry->flow, &entry->addresses, packet->family, DIRECTION_FORWARD, false);
 	return translate_and_send(context, packet, &rewrite, &counters->hop, 0, counters);
 }
 
@@ -70,16 +70,16 @@ __noinline int forward_syn(hook_context *context, struct flow_entry *entry)
 		return SLOW_PATH;
 	prefetch_home_bucket(entry, &packet, DIRECTION_FORWARD, settings);
 	service = listener_find(&packet);
-	if (!service || mode_proxies_listener(service) || is_multicast(context, &packet) ||
+	if (!service || !mode_is_plain_listener(service) || is_multicast(context, &packet) ||
 	    select_target(&packet, service, settings, &index))
 		return SLOW_PATH;
 	target = target_at(index);
 	counters = reachable_target(&packet, index, settings);
-	if (!target || !counters || target->family != packet.family || !can_answer(target, packet.key.source))
+	if (!target || !counters || target->family != packet.family || !mode_can_answer(0, target, packet.key.source))
 		return SLOW_PATH;
 	entry_assign(entry, index, target);
 	entry_begin(context, &packet, entry, service->proxy, settings);
-	if (!mode_has_plain_handshake(&entry->flow) || !record_insert_first(entry))
+	if (!record_insert_first(entry))
 		return SLOW_PATH;
 	counters->syns++;
 	return send_request(context, &packet, entry, counters);
@@ -153,7 +153,7 @@ __noinline int forward_syn_ack(hook_context *context, struct flow_entry *entry)
 	/* Reverse path check: it must arrive by the interface of the target's cached hop. balance() decides all other cases. */
 	if (!counters || !hop_is_current(&counters->hop, settings) || counters->hop.interface != packet.interface)
 		return SLOW_PATH;
-	mode_rewrite(&rewrite, &entry->flow, &entry->addresses, packet.family, DIRECTION_REPLY);
+	mode_rewrite(&rewrite, &entry->flow, &entry->addresses, packet.family, DIRECTION_REPLY, false);
 	hop_resolve(context, &packet, &rewrite, settings);
 	if (must_defer_to_tc(&packet, &rewrite.hop))
 		return SLOW_PATH;

@@ -34,7 +34,7 @@ static __always_inline bool find_established(struct established *found, const st
 	const struct flow_addresses *addresses;
 	const bool forward = direction == DIRECTION_FORWARD;
 
-	mode_key(&entry, packet->family, &packet->key, direction, settings);
+	mode_plain_key(&entry, packet->family, &packet->key, direction, settings);
 	key.word = word_with(wanted->client | (__u64)wanted->client_port << 32, FLOW_ESTABLISHED, 0);
 	key.end =
 		(forward ? wanted->vip | (__u64)wanted->vip_port << 32 : wanted->address | (__u64)wanted->port << 32) |
@@ -47,6 +47,30 @@ static __always_inline bool find_established(struct established *found, const st
 	return same_address(addresses->client, entry.addresses.client) &&
 	       (forward ? same_address(addresses->vip, entry.addresses.vip) :
 			  same_address(addresses->target, entry.addresses.target));
+}
+
+/* The same for a reply to a source address, by the index of source ports. */
+static __always_inline bool find_established_by_port(struct established *found, const struct packet *packet,
+						     const struct settings *settings)
+{
+	const struct port_key key = port_key_of_reply(packet->family, &packet->key);
+	const struct flow_addresses *addresses;
+	struct flow_bucket *bucket;
+	struct flow *flow;
+
+	found->id = port_guess(settings, &key);
+	bucket = bucket_of(found->id);
+	if (!bucket)
+		return false;
+	flow = &bucket->flows[packet->family == FAMILY_V6 ? pair_of(found->id) : way_of(found->id)];
+	found->word = flow_word(flow);
+	found->flow = flow = load_after(found->word, flow);
+	if (found->word >> 48 != FLOW_ESTABLISHED || !has_ports(flow, &key))
+		return false;
+	if (packet->family == FAMILY_V4)
+		return has_source(flow, &flow->vip, 1, &packet->key);
+	addresses = (const void *)(flow + 1);
+	return same_address(addresses->target, packet->key.source) && has_source(flow, addresses->vip, 4, &packet->key);
 }
 
 /*
@@ -105,35 +129,51 @@ static __always_inline enum fast_result classify_handshake(const struct packet *
 	}
 }
 
+/* Forwards a packet of the flow that was found. is_full is a constant, so destination NAT does not pay for the other end. */
+static __always_inline int forward_found(hook_context *context, const struct packet *packet,
+					 const struct established *found, enum direction direction, bool is_full,
+					 const struct settings *settings)
+{
+	struct target_counters *counters = counters_of(found->flow->target);
+	__u32 mode_delta = 0, now = jiffies();
+	union hop_words to_client;
+	struct rewrite rewrite;
+	const struct hop *hop;
+
+	hop = counters ? cached_hop(&to_client, found, counters, direction, settings, now) : NULL;
+	if (!hop || must_defer_to_tc(packet, hop))
+		return SLOW_PATH;
+
+	mode_rewrite(&rewrite, found->flow, (const void *)(found->flow + 1), packet->family, direction, is_full);
+	if (!flow_is_unchanged(found->flow, found->word, rewrite_dependency(&rewrite)) ||
+	    !mode_translate_fast(context, packet, &rewrite, &mode_delta))
+		return SLOW_PATH;
+
+	if ((__s32)(now - found->flow->seen) >= (__s32)settings->hz)
+		found->flow->seen = now;
+	if (settings->flags & SETTINGS_TOTALS)
+		totals_count(found->id, found->flow, direction, packet->bytes);
+	return translate_and_send(context, packet, &rewrite, hop, mode_delta, counters);
+}
+
 static __always_inline int forward_established(hook_context *context, const struct packet *packet,
 					       enum direction direction, bool may_be_partial,
 					       const struct settings *settings)
 {
-	struct target_counters *counters;
-	union hop_words to_client;
 	struct established found;
-	struct rewrite rewrite;
-	const struct hop *hop;
-	__u32 mode_delta = 0, now;
 
 	if (may_be_partial && has_partial_checksum(context, packet))
 		return XDP_PASS;
-	if (packet->tcp_flags & TCP_SYN_FIN_RST || !find_established(&found, packet, direction, settings))
+	if (packet->tcp_flags & TCP_SYN_FIN_RST)
 		return classify_handshake(packet, direction);
-	counters = counters_of(found.flow->target);
-	now = jiffies();
-	hop = counters ? cached_hop(&to_client, &found, counters, direction, settings, now) : NULL;
-	if (!hop || must_defer_to_tc(packet, hop))
-		return SLOW_PATH;
-	mode_rewrite(&rewrite, found.flow, (const void *)(found.flow + 1), packet->family, direction);
-	if (!flow_is_unchanged(found.flow, found.word, rewrite_dependency(&rewrite)) ||
-	    !mode_translate_fast(context, packet, &rewrite, &mode_delta))
-		return SLOW_PATH;
-	if ((__s32)(now - found.flow->seen) >= (__s32)settings->hz)
-		found.flow->seen = now;
-	if (settings->flags & SETTINGS_TOTALS)
-		totals_count(found.id, found.flow, direction, packet->bytes);
-	return translate_and_send(context, packet, &rewrite, hop, mode_delta, counters);
+	if (direction == DIRECTION_REPLY && may_be_for_source(settings, &packet->key) &&
+	    find_established_by_port(&found, packet, settings))
+		return forward_found(context, packet, &found, direction, true, settings);
+	if (!find_established(&found, packet, direction, settings))
+		return classify_handshake(packet, direction);
+	if (direction == DIRECTION_FORWARD && mode_translates_source(found.flow))
+		return forward_found(context, packet, &found, direction, true, settings);
+	return forward_found(context, packet, &found, direction, false, settings);
 }
 
 /* Returns a verdict or an enum fast_result. Packets that XDP cannot handle, and those that are not ours, are passed to TC at once. */

@@ -15,17 +15,15 @@
 static __always_inline bool quote_find_flow(struct scratch *scratch, enum direction direction)
 {
 	struct flow_entry *entry = &scratch->entry;
-	const struct flow_bucket *bucket;
 	int id;
 
 	entry_from_key(entry, scratch->packet.family, &scratch->quote.key, direction);
 	id = flow_find(entry, direction, CONFIRMED);
-	bucket = id < 0 ? NULL : bucket_of(id);
-	if (bucket)
-		return confirmed_read(scratch, bucket, id, direction);
+	if (id >= 0)
+		return confirmed_read(scratch, id, direction);
 	if (!record_peek(entry, direction, HALF_OPEN) && !shadow_read(entry, direction))
 		return false;
-	mode_rewrite_entry(scratch, direction);
+	mode_rewrite_quoted(scratch, direction);
 	return true;
 }
 

@@ -14,24 +14,17 @@
 
 #define NO_TARGET -1
 
-/* A target cannot answer a client with its own address, nor one that uses a loopback address of this host. */
-static __always_inline bool can_answer(const struct target *target, const __be32 *client)
-{
-	return !same_address(target->address, client) &&
-	       (!address_is_loopback(target->family, client) || address_is_loopback(target->family, target->address));
-}
-
 static __always_inline const struct target *target_at(__u32 index)
 {
 	return bpf_map_lookup_elem(&targets, &index);
 }
 
 /* This is a global function, so that the verifier checks it once and not for each turn of the loop below. */
-__noinline bool target_can_answer(struct packet *packet, __u32 index)
+__noinline bool target_can_answer(struct scratch *scratch, __u32 index)
 {
 	const struct target *target = target_at(index);
 
-	return packet && target && can_answer(target, packet->key.source);
+	return scratch && target && mode_can_answer(scratch->service.flags, target, scratch->packet.key.source);
 }
 
 /*
@@ -53,7 +46,7 @@ __noinline int select_other_than_client(struct scratch *scratch)
 
 		if (index < 0)
 			return NO_TARGET;
-		if (target_can_answer(&scratch->packet, index))
+		if (target_can_answer(scratch, index))
 			return index;
 	}
 	return NO_TARGET;
@@ -70,7 +63,7 @@ static __always_inline enum reason assign_target(struct scratch *scratch, const 
 	if (reason)
 		return reason;
 	target = target_at(index);
-	if (target && !can_answer(target, scratch->packet.key.source)) {
+	if (target && !mode_can_answer(scratch->service.flags, target, scratch->packet.key.source)) {
 		index = select_other_than_client(scratch);
 		if (index == (__u32)NO_TARGET)
 			return REASON_OWN_CLIENT;
@@ -98,17 +91,51 @@ static __always_inline void entry_begin(hook_context *context, const struct pack
 	mode_begin(context, packet, entry);
 }
 
+/* entry_begin() for the packet and the listener in the scratch memory. Returns the reason if the flow cannot begin. */
+static __always_inline enum reason flow_begin(hook_context *context, struct scratch *scratch,
+					      const struct settings *settings)
+{
+	entry_begin(context, &scratch->packet, &scratch->entry, scratch->service.proxy, settings);
+	return mode_is_plain_listener(&scratch->service) ? REASON_NONE : mode_choose(context, scratch);
+}
+
+/* Nobody can tell which of two SYNs will be answered, so the handshake is not measured (Karn's algorithm). */
+static __always_inline void note_repeated_syn(struct flow_entry *entry)
+{
+	if (entry->flow.state == FLOW_SYN_SENT && entry->flow.syn_time) {
+		entry->flow.syn_time = 0;
+		record_write(entry, HALF_OPEN);
+	}
+}
+
+/*
+ * Whether the packet that would open the single-use flow in scratch->entry has a half-open flow already, which then replaces the entry.
+ * That of an earlier connection is removed.
+ */
+__noinline bool find_repeated_open(struct scratch *scratch)
+{
+	if (!scratch || !(scratch->entry.states & HALF_OPEN))
+		return false;
+	scratch->shadow = scratch->entry;
+	if (!record_read(&scratch->shadow, DIRECTION_FORWARD, HALF_OPEN))
+		return false;
+	if (!mode_repeats(&scratch->shadow.flow, &scratch->entry.flow)) {
+		record_remove(&scratch->shadow, HALF_OPEN);
+		return false;
+	}
+	scratch->entry = scratch->shadow;
+	note_repeated_syn(&scratch->entry);
+	return true;
+}
+
 /* Inserts a new flow and counts it. */
 static __always_inline enum insert_result half_open_insert(struct flow_entry *entry)
 {
 	enum insert_result result = record_insert(entry);
 	struct target_counters *counters;
 
-	if (result == INSERT_EXISTS && entry->flow.state == FLOW_SYN_SENT && entry->flow.syn_time) {
-		/* Nobody can tell which of the two SYNs will be answered (Karn's algorithm). */
-		entry->flow.syn_time = 0;
-		record_write(entry, HALF_OPEN);
-	}
+	if (result == INSERT_EXISTS)
+		note_repeated_syn(entry);
 	if (result != INSERT_DONE)
 		return result;
 	if (is_in(PICKED_UP, entry->flow.state))
@@ -123,13 +150,15 @@ static __always_inline enum insert_result half_open_insert(struct flow_entry *en
  * Assigns the entry to a target, and returns whether that target's replies could not reach this flow: it cannot answer the client, or
  * it serves the client's port for another VIP.
  */
-static __always_inline bool assignment_conflicts(struct flow_entry *entry, __u32 index)
+static __always_inline bool assignment_conflicts(struct scratch *scratch, __u32 index)
 {
+	struct flow_entry *entry = &scratch->entry;
 	const struct target *target = target_at(index);
 	const struct flow *other;
 	int id;
 
-	if (!target || target->family != entry->flow.family || !can_answer(target, entry->addresses.client))
+	if (!target || target->family != entry->flow.family ||
+	    !mode_can_answer(scratch->service.flags, target, entry->addresses.client))
 		return true;
 	entry_assign(entry, index, target);
 	id = flow_find(entry, DIRECTION_REPLY, STATE(FLOW_ESTABLISHED));
@@ -162,7 +191,7 @@ __noinline enum step handle_repeated_open(struct scratch *scratch, __u32 chosen)
 	movable = may_move(packet, &entry->flow);
 	served = entry->flow.target == chosen ||
 		 may_serve(packet, entry->flow.target, is_udp(packet) ? SERVES_DATAGRAMS : SERVES_NEW);
-	taken = movable && assignment_conflicts(entry, entry->flow.target);
+	taken = movable && assignment_conflicts(scratch, entry->flow.target);
 	if (served && !taken && !(entry->flow.answered & ANSWERED_DIRECT))
 		return STEP_TRACK_UNCONFIRMED_REQUEST;
 	scratch->reason = taken ? REASON_REPLY_TAKEN : served || !is_syn(packet) ? REASON_NONE : REASON_NO_TARGET;
@@ -202,19 +231,22 @@ __noinline enum step open_flow(hook_context *context, struct scratch *scratch)
 	if (!scratch || !settings)
 		return STEP_DEFER;
 	entry = &scratch->entry;
-	reason = assign_target(scratch, settings);
+	reason = assign_target(scratch, settings) ?: flow_begin(context, scratch, settings);
 	if (reason)
 		return refuse_opening(scratch, reason);
-	entry_begin(context, &scratch->packet, &scratch->entry, scratch->service.proxy, settings);
-	if (!route_request(context, scratch, settings))
+	if ((mode_owes_header(&entry->flow) && !hook_sends_headers()) || !route_request(context, scratch, settings))
 		return STEP_DEFER;
 	reason = check_limits(entry, settings);
 	if (reason)
 		return refuse_opening(scratch, reason);
 	chosen = entry->flow.target;
+	if (mode_is_single_use(&entry->flow) && find_repeated_open(scratch))
+		return handle_repeated_open(scratch, chosen);
+	if (mode_translates_source(&entry->flow))
+		return STEP_TAKE_PORT;
 	switch (half_open_insert(entry)) {
 	case INSERT_DONE:
-		return STEP_TRANSLATE;
+		return mode_owes_header(&entry->flow) ? STEP_TRACK_HEADER : STEP_TRANSLATE;
 	case INSERT_EXISTS:
 		return handle_repeated_open(scratch, chosen);
 	case INSERT_REPLY_TAKEN:
@@ -226,10 +258,10 @@ __noinline enum step open_flow(hook_context *context, struct scratch *scratch)
 }
 
 /* Assigns the entry to a target, and returns whether that can serve it. */
-__noinline bool try_target(struct flow_entry *entry, __u32 index)
+__noinline bool try_target(struct scratch *scratch, __u32 index)
 {
-	return entry && !assignment_conflicts(entry, index) && flow_find(entry, DIRECTION_REPLY, HALF_OPEN) < 0 &&
-	       !limit_refuses_reselect(entry);
+	return scratch && !assignment_conflicts(scratch, index) &&
+	       flow_find(&scratch->entry, DIRECTION_REPLY, HALF_OPEN) < 0 && !limit_refuses_reselect(&scratch->entry);
 }
 
 /* Assigns scratch->entry to the first other target, from its own slot on, that has no other flow of the client's port. */
@@ -246,7 +278,7 @@ static __always_inline bool assign_other_target(struct scratch *scratch, const s
 
 		if (target < 0)
 			return false;
-		if (target != tried && try_target(&scratch->entry, target))
+		if (target != tried && try_target(scratch, target))
 			return true;
 		tried = target;
 	}
@@ -258,12 +290,17 @@ __noinline enum step reselect_target(hook_context *context, struct scratch *scra
 {
 	const struct settings *settings = settings_find();
 	enum insert_result result;
+	enum reason reason;
 
 	if (!scratch || !settings)
 		return STEP_DEFER;
 	if (assign_other_target(scratch, settings)) {
 		record_remove(&scratch->entry, HALF_OPEN);
-		entry_begin(context, &scratch->packet, &scratch->entry, scratch->service.proxy, settings);
+		reason = flow_begin(context, scratch, settings);
+		if (reason)
+			return refuse(scratch, reason);
+		if (mode_translates_source(&scratch->entry.flow))
+			return STEP_TAKE_PORT;
 		result = half_open_insert(&scratch->entry);
 		if (result == INSERT_DONE || result == INSERT_EXISTS)
 			return STEP_TRACK_UNCONFIRMED_REQUEST;
@@ -273,6 +310,24 @@ __noinline enum step reselect_target(hook_context *context, struct scratch *scra
 	if (record_read(&scratch->entry, DIRECTION_FORWARD, HALF_OPEN))
 		return STEP_TRACK_UNCONFIRMED_REQUEST;
 	return refuse(scratch, REASON_NO_ROOM);
+}
+
+/* Inserts a flow that needs a source port. The port is reserved first, so that no record ever has one that is another flow's. */
+__noinline enum step take_port(hook_context *context, struct scratch *scratch)
+{
+	const struct settings *settings = settings_find();
+	enum insert_result result;
+	int position;
+
+	if (!scratch || !settings)
+		return STEP_DEFER;
+	position = mode_reserve_source(context, scratch, settings);
+	if (position < 0)
+		return refuse(scratch, REASON_NO_SOURCE_PORT);
+	result = half_open_insert(&scratch->entry);
+	port_publish(position, result == INSERT_DONE ? scratch->entry.id : NO_FLOW);
+	return result == INSERT_DONE || result == INSERT_EXISTS ? STEP_TRACK_UNCONFIRMED_REQUEST :
+								  refuse(scratch, REASON_NO_ROOM);
 }
 
 #endif

@@ -40,11 +40,27 @@ static __always_inline bool collides_with_direct(hook_context *context, struct p
 	return true;
 }
 
+/* Whether another CPU has confirmed the entry's flow between the two lookups of this packet, so that both have missed it. */
+static __always_inline bool was_just_confirmed(struct flow_entry *entry)
+{
+	return flow_find(entry, entry->direction, CONFIRMED) >= 0;
+}
+
+/* Whether a reply's flow may still be on its way from an earlier data path. The kernel would answer the reply with an RST. */
+static __always_inline bool may_await_upgrade(const struct packet *packet, const struct settings *settings)
+{
+	return is_expiry_paused(settings, jiffies()) && may_be_for_source(settings, &packet->key) &&
+	       is_source_port(bpf_ntohs(packet->key.destination_port), settings) && !to_listener_port(&packet->key) &&
+	       is_target_host(packet->family, packet->key.source);
+}
+
 __noinline enum step find_unconfirmed_reply(hook_context *context, struct scratch *scratch)
 {
+	const struct settings *settings = settings_find();
 	struct flow_entry *entry;
+	bool is_direct = false;
 
-	if (!scratch)
+	if (!scratch || !settings)
 		return STEP_DEFER;
 	entry = packet_key(scratch, DIRECTION_REPLY);
 	if (record_read(entry, DIRECTION_REPLY, HALF_OPEN)) {
@@ -52,9 +68,14 @@ __noinline enum step find_unconfirmed_reply(hook_context *context, struct scratc
 			return STEP_HAND_OVER;
 		if (!collides_with_direct(context, &scratch->packet, entry))
 			return STEP_TRACK_UNCONFIRMED_REPLY;
+		is_direct = true;
 	}
 	if (!is_syn(&scratch->packet) && shadow_read(entry, DIRECTION_REPLY))
 		return STEP_TRACK_UNCONFIRMED_REPLY;
+	if (!is_direct && was_just_confirmed(entry))
+		return STEP_FIND_CONFIRMED;
+	if (may_await_upgrade(&scratch->packet, settings))
+		return refuse(scratch, REASON_FLOW_PENDING);
 	return scratch->may_be_request ? STEP_FIND_UNCONFIRMED_REQUEST : refuse(scratch, REASON_NOT_SERVICE);
 }
 
@@ -107,6 +128,8 @@ static __always_inline bool was_ended_by_operator(struct flow_entry *entry)
 /* Decides whether a listener takes a TCP connection that began elsewhere, for example on a node that has died. */
 static __always_inline enum step pick_up(struct scratch *scratch, const struct service *service)
 {
+	if (was_just_confirmed(&scratch->entry))
+		return STEP_FIND_CONFIRMED;
 	if (was_ended_by_operator(&scratch->entry))
 		return refuse(scratch, REASON_ENDED);
 	if (!(service->flags & SERVICE_PICK_UP))
@@ -172,6 +195,8 @@ __noinline enum step track_unconfirmed_request(hook_context *context, struct scr
 		return STEP_DEFER;
 	if (entry->flow.state == FLOW_SHADOWED)
 		return STEP_CONFIRM;
+	if (mode_owes_header(&entry->flow))
+		return STEP_TRACK_HEADER;
 	if (scratch->packet.flags & PACKET_LATER_FRAGMENT ||
 	    !mode_request_confirms(context, &scratch->packet, entry, settings))
 		return STEP_TRANSLATE;
@@ -212,6 +237,8 @@ __noinline enum step track_unconfirmed_reply(hook_context *context, struct scrat
 		return !(packet->tcp_flags & TCP_SYN) && is_from_target(context, packet, entry->flow.target) ?
 			       STEP_CONFIRM :
 			       STEP_TRANSLATE;
+	if (mode_owes_header(&entry->flow))
+		return STEP_TRACK_HEADER;
 	if (packet->flags & PACKET_LATER_FRAGMENT || !mode_reply_matters(packet, &entry->flow, settings))
 		return STEP_TRANSLATE;
 	if (!is_from_target(context, packet, entry->flow.target)) {

@@ -57,6 +57,11 @@ struct abi {
 	struct hello_set hello_set;
 	struct target_options target_options;
 	struct hello_scratch hello_scratch;
+	struct port_slot port_slot;
+	struct port_set port_set;
+	struct port_key port_key;
+	struct port_offer port_offer;
+	struct port_choice port_choice;
 
 	enum family family;
 	enum direction direction;
@@ -73,6 +78,7 @@ struct abi {
 	enum order_work order_work;
 	enum order_result order_result;
 	enum hello_outcome hello_outcome;
+	enum source_number source_number;
 };
 
 struct abi abi;

@@ -7,6 +7,7 @@
 #include "balance.h"
 #include "hook/tc.h"
 #include "packet/fragment.h"
+#include "proxy/handshake.h"
 #include "select/rejection.h"
 #include "sni/bind_client.h"
 #include "sni/bind_target.h"
@@ -62,7 +63,7 @@ __noinline int bind_reject(hook_context *context, struct scratch *scratch)
 	if (scratch->reason == REASON_CONNECTION_UNKNOWN && flow_may_appear(scratch))
 		return drop(REASON_HELLO_DROPPED);
 	if (!binding->made_syn)
-		return reject(context, &scratch->packet, scratch->reason);
+		return reject(context, scratch);
 	if (!set_lock(binding->hash))
 		return drop(scratch->reason);
 	hello_end(hello_at(binding->hash, hello_find(&scratch->packet.key, binding->hash)), HELLO_ABANDONED);
@@ -81,6 +82,17 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 	return tc_refuse(context, scratch);
 }
 
+/* The key that the requests of an entry's flow have, for which this packet is a reply. */
+static __always_inline void entry_request_key(struct flow_key *key, const struct flow_entry *entry,
+					      const struct packet *packet)
+{
+	__builtin_memcpy(key->source, entry->addresses.client, sizeof(key->source));
+	__builtin_memcpy(key->destination, entry->addresses.vip, sizeof(key->destination));
+	key->source_port = entry->flow.client_port;
+	key->destination_port = entry->flow.vip_port;
+	key->protocol = packet->key.protocol;
+}
+
 /* Fills both scratch memories with what is known of the packet's connection. BIND_BALANCE: its flow was confirmed meanwhile. */
 __noinline enum bind_step find_sender(struct scratch *scratch, struct hello_scratch *binding)
 {
@@ -93,10 +105,7 @@ __noinline enum bind_step find_sender(struct scratch *scratch, struct hello_scra
 	packet = &scratch->packet;
 	entry_from_key(&scratch->entry, packet->family, &packet->key, DIRECTION_REPLY);
 	if (from_target_port(&packet->key) && record_peek(&scratch->entry, DIRECTION_REPLY, HALF_OPEN)) {
-		key_reverse(&binding->arrival.key, &packet->key);
-		__builtin_memcpy(binding->arrival.key.destination, scratch->entry.addresses.vip,
-				 sizeof(packet->key.destination));
-		binding->arrival.key.destination_port = scratch->entry.flow.vip_port;
+		entry_request_key(&binding->arrival.key, &scratch->entry, packet);
 		return is_binding(&scratch->entry.flow) ? BIND_MATCH_TARGET : BIND_BALANCE;
 	}
 	if (packet->egress)

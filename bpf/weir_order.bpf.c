@@ -5,6 +5,8 @@
  */
 #include "flow/confirm.h"
 #include "flow/shadow.h"
+#include "mode/proxy_protocol.h"
+#include "mode/source_port.h"
 
 /* A packet may interrupt this program on its CPU, so it has scratch memory of its own. */
 static __always_inline struct scratch *order_scratch_find(void)
@@ -28,16 +30,19 @@ static __always_inline void entry_from_order(struct flow_entry *entry, const str
 	flow->seen = jiffies();
 	flow->created = flow->seen - order->age;
 	flow->owner = order->owner;
-	flow->mode = order->scales ? MODE_NAT | MODE_SPLICED : MODE_NAT;
+	flow->mode = order->mode | (order->scales ? MODE_SPLICED : 0);
+	flow->source = order->source;
+	flow->source_port = order->source_port;
 	flow->scales = order->scales;
 	flow->sequence_offset = order->scales ? order->sequence_offset : 0;
 	__builtin_memcpy(flow->proxy, order->proxy, sizeof(order->proxy));
 }
 
-/* Whether neither flow is spliced, or both are with the same offset. A different offset means a different connection. */
-static __always_inline bool has_same_splice(const struct flow *one, const struct flow *other)
+/* Whether two flows have the same splice and source port, if any. Otherwise they are different connections. */
+static __always_inline bool has_same_translation(const struct flow *one, const struct flow *other)
 {
-	return one->scales == other->scales && (!one->scales || one->sequence_offset == other->sequence_offset);
+	return one->source_port == other->source_port && one->scales == other->scales &&
+	       (!one->scales || one->sequence_offset == other->sequence_offset);
 }
 
 /* Whether a record is the entry's connection, and not an earlier or later one of the same client's port. */
@@ -46,7 +51,7 @@ static __always_inline bool is_same_connection(__u32 id, const struct flow_entry
 	const struct flow_bucket *bucket = bucket_of(id);
 
 	return bucket && has_key(bucket, way_of(id), entry, DIRECTION_REPLY, ANY_STATE) &&
-	       has_same_splice(&bucket->flows[way_of(id)], &entry->flow);
+	       has_same_translation(&bucket->flows[way_of(id)], &entry->flow);
 }
 
 /*
@@ -113,6 +118,8 @@ static __always_inline enum order_result order_put(struct flow_order *order, str
 	count_shadow(order->owner, 1);
 	/* The local flow is given up only after the insert, so that a packet in between finds one flow or the other. */
 	result = resolve_ownership(order, entry, true);
+	if (result == ORDER_DONE && !port_adopt(entry, settings))
+		result = ORDER_REFUSED;
 	if (result != ORDER_DONE)
 		record_remove(entry, SHADOWED);
 	return result;
@@ -198,7 +205,7 @@ static __always_inline bool has_ended_here(const struct flow_order *order, struc
 	const struct flow *flow = id < 0 ? NULL : flow_at(id);
 	__u32 apart = flow ? elapsed(flow->created, entry->flow.seen) - order->age : 0;
 
-	return flow && has_same_splice(flow, &entry->flow) && apart + settings->hz / 16 <= settings->hz / 8;
+	return flow && has_same_translation(flow, &entry->flow) && apart + settings->hz / 16 <= settings->hz / 8;
 }
 
 /* Whether this table has the order's flow already, or a later connection of the same port. An earlier connection is ended. */
@@ -218,7 +225,7 @@ __noinline bool is_adopted(struct flow_order *order, struct flow_entry *entry)
 	age = elapsed(flow->created, entry->flow.seen);
 	if (is_in(HALF_OPEN, order->state) || age + settings->hz < order->age)
 		return true;
-	if (!has_same_splice(flow, &entry->flow)) {
+	if (!has_same_translation(flow, &entry->flow)) {
 		/* Of two that began in the same tick, one that has ended is the earlier. */
 		if (age < order->age || (age == order->age && order->state != FLOW_ESTABLISHED))
 			return true;
@@ -236,7 +243,7 @@ static __always_inline void count_adopted(const struct flow_order *order, const 
 
 	count_flows(expiry_find(), order->protocol, 1);
 	if (order->state == FLOW_ESTABLISHED || order->state == FLOW_CLOSING)
-		count_connections(flow_proxy(&entry->flow), order->index, 0, 1);
+		count_connections(flow_proxy(&entry->flow), order->index, 0, 1, ports_held(&entry->flow, order->state));
 	if (!order->packets[DIRECTION_FORWARD] && !order->packets[DIRECTION_REPLY])
 		return;
 	totals_flush(entry->id, DIRECTION_FORWARD, 0);
@@ -250,10 +257,11 @@ static __always_inline void count_adopted(const struct flow_order *order, const 
 /* Adopts a flow of an earlier data path, in whatever state it had. */
 static __always_inline enum order_result order_adopt(struct flow_order *order, struct flow_entry *entry)
 {
+	const struct settings *settings = settings_find();
 	const struct target *target;
 	__u32 index;
 
-	if (!order || !entry || is_adopted(order, entry))
+	if (!order || !entry || !settings || is_adopted(order, entry))
 		return ORDER_KEPT;
 	index = order->index;
 	entry->flow.state = order->state;
@@ -269,12 +277,16 @@ static __always_inline enum order_result order_adopt(struct flow_order *order, s
 		if (!target || target->family != order->family)
 			return ORDER_UNKNOWN;
 		entry_assign(entry, order->index, target);
+		set_first_sequence(&entry->flow, order->first_sequence);
 	}
 	if (record_insert(entry) != INSERT_DONE)
 		return ORDER_REFUSED;
 	if (!is_in(HALF_OPEN, order->state))
 		count_adopted(order, entry);
-	return ORDER_DONE;
+	if (order->state == FLOW_REPLACED || port_adopt(entry, settings))
+		return ORDER_DONE;
+	remove_obsolete(entry->id, flow_word(&entry->flow));
+	return ORDER_REFUSED;
 }
 
 static __always_inline enum order_result order_dispatch(struct flow_order *order, struct scratch *scratch)

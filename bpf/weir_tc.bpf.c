@@ -9,6 +9,7 @@
 #include "icmp_error.h"
 #include "output/fragment_queue.h"
 #include "output/reject.h"
+#include "proxy/handshake.h"
 #include "select/rejection.h"
 
 /* PACKET_OTHERHOST of linux/if_packet.h, which would drag in the C library. */
@@ -82,7 +83,7 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 	if (step != STEP_REFUSE)
 		return TC_ACT_UNSPEC;
 	if (!egress && is_drop(scratch->reason) && is_rejected(&scratch->packet, scratch->reason))
-		return reject(context, &scratch->packet, scratch->reason);
+		return reject(context, scratch);
 	return tc_refuse(context, scratch);
 }
 

@@ -24,6 +24,7 @@
 #include "abi/reason.h"
 #include "abi/scratch.h"
 #include "abi/service.h"
+#include "abi/source.h"
 #include "abi/target.h"
 
 #endif

@@ -44,7 +44,14 @@ enum flow_flag {
 /* How a flow is forwarded, see mode/mode.h. A flow keeps the mode that it began with. */
 enum flow_mode {
 	MODE_NAT = 0,
-	MODE_SPLICED = 128, /* a flag that is added to a mode: this host has proxied the client's handshake */
+	MODE_FULL_NAT = 1, /* the source is translated too */
+
+	/* Flags that are added to a mode. */
+	MODE_PROXY_V1 = 8,	 /* the target gets a header of the PROXY protocol first */
+	MODE_PROXY_V2 = 16,
+	MODE_NO_TIMESTAMPS = 32, /* the SYN loses its timestamp, see mode/source_port.h */
+	MODE_HOST_SOURCE = 64,	 /* the source address stays with this host, so no peer can carry the flow */
+	MODE_SPLICED = 128,	 /* this host has proxied the client's handshake */
 };
 
 /* The addresses, ports and protocol of a packet. */
@@ -90,18 +97,20 @@ struct flow {
 		__u32 syn_time;	     /* FLOW_SYN_SENT: when the SYN passed, in microseconds; 0: not measured */
 		__u32 handshake;     /* FLOW_SYN_RECEIVED: microseconds from the SYN to the SYN-ACK; 0: not measured */
 	};
-	__be16 source_port; /* reserved for a mode that translates the source; 0 */
-	__u8 source;	    /* reserved for the number of that mode's source address; 0 */
+	__be16 source_port; /* MODE_FULL_NAT: what the target sees in place of client_port; else 0 */
+	__u8 source;	    /* MODE_FULL_NAT: the index in the map sources, or SOURCE_VIP; else 0 */
 	__u8 mode;	    /* enum flow_mode */
 	__u16 hop_checked;  /* when client_hop was looked up, in units of 32 jiffies */
-	__u8 answered;	    /* half open: ANSWERED_UNPROVEN, ANSWERED_DIRECT */
+	__u8 answered;	    /* half open: the bits below */
 	__u8 scales;	    /* MODE_SPLICED: never 0, see mode/splice.h; else 0 */
 };
 WEIR_ASSERT_SIZE(struct flow, 64);
 
-/* Bits of flow.answered, for packets with the target's address that did not advance the handshake. */
-#define ANSWERED_UNPROVEN 1 /* one arrived by another interface than that of the route to the target */
-#define ANSWERED_DIRECT 2   /* one belonged to a direct connection between the client's port and the target */
+/* Bits of flow.answered. With any of them, a handshake that times out does not count against the target. */
+#define ANSWERED_UNPROVEN 1 /* a target's packet arrived by another interface than that of the route to the target */
+#define ANSWERED_DIRECT 2   /* a target's packet belonged to a direct connection with the client's port */
+#define ANSWERED_RESET 4    /* the client has reset an earlier connection of the source port, see mode/full_nat.h */
+#define ANSWERED_HEADER 8   /* the handshake is complete, and the PROXY header was sent */
 
 /* The cache line behind the record of an IPv6 flow. */
 struct flow_addresses {

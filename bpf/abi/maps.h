@@ -27,6 +27,33 @@ struct {
 	__type(value, struct flow_bucket);
 } flows SEC(".maps");
 
+/*
+ * Holds the index of source ports, see flow/port_index.h. The node creates it for the first listener that translates the source, so
+ * other nodes have no memory for it. Writer: the node; of the index: data path.
+ */
+struct {
+	__uint(type, BPF_MAP_TYPE_ARRAY_OF_MAPS);
+	__uint(max_entries, 1);
+	__type(key, __u32);
+	__type(value, __u32);
+	__array(
+		values, struct {
+			__uint(type, BPF_MAP_TYPE_ARRAY);
+			__uint(map_flags, BPF_F_INNER_MAP | BPF_F_MMAPABLE);
+			__uint(max_entries, 1);
+			__uint(key_size, sizeof(__u32));
+			__uint(value_size, sizeof(struct port_set));
+		});
+} port_index SEC(".maps");
+
+/* The source addresses that flows, listeners and targets name by their index. Writer: the node. */
+struct {
+	__uint(type, BPF_MAP_TYPE_ARRAY);
+	__uint(max_entries, SOURCE_VIP + 1);
+	__type(key, __u32);
+	__type(value, struct own_address);
+} sources SEC(".maps");
+
 /* With SETTINGS_TOTALS, by a flow's id. Writer: data path. */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
@@ -359,6 +386,13 @@ static __always_inline struct scratch *scratch_find(void)
 	__u32 zero = 0;
 
 	return bpf_map_lookup_elem(&scratch, &zero);
+}
+
+static __always_inline struct answer *answer_find(void)
+{
+	__u32 zero = 0;
+
+	return bpf_map_lookup_elem(&answers, &zero);
 }
 
 static __always_inline struct shadow_state *shadow_state_find(void)

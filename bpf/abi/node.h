@@ -70,19 +70,25 @@ struct settings {
 	__u32 high_watermark;	  /* with this many flows, UDP is not confirmed; with this many of TCP, a client's RST is trusted */
 	__u32 tcp_retention; /* while there is room, an idle flow is kept at least this long */
 	__u32 udp_retention;
-	__u32 no_vips[4]; /* bit n: no listener has or had an address whose bytes XOR to n modulo 128 */
+	__u32 no_vips[4]; /* bit n: no listener and no source has or had an address whose bytes XOR to n modulo 128 */
 	__u32 source_rate; /* with SETTINGS_LIMIT_SOURCES: a client's new connections per second */
 	__u32 source_burst; /* how many of them may come at once */
 	__u32 target_rate; /* with SETTINGS_LIMIT_TARGETS: the same for a target */
 	__u32 target_burst;
 	__u32 expiry_paused_until;	  /* expiry pauses until then, while flows are copied to other maps; 0: no pause */
-	__u32 pad;
+	__u32 port_sets;  /* the size of the index of source ports; 0: there is none */
 	__u64 ranges;	  /* bit n: a listener's port range overlaps the ports 1024 n to 1024 n + 1023 */
 	__u64 hash_key[2]; /* with SETTINGS_KEYED: a secret, the same on all nodes of a cluster */
 	__u64 namespace;  /* the cookie of the node's network namespace */
+	__u32 ports_first; /* source ports are so many from this one on; 1024 follows 65535 */
+	__u32 ports_count;
+	__u32 port_share;  /* this node gives out the ports that leave this remainder when divided by port_shares */
+	__u32 port_shares;
+	__u32 route_interface; /* stands in for interfaces that do not forward, see output/next_hop.h; 0: there is none */
+	__u32 pad;
 	__u64 local_macs[LOCAL_MAC_SLOTS]; /* caches one element of the map local_macs for each interface, by its index modulo 16 */
 };
-WEIR_ASSERT_SIZE(struct settings, 264);
+WEIR_ASSERT_SIZE(struct settings, 288);
 
 /* The veth pair in which fragments wait for the first one of their datagram, see output/fragment_queue.h. */
 struct waiting_line {
@@ -116,10 +122,13 @@ struct event {
 	__u8 family;
 	__u8 flags; /* enum flow_flag */
 	__u32 offset; /* the sequence offset of a spliced flow, else 0 */
-	__u8 scales;  /* as in struct flow */
-	__u8 pad[7];
+	__u8 scales;  /* this and the next two as in struct flow */
+	__u8 mode;
+	__be16 source_port;
+	__be32 source[4]; /* with a source port: the address that the target sees */
+	__u32 pad;
 };
-WEIR_ASSERT_SIZE(struct event, 112);
+WEIR_ASSERT_SIZE(struct event, 128);
 
 /* The state of the timer that walks the flow table, a slice at a time. */
 struct expiry {

@@ -61,7 +61,10 @@ struct flow_order {
 	__u8 work;     /* enum order_work */
 	__u8 result;   /* enum order_result, written by the program */
 	__u8 heir;     /* the new owner for ORDER_TURN */
-	__u8 scales;   /* as in struct flow */
+	__u8 scales;   /* this and the next three as in struct flow */
+	__be16 source_port;
+	__u8 source;
+	__u8 mode;
 	/* The rest is for ORDER_ADOPT. */
 	__u8 state;
 	__u8 flags;
@@ -72,11 +75,12 @@ struct flow_order {
 		__u32 acknowledgment;  /* as in struct flow */
 		__u32 sequence_offset; /* if scales is not 0, in orders of any kind */
 	};
+	__u32 first_sequence; /* of a half-open flow, see mode/proxy_protocol.h */
 	__u32 pad2;
 	__u64 packets[2]; /* as in struct flow_totals */
 	__u64 bytes[2];
 };
-WEIR_ASSERT_SIZE(struct flow_order, 120);
+WEIR_ASSERT_SIZE(struct flow_order, 128);
 
 /* clang-format on */
 

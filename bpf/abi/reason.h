@@ -65,12 +65,18 @@ enum reason {
 	REASON_FRAGMENT_EARLY = 45,	/* forwarded: a later fragment that came before its first one, and waited for it */
 	REASON_NO_ROOM = 46,		/* dropped: the buckets for this client's port have no flow that may be evicted */
 	REASON_HELLO_DROPPED = 47,	/* dropped: delayed binding cannot use it now; the sender will retransmit it */
-	REASON_CONNECTION_UNKNOWN = 48,	/* dropped: a listener with SNI routes cannot pick up its connection; the client is told */
+	REASON_CONNECTION_UNKNOWN = 48,	/* dropped: it has no flow, and its listener cannot pick one up; the client is told */
 	REASON_TARGET_SILENT = 49,	/* dropped: its hello was read, but no target has answered in time; the client is told */
 	REASON_SYN_ANSWERED = 50,	/* taken: a SYN to a listener with SNI routes */
 	REASON_HELLO_TAKEN = 51,	/* taken: any other packet of a connection that waits for its target */
 	REASON_HELLO_REJECTED = 52,	/* dropped: its hello could not be read, with :when-no-name :reject; the client gets an RST */
-	REASON_COUNT = 53,
+	REASON_NO_SOURCE_PORT = 53,	/* dropped: established connections to its target have all source ports that were tried */
+	REASON_UNROUTABLE = 54,		/* dropped: its source is translated, and it has no route, or one that only the stack can use */
+	REASON_TOO_BIG = 55,		/* dropped: its source is translated, and it exceeds the path's MTU; the sender is told */
+	REASON_TTL_EXPIRED = 56,	/* dropped: its source is translated, and its TTL has run out; the sender is told */
+	REASON_HEADER_PENDING = 57,	/* dropped: it could reach the target before the PROXY header, or in its place */
+	REASON_FLOW_PENDING = 58,	/* dropped: its flow may just be on its way from another CPU or an earlier data path */
+	REASON_COUNT = 59,
 };
 
 /* clang-format on */

@@ -5,6 +5,7 @@
 
 #include "abi/flow.h"
 #include "abi/service.h"
+#include "abi/source.h"
 #include "abi/target.h"
 
 /* clang-format off */
@@ -70,7 +71,7 @@ struct rewrite {
 	__u8 scales;
 	__u8 mode;
 	__u32 direction;       /* enum direction */
-	__u32 pad;
+	__u32 header_shift;    /* the target counts the client's bytes from so much lower, see mode/proxy_protocol.h */
 };
 WEIR_ASSERT_SIZE(struct rewrite, 104);
 
@@ -98,8 +99,9 @@ struct scratch {
 	struct service service;	  /* the listener that opens a flow */
 	struct flow_entry shadow; /* a peer's flow, while entry is needed for a second lookup */
 	struct quote quote;
+	struct port_choice ports;
 };
-WEIR_ASSERT_SIZE(struct scratch, 536);
+WEIR_ASSERT_SIZE(struct scratch, 600);
 
 /* clang-format on */
 

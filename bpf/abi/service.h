@@ -34,15 +34,23 @@ enum service_flag {
 	SERVICE_REJECT = 16,	/* :when-no-target :reject */
 	SERVICE_SNI = 32,	/* TCP, and has SNI routes */
 	SERVICE_REJECT_UNNAMED = 64, /* :when-no-name :reject */
+	SERVICE_FULL_NAT = 128, /* :mode :full-nat */
+	SERVICE_HAIRPIN = 256,	/* :hairpin true */
+	SERVICE_PROXY_V1 = 512, /* TCP with :proxy-protocol */
+	SERVICE_PROXY_V2 = 1024,
 };
+
+#define FAMILY_SOURCES 16
 
 struct service {
 	__u32 proxy;
 	__u32 group;
 	__u32 flags; /* enum service_flag */
 	__u32 hello_timeout_ms; /* with SERVICE_SNI; 0: the default */
+	__u32 source_counts[2]; /* of IPv4 and of IPv6; 0: the data path chooses the address */
+	__u8 sources[2 * FAMILY_SOURCES]; /* :source-addresses as indices in the map sources, one half for each family */
 };
-WEIR_ASSERT_SIZE(struct service, 16);
+WEIR_ASSERT_SIZE(struct service, 56);
 
 /* The key of a source route. All proxies and both families share one trie, so scope is proxy * 2, plus 1 for IPv6. */
 struct route_key {

@@ -39,9 +39,10 @@ struct target {
 	__be32 address[4];
 	__be16 port; /* 0: the one that the client asked for */
 	__u8 family;
-	__u8 pad;
-	__u32 interface; /* of a link-local target's zone, else 0 */
-	__u32 pad2[2];
+	__u8 source;	    /* this host's address on the route to it, as an index in the map sources; 0: not known */
+	__u32 interface;    /* of a link-local target's zone, else 0 */
+	__u32 network_bits; /* the prefix length of its network, if this host is on that link; else 0 */
+	__u32 pad;
 };
 WEIR_ASSERT_SIZE(struct target, 32);
 
@@ -91,8 +92,9 @@ WEIR_ASSERT_SIZE(struct connection_key, 8);
 struct connection_counts {
 	__u64 opened; /* confirmed flows */
 	__s64 active; /* confirmed - ended */
+	__s64 ports;  /* established flows with a source port of this host, which no new flow can take */
 };
-WEIR_ASSERT_SIZE(struct connection_counts, 16);
+WEIR_ASSERT_SIZE(struct connection_counts, 24);
 
 /* clang-format on */
 

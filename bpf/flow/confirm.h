@@ -177,7 +177,8 @@ static __always_inline void account_confirmed(const struct flow_entry *entry, bo
 					      const struct settings *settings)
 {
 	count_flows(expiry_find(), entry->flow.protocol, 1);
-	count_connections(flow_proxy(&entry->flow), entry->flow.target, !was_shadow, 1);
+	count_connections(flow_proxy(&entry->flow), entry->flow.target, !was_shadow, 1,
+			  ports_held(&entry->flow, entry->flow.state));
 	if (settings->flags & SETTINGS_EVENTS)
 		report_flow(entry->id, EVENT_OPENED, was_shadow ? FLOW_PROMOTED : 0, handshake_us);
 }

@@ -35,6 +35,10 @@ static __always_inline void event_describe(struct event *event, const struct flo
 	event->family = flow->family;
 	event->flags = flow->flags;
 	event->scales = flow->scales;
+	event->mode = flow->mode;
+	event->source_port = flow->source_port;
+	if (flow->source_port)
+		source_address(event->source, flow, event->vip, 4);
 	event->offset = flow->mode & MODE_SPLICED ? flow->sequence_offset : 0;
 }
 

@@ -9,8 +9,9 @@ static __always_inline __u32 half_open_timeout(const struct settings *settings, 
 {
 	if (flow->protocol == IPPROTO_UDP)
 		return settings->udp_timeout;
-	return flow->state == FLOW_GUEST || flow->answered & ANSWERED_UNPROVEN ? settings->established_timeout :
-										 settings->syn_timeout;
+	return flow->state == FLOW_GUEST || flow->answered & (ANSWERED_UNPROVEN | ANSWERED_HEADER) ?
+		       settings->established_timeout :
+		       settings->syn_timeout;
 }
 
 /* Whether a half-open flow has timed out. Lookups ignore it from then on, although expiry has not freed it yet. */
@@ -19,7 +20,17 @@ static __always_inline bool has_timed_out(const struct flow *flow, const struct 
 	return is_in(HALF_OPEN, flow->state) && elapsed(flow->seen, now) > half_open_timeout(settings, flow);
 }
 
-/* Whether the record in a way has the entry's client, and its VIP (DIRECTION_FORWARD) or its target (DIRECTION_REPLY). */
+/* 0 if two flows have the same source address and port, or neither has one. */
+static __always_inline __u64 source_difference(const struct flow *one, const struct flow *other)
+{
+	const __u32 source = offsetof(struct flow, source_port);
+	__u64 is_vip = (other->source + 1) >> 8; /* SOURCE_VIP, without a branch */
+
+	barrier_var(is_vip);
+	return (word_at(one, source) ^ word_at(other, source)) << 40 | (one->vip ^ other->vip) * is_vip;
+}
+
+/* Whether the record in a way has the entry's client, and its VIP (DIRECTION_FORWARD) or its target and source (DIRECTION_REPLY). */
 static __always_inline bool has_key(const struct flow_bucket *bucket, __u64 way, const struct flow_entry *entry,
 				    enum direction direction, __u32 states)
 {
@@ -37,6 +48,7 @@ static __always_inline bool has_key(const struct flow_bucket *bucket, __u64 way,
 	difference |=
 		(word_at(flow, offsetof(struct flow, vip)) ^ word_at(&entry->flow, offsetof(struct flow, vip))) >> 48;
 	difference |= ~(states >> (state_of(word) & 31)) & 1;
+	difference |= source_difference(flow, &entry->flow) * reply;
 	if (entry->flow.family == FAMILY_V6) {
 		addresses = load_after(word, addresses_in(bucket, way));
 		for (int i = 0; i < 16; i += 8) {
@@ -51,11 +63,13 @@ static __always_inline bool has_key(const struct flow_bucket *bucket, __u64 way,
 /* Whether the record with this id is one that flow_find() wants. The verifier checks this once, and not for each way. */
 __noinline bool record_matches(struct flow_entry *entry, __u32 id, enum direction direction, __u32 states)
 {
-	const struct settings *settings = settings_find();
 	const struct flow_bucket *bucket = bucket_of(id);
+	const struct settings *settings;
 
-	return entry && settings && bucket && has_key(bucket, way_of(id), entry, direction, states) &&
-	       !has_timed_out(&bucket->flows[way_of(id)], settings, jiffies());
+	if (!entry || !bucket || !has_key(bucket, way_of(id), entry, direction, states))
+		return false;
+	settings = settings_find(); /* only now, which saves stack */
+	return settings && !has_timed_out(&bucket->flows[way_of(id)], settings, jiffies());
 }
 
 /*
@@ -128,6 +142,8 @@ static __always_inline struct flow *match_established(struct flow *flow, const s
 	if (word != key->word)
 		return NULL;
 	end = word_at(flow, offsetof(struct flow, vip));
+	if (direction == DIRECTION_REPLY && flow->source_port)
+		return NULL; /* its replies do not go to the client's address */
 	if (direction == DIRECTION_REPLY)
 		end = end >> 48 << 48 | client_of(word_at(flow, offsetof(struct flow, address)));
 	return end == key->end ? flow : NULL;

@@ -12,16 +12,9 @@
 /* Whether the flow's listener passes the port that the client asked for on to some of its targets. */
 static __always_inline bool listener_keeps_port(const struct flow_entry *entry)
 {
-	struct range_key key = { .prefix_length = RANGE_BITS + 16 };
-	const struct service *service;
+	const struct service *service =
+		listener_at(entry->addresses.vip, entry->flow.vip_port, entry->flow.protocol, entry->flow.family);
 
-	key.listener.port = entry->flow.vip_port;
-	key.listener.protocol = entry->flow.protocol;
-	key.listener.family = entry->flow.family;
-	__builtin_memcpy(key.listener.address, entry->addresses.vip, sizeof(key.listener.address));
-	service = bpf_map_lookup_elem(&services, &key.listener);
-	if (!service)
-		service = bpf_map_lookup_elem(&ranges, &key);
 	return service && service->flags & SERVICE_SAME_PORT;
 }
 

@@ -139,6 +139,12 @@ static __always_inline void entry_apply(struct flow_entry *entry, enum flow_even
 	entry->flow.flags = flags_of(word);
 }
 
+/* How many source ports a flow in this state keeps from new flows: 0 or 1. */
+static __always_inline int ports_held(const struct flow *flow, __u8 state)
+{
+	return flow->source_port && state == FLOW_ESTABLISHED;
+}
+
 /*
  * Counts and reports a change of a confirmed flow's state. A silent flow does not count as active. Nothing marks the end of a UDP
  * flow, so it is reported as closed when it falls silent, and as a new one if it goes on.
@@ -148,9 +154,10 @@ static __always_inline void account_change(__u32 id, struct flow *flow, __u8 fro
 	const __u32 active = STATE(FLOW_ESTABLISHED) | STATE(FLOW_CLOSING);
 	const __u32 open = flow->protocol == IPPROTO_UDP ? active : CONFIRMED;
 	bool opens = !is_in(open, from) && is_in(open, to), ends = is_in(open, from) && !is_in(open, to);
+	int activated = is_in(active, to) - is_in(active, from), ports = ports_held(flow, to) - ports_held(flow, from);
 
-	if (is_in(active, from) != is_in(active, to))
-		count_connections(flow_proxy(flow), flow->target, opens, is_in(active, to) ? 1 : -1);
+	if (activated || ports)
+		count_connections(flow_proxy(flow), flow->target, opens, activated, ports);
 	if (opens)
 		flow->created = jiffies();
 	if (is_reported && (opens || ends) && wants_events())

@@ -90,6 +90,17 @@ static __always_inline const struct flow_addresses *addresses_in(const struct fl
 	return (const void *)&bucket->flows[pair_of(way) + 1];
 }
 
+/* Copies the address that the target of a flow with a source port sees. vip is the flow's, and has so many words. */
+static __always_inline void source_address(__be32 *address, const struct flow *flow, const __be32 *vip, int words)
+{
+	__u32 index = flow->source;
+	const struct own_address *source = index == SOURCE_VIP ? NULL : bpf_map_lookup_elem(&sources, &index);
+
+#pragma unroll
+	for (int i = 0; i < words; i++)
+		address[i] = source ? source->address[i] : vip[i];
+}
+
 /* Loads the cache lines of the tags, of the lock and of one way together, so that their misses overlap. BPF has no prefetch instruction. */
 static __always_inline void bucket_prefetch(const struct flow_bucket *bucket, __u32 way, __u8 family)
 {

@@ -30,6 +30,9 @@ static __always_inline bool hook_may_miss_vlan(const struct packet *packet);
 /* Whether this hook cannot send the packet by this hop. TC then handles it from the start, so its flow must not change here. */
 static __always_inline bool must_defer_to_tc(const struct packet *packet, const struct hop *hop);
 
+/* Whether this hook can send the PROXY header. */
+static __always_inline bool hook_sends_headers(void);
+
 /* Updates the checksum of TCP or UDP, whose pseudo header has the addresses. False: the packet must not leave. */
 static __always_inline bool hook_fix_checksum(hook_context *context, const struct packet *packet, __u32 address_delta,
 					      __u32 header_delta);
@@ -38,6 +41,9 @@ static __always_inline bool hook_fix_checksum(hook_context *context, const struc
 static __always_inline void hook_update_checksum(hook_context *context, __u32 delta);
 
 /* The last steps of balance(). */
+
+/* Handles a packet of a flow that owes the PROXY header. proxy/handshake.h defines it for TC. */
+static __always_inline enum step hook_track_header(hook_context *context, struct scratch *scratch, bool egress);
 
 /* Counts the packet and applies scratch->rewrite to it. STEP_SEND if it can leave. */
 static __always_inline enum step hook_translate(hook_context *context, struct scratch *scratch);

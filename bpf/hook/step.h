@@ -14,8 +14,10 @@ enum step {
 	STEP_FIND_UNCONFIRMED_REQUEST,
 	STEP_OPEN_FLOW,
 	STEP_RESELECT, /* the flow's target cannot serve it; without another one, scratch->reason applies */
+	STEP_TAKE_PORT,
 	STEP_TRACK_UNCONFIRMED_REQUEST,
 	STEP_TRACK_UNCONFIRMED_REPLY,
+	STEP_TRACK_HEADER, /* the target has not acknowledged the PROXY header yet */
 	STEP_CONFIRM,
 	STEP_TRANSLATE,
 	STEP_SEND,
@@ -38,7 +40,7 @@ static __always_inline enum step refuse(struct scratch *scratch, enum reason rea
 static __always_inline int is_drop(enum reason reason)
 {
 	return (reason >= REASON_NO_TARGET && reason <= REASON_PROTECTED) ||
-	       (reason >= REASON_NO_ROOM && reason <= REASON_TARGET_SILENT);
+	       (reason >= REASON_NO_ROOM && reason <= REASON_TARGET_SILENT) || reason >= REASON_NO_SOURCE_PORT;
 }
 
 #endif

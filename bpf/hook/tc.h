@@ -35,6 +35,11 @@ static __always_inline bool must_defer_to_tc(const struct packet *packet, const 
 	return false;
 }
 
+static __always_inline bool hook_sends_headers(void)
+{
+	return true;
+}
+
 static __always_inline void hook_update_checksum(hook_context *context, __u32 delta)
 {
 	bpf_csum_update(context, delta);
@@ -94,7 +99,7 @@ __noinline enum step tc_translate(hook_context *context, struct scratch *scratch
 	if ((is_routed(packet, obstacle) && !pop_vlan_tag(context, packet)) ||
 	    !rewrite_packet(context, packet, &scratch->rewrite,
 			    is_routed(packet, obstacle) ? &scratch->rewrite.hop : NULL,
-			    mode_translate(context, packet, &scratch->rewrite)))
+			    mode_translate(context, scratch)))
 		return refuse(scratch, REASON_REWRITE_FAILED);
 	return STEP_SEND;
 }

@@ -39,6 +39,19 @@ static __always_inline bool must_defer_to_tc(const struct packet *packet, const 
 	return packet->flags & PACKET_MULTI_BUFFER && !interface_has(hop->interface, LINK_SCATTERED);
 }
 
+static __always_inline bool hook_sends_headers(void)
+{
+	return false;
+}
+
+static __always_inline enum step hook_track_header(hook_context *context, struct scratch *scratch, bool egress)
+{
+	(void)context;
+	(void)scratch;
+	(void)egress;
+	return STEP_DEFER;
+}
+
 static __always_inline __sum16 *checksum_of(hook_context *context, const struct packet *packet)
 {
 	return packet_at(context, packet->transport + checksum_offset(packet->key.protocol), sizeof(__sum16));
@@ -75,7 +88,7 @@ __noinline enum step xdp_translate(hook_context *context, struct scratch *scratc
 		return STEP_DEFER;
 	count_packet(scratch, settings);
 	if (!rewrite_packet(context, &scratch->packet, &scratch->rewrite, &scratch->rewrite.hop,
-			    mode_translate(context, &scratch->packet, &scratch->rewrite)))
+			    mode_translate(context, scratch)))
 		return refuse(scratch, REASON_REWRITE_FAILED);
 	return STEP_SEND;
 }

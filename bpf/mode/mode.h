@@ -8,19 +8,22 @@
  * - the rewrite of its packets, which may change both ends,
  * - the rewrite of ICMP errors about it.
  *
- * nat.h is the way of forwarding. splice.h is a layer on top of it, for flows whose handshake this host has proxied.
+ * nat.h and full_nat.h are the ways of forwarding. Two layers go on top of either: splice.h for flows whose handshake this host has
+ * proxied, and proxy_protocol.h for those whose target is told the client's address.
  */
 #ifndef WEIR_MODE_MODE_H
 #define WEIR_MODE_MODE_H
 
+#include "mode/full_nat.h"
 #include "mode/nat.h"
+#include "mode/proxy_protocol.h"
 #include "mode/splice.h"
 
 /* Finding the record. */
 
-/* Makes the key of a lookup from the key of a packet that travels in this direction. */
-static __always_inline void mode_key(struct flow_entry *entry, __u8 family, const struct flow_key *key,
-				     enum direction direction, const struct settings *settings)
+/* Makes the key of a lookup from the key of a packet that travels in this direction, and that has the client's address. */
+static __always_inline void mode_plain_key(struct flow_entry *entry, __u8 family, const struct flow_key *key,
+					   enum direction direction, const struct settings *settings)
 {
 	if (direction == DIRECTION_FORWARD) {
 		entry_set_client(entry, family, key->protocol, key->source, key->source_port);
@@ -32,13 +35,20 @@ static __always_inline void mode_key(struct flow_entry *entry, __u8 family, cons
 	entry_locate(entry, settings);
 }
 
-/* mode_key() as a global function, for the paths that few packets take. */
+/* The same for any packet, outside the fast paths. */
 __noinline int entry_from_key(struct flow_entry *entry, __u32 family, struct flow_key *key, enum direction direction)
 {
 	const struct settings *settings = settings_find();
 
-	if (entry && key && settings)
-		mode_key(entry, family, key, direction, settings);
+	if (!entry || !key || !settings)
+		return 0;
+	if (direction == DIRECTION_REPLY && may_be_for_source(settings, key) &&
+	    full_nat_reply_key(entry, family, key)) {
+		entry->direction = direction;
+		entry_locate(entry, settings);
+	} else {
+		mode_plain_key(entry, family, key, direction, settings);
+	}
 	return 0;
 }
 
@@ -78,21 +88,107 @@ static __always_inline bool mode_has_plain_handshake(const struct flow *flow)
 	return flow->mode == MODE_NAT;
 }
 
-/* Gives a new flow its mode, and applies its first packet to it. */
+/* Whether all flows of a listener have such a handshake. */
+static __always_inline bool mode_is_plain_listener(const struct service *service)
+{
+	return !(service->flags &
+		 (SERVICE_SNI | SERVICE_FULL_NAT | SERVICE_HAIRPIN | SERVICE_PROXY_V1 | SERVICE_PROXY_V2));
+}
+
+/* Whether a target's packets can reach a client of a listener with these flags. */
+static __always_inline bool mode_can_answer(__u32 flags, const struct target *target, const __be32 *client)
+{
+	return nat_can_answer(target, client) ||
+	       (flags & (SERVICE_FULL_NAT | SERVICE_HAIRPIN) && !is_on_this_host((struct target *)target));
+}
+
+/* Begins a new flow in MODE_NAT, and applies its first packet to it. */
 static __always_inline void mode_begin(hook_context *context, const struct packet *packet, struct flow_entry *entry)
 {
 	entry->flow.mode = MODE_NAT;
 	entry->flow.scales = 0;
+	entry->flow.source = SOURCE_NONE;
+	entry->flow.source_port = 0;
 	if (hook_made_syn())
 		splice_begin(&entry->flow);
 	nat_note_early_fin(context, packet, entry);
+}
+
+/* Gives the new flow in scratch->entry the mode of its listener. Returns the reason if it cannot begin in that mode. */
+__noinline enum reason mode_choose(hook_context *context, struct scratch *scratch)
+{
+	const struct settings *settings = settings_find();
+	__u32 index = scratch ? scratch->entry.flow.target : 0, flags;
+	const struct target *target = bpf_map_lookup_elem(&targets, &index);
+	enum reason reason = REASON_NONE;
+	const struct tcphdr *tcp;
+	struct flow *flow;
+
+	if (!scratch || !settings || !target)
+		return REASON_NO_TARGET;
+	flow = &scratch->entry.flow;
+	flags = scratch->service.flags;
+	if (translates_source(flags, target, scratch->entry.addresses.client))
+		reason = full_nat_begin(&scratch->entry, &scratch->service, target);
+	tcp = is_udp(&scratch->packet) ? NULL : tcp_header(context, &scratch->packet);
+	if (tcp && flags & (SERVICE_PROXY_V1 | SERVICE_PROXY_V2)) {
+		flow->mode |= flags & SERVICE_PROXY_V1 ? MODE_PROXY_V1 : MODE_PROXY_V2;
+		set_first_sequence(flow, bpf_ntohl(tcp->seq) + 1);
+	}
+	/* Nobody can guess the source port of a connection that began elsewhere, or know that its target has the header. */
+	if (is_in(PICKED_UP, flow->state) && (is_full_nat(flow) || flags & (SERVICE_PROXY_V1 | SERVICE_PROXY_V2)))
+		return is_expiry_paused(settings, jiffies()) ? REASON_FLOW_PENDING : REASON_CONNECTION_UNKNOWN;
+	return reason;
+}
+
+/* Whether a flow has a source address and port of this host. */
+static __always_inline bool mode_translates_source(const struct flow *flow)
+{
+	return is_full_nat(flow);
+}
+
+/* Chooses them for the new flow in scratch->entry. Returns the position for port_publish(), or NO_SLOT if there is no port. */
+static __always_inline int mode_reserve_source(hook_context *context, struct scratch *scratch,
+					       const struct settings *settings)
+{
+	const struct tcphdr *tcp = is_udp(&scratch->packet) ? NULL : tcp_header(context, &scratch->packet);
+
+	return port_allocate(scratch, tcp ? bpf_ntohl(tcp->seq) : 0, settings);
+}
+
+/* Whether the packets of a half-open flow belong to hook_track_header(). */
+static __always_inline bool mode_owes_header(const struct flow *flow)
+{
+	return owes_header(flow);
+}
+
+/* Whether a flow has a source port or a PROXY header. Either belongs to one connection, so the next one needs a flow of its own. */
+static __always_inline bool mode_is_single_use(const struct flow *flow)
+{
+	return flow->mode & (MODE_FULL_NAT | MODE_PROXY);
+}
+
+/* Whether a client's SYN must open a new flow at this listener, although it has the key of a confirmed one. */
+static __always_inline bool mode_reopens(const struct flow *flow, const struct service *service)
+{
+	return mode_proxies_handshake(flow) || mode_is_single_use(flow) ||
+	       (service && service->flags & (SERVICE_FULL_NAT | SERVICE_PROXY_V1 | SERVICE_PROXY_V2));
+}
+
+/* Whether the packet that would open a single-use flow only repeats the one that has opened this half-open flow. */
+static __always_inline bool mode_repeats(const struct flow *opened, const struct flow *flow)
+{
+	if (flow->protocol == IPPROTO_UDP)
+		return true;
+	return is_in(IN_HANDSHAKE, opened->state) && !((opened->mode ^ flow->mode) & MODE_PROXY) &&
+	       (!(flow->mode & MODE_PROXY) || first_sequence(opened) == first_sequence(flow));
 }
 
 /* Applies a client's packet to its half-open flow, and returns whether it confirms the flow. */
 static __always_inline bool mode_request_confirms(hook_context *context, const struct packet *packet,
 						  struct flow_entry *entry, const struct settings *settings)
 {
-	return !splice_ignores(packet, &entry->flow, DIRECTION_FORWARD) &&
+	return !splice_ignores(packet, &entry->flow, DIRECTION_FORWARD) && !full_nat_outlives_reset(packet, entry) &&
 	       nat_request_confirms(context, packet, entry, settings);
 }
 
@@ -107,6 +203,8 @@ static __always_inline bool mode_reply_matters(const struct packet *packet, cons
 static __always_inline bool mode_reply_confirms(hook_context *context, const struct packet *packet,
 						struct flow_entry *entry, const struct settings *settings)
 {
+	if (entry->flow.state == FLOW_GUEST)
+		full_nat_note_fin(context, packet, &entry->flow, DIRECTION_REPLY, false);
 	return !splice_ignores(packet, &entry->flow, DIRECTION_REPLY) &&
 	       nat_reply_confirms(context, packet, entry, settings);
 }
@@ -122,17 +220,20 @@ static __always_inline bool mode_acknowledges_fin(hook_context *context, const s
 static __always_inline struct closing mode_close(hook_context *context, const struct packet *packet, struct flow *flow,
 						 enum direction direction)
 {
+	bool acknowledges_fin = direction == DIRECTION_REPLY && mode_acknowledges_fin(context, packet, flow);
+
 	if (direction == DIRECTION_FORWARD && !is_spliced(flow))
 		note_client_fin(context, packet, flow);
-	return nat_closing(packet->tcp_flags, direction,
-			   direction == DIRECTION_REPLY && mode_acknowledges_fin(context, packet, flow));
+	full_nat_note_fin(context, packet, flow, direction, acknowledges_fin);
+	return nat_closing(packet->tcp_flags, direction, acknowledges_fin);
 }
 
 /* The rewrite. */
 
-/* Fills all of a rewrite but its hop. The addresses are read only for IPv6. */
+/* Fills all of a rewrite but its hop. The addresses are read only for IPv6. The fast path passes mode_translates_source() as a constant. */
 static __always_inline void mode_rewrite(struct rewrite *rewrite, const struct flow *flow,
-					 const struct flow_addresses *addresses, __u8 family, enum direction direction)
+					 const struct flow_addresses *addresses, __u8 family, enum direction direction,
+					 bool is_full)
 {
 	*rewrite = (struct rewrite){
 		.direction = direction,
@@ -142,13 +243,19 @@ static __always_inline void mode_rewrite(struct rewrite *rewrite, const struct f
 		.scales = flow->scales,
 	};
 	nat_rewrite(rewrite, flow, addresses, family, direction);
+	if (is_full)
+		full_nat_rewrite(rewrite, flow, addresses, family, direction);
 }
 
-static __always_inline void mode_rewrite_entry(struct scratch *scratch, enum direction direction)
+/* mode_rewrite() for the flow in scratch->entry. */
+__noinline int mode_rewrite_entry(struct scratch *scratch, enum direction direction)
 {
-	const struct flow_entry *entry = &scratch->entry;
+	const struct flow_entry *entry = scratch ? &scratch->entry : NULL;
 
-	mode_rewrite(&scratch->rewrite, &entry->flow, &entry->addresses, entry->flow.family, direction);
+	if (entry)
+		mode_rewrite(&scratch->rewrite, &entry->flow, &entry->addresses, entry->flow.family, direction,
+			     is_full_nat(&entry->flow));
+	return 0;
 }
 
 /* A number that depends on everything that mode_rewrite() has read, for flow_is_unchanged(). */
@@ -158,10 +265,28 @@ static __always_inline __u32 rewrite_dependency(const struct rewrite *rewrite)
 	       rewrite->sequence_offset + rewrite->scales;
 }
 
-/* Changes what the mode changes in a packet besides addresses and ports, and returns the checksum's delta. */
-static __always_inline __u32 mode_translate(hook_context *context, struct packet *packet, struct rewrite *rewrite)
+/* Erases the options that a SYN must not have. With Fast Open, a client would put data where the PROXY header belongs. */
+static __always_inline __u32 mode_translate_syn(hook_context *context, const struct packet *packet, __u8 mode)
 {
-	return rewrite->mode & MODE_SPLICED ? splice_packet(context, packet, rewrite) : 0;
+	__u32 delta = mode & MODE_NO_TIMESTAMPS ? option_erase(context, packet->transport, OPTION_TIMESTAMPS) : 0;
+
+	if (hook_sends_headers() && mode & MODE_PROXY)
+		delta += option_erase(context, packet->transport, OPTION_FAST_OPEN) +
+			 option_erase(context, packet->transport, OPTION_EXPERIMENT);
+	return delta;
+}
+
+/* Changes what the mode changes in a packet besides addresses and ports, and returns the checksum's delta. */
+__noinline int mode_translate(hook_context *context, struct scratch *scratch)
+{
+	__u32 delta;
+
+	if (!scratch || scratch->rewrite.mode == MODE_NAT)
+		return 0;
+	delta = scratch->rewrite.mode & MODE_SPLICED ? splice_packet(context, &scratch->packet, &scratch->rewrite) : 0;
+	if (is_syn(&scratch->packet))
+		delta += mode_translate_syn(context, &scratch->packet, scratch->rewrite.mode);
+	return hook_sends_headers() ? delta + header_shift_packet(context, &scratch->packet, &scratch->rewrite) : delta;
 }
 
 /* The same for the fast path. Returns false, and has changed nothing, if the packet needs mode_translate(). */
@@ -182,18 +307,30 @@ static __always_inline bool mode_translate_fast(hook_context *context, const str
 
 /* ICMP errors. */
 
+/* mode_rewrite_entry() for an error about a flow that is not confirmed. Before the SYN-ACK it can only quote the SYN. */
+static __always_inline void mode_rewrite_quoted(struct scratch *scratch, enum direction direction)
+{
+	mode_rewrite_entry(scratch, direction);
+	if (scratch->entry.flow.state == FLOW_SYN_SENT)
+		scratch->rewrite.header_shift = header_length(&scratch->entry);
+}
+
 /* The same as mode_translate() for the packet that an error quotes. */
 static __always_inline __u32 mode_translate_quote(hook_context *context, const struct quote *quote,
 						  const struct rewrite *rewrite)
 {
-	return rewrite->mode & MODE_SPLICED ? splice_quote(context, quote, rewrite) : 0;
+	return (rewrite->mode & MODE_SPLICED ? splice_quote(context, quote, rewrite) : 0) +
+	       header_shift_quote(context, quote, rewrite);
 }
 
 /* Turns the flow's rewrite into that of the error's own IP header. */
 static __always_inline void mode_icmp_rewrite(struct rewrite *rewrite, const struct packet *packet,
 					      const struct quote *quote)
 {
-	nat_icmp_rewrite(rewrite, packet, quote);
+	if (rewrite->mode & MODE_FULL_NAT)
+		full_nat_icmp_rewrite(rewrite, packet);
+	else
+		nat_icmp_rewrite(rewrite, packet, quote);
 }
 
 #endif

@@ -9,6 +9,13 @@
 #include "flow/handshake.h"
 #include "packet/rewrite.h"
 
+/* A target cannot answer a client with its own address, nor one that uses a loopback address of this host. */
+static __always_inline bool nat_can_answer(const struct target *target, const __be32 *client)
+{
+	return !same_address(target->address, client) &&
+	       (!address_is_loopback(target->family, client) || address_is_loopback(target->family, target->address));
+}
+
 /* A reply goes from the target to the client's own address and port. */
 static __always_inline void nat_reply_key(struct flow_entry *entry, __u8 family, const struct flow_key *key)
 {

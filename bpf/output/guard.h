@@ -54,14 +54,6 @@ __noinline bool has_excess_priority_tags(hook_context *context, struct packet *p
 	return tag->protocol == bpf_htons(ETH_P_8021Q) || tag->protocol == bpf_htons(ETH_P_8021AD);
 }
 
-static __always_inline bool is_target_host(__u8 family, const __be32 *address)
-{
-	struct own_address key = { .family = family };
-
-	__builtin_memcpy(key.address, address, sizeof(key.address));
-	return bpf_map_lookup_elem(&target_hosts, &key);
-}
-
 /*
  * Whether a packet has a target's address and passes the reverse path check, without which clients could forge it. It is a global
  * function because it needs much stack and has two callers.

@@ -89,6 +89,21 @@ static __always_inline void fib_parameters(struct bpf_fib_lookup *fib, const str
 	end_address(fib->ipv6_dst, &rewrite->destination, packet->key.destination);
 }
 
+/*
+ * The kernel looks routes up only for packets from an interface that forwards. Full NAT needs no such interface, and switching
+ * forwarding on would open a way to the targets. So the node adds one that forwards and never receives a packet.
+ */
+static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_lookup *fib)
+{
+	long result = bpf_fib_lookup(context, fib, sizeof(*fib), 0);
+	const struct settings *settings = result == BPF_FIB_LKUP_RET_FWD_DISABLED ? settings_find() : NULL;
+
+	if (!settings || !settings->route_interface)
+		return result;
+	fib->ifindex = settings->route_interface;
+	return bpf_fib_lookup(context, fib, sizeof(*fib), 0);
+}
+
 /* Asks the kernel for this packet's next hop, and writes it into the rewrite. */
 static __always_inline void hop_resolve(hook_context *context, const struct packet *packet, struct rewrite *rewrite,
 					const struct settings *settings)
@@ -108,7 +123,7 @@ static __always_inline void hop_resolve(hook_context *context, const struct pack
 		hop_to_stack(&rewrite->hop, REASON_LOCAL_TARGET);
 		return;
 	}
-	result = bpf_fib_lookup(context, &fib, sizeof(fib), 0);
+	result = fib_lookup(context, &fib);
 	if (result == BPF_FIB_LKUP_RET_SUCCESS || result == BPF_FIB_LKUP_RET_NO_NEIGH)
 		hop_from_fib(context, &rewrite->hop, &fib, result == BPF_FIB_LKUP_RET_SUCCESS);
 	else if (result >= 0) /* after an error it stays HOP_UNRESOLVED */

@@ -48,6 +48,26 @@ static __always_inline enum reason hop_obstacle(const struct packet *packet, con
 										       REASON_NONE;
 }
 
+/* The stack cannot forward a packet whose source is translated: it would take that address for a forged one of its own. */
+static __always_inline enum reason full_nat_obstacle(const struct packet *packet, const struct rewrite *rewrite)
+{
+	const struct hop *hop = &rewrite->hop;
+
+	if (hop->interface == HOP_STACK)
+		return hop->reason == REASON_LOCAL_TARGET ? REASON_LOCAL_TARGET : REASON_UNROUTABLE;
+	if (hop->interface == HOP_UNRESOLVED || has_inner_vlan_tag(packet))
+		return REASON_UNROUTABLE;
+	if (packet->ttl <= 1)
+		return REASON_TTL_EXPIRED;
+	if (hop->mtu && exceeds_mtu(packet, hop->mtu))
+		return REASON_TOO_BIG;
+	if (hop->interface == HOP_LINK)
+		return REASON_LINK_LOCAL;
+	if (!(hop->interface & HOP_NO_NEIGHBOUR))
+		return REASON_NONE;
+	return rewrite->direction == DIRECTION_REPLY ? REASON_REPLY_NO_NEIGHBOUR : REASON_NO_NEIGHBOUR;
+}
+
 /*
  * Whether a reply that needs the stack enters it untranslated.
  *

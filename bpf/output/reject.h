@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Tells a refused client at once: with an RST for TCP, and with "port unreachable" for UDP. select/rejection.h decides who is told.
+ * Tells a refused client at once: with an RST for TCP, with "port unreachable" for UDP, or with the ICMP error of a router.
+ * select/rejection.h decides who is told.
  * The answer is built in a per-CPU buffer and then replaces the packet, which is sent back to the interface and the MAC that it came
  * from. XDP leaves such packets to TC.
  */
@@ -10,6 +11,7 @@
 #include "output/send.h"
 #include "packet/icmp.h"
 #include "select/limit.h"
+#include "select/rejection.h"
 
 #define ANSWER_TTL 64
 #define ICMP_ERROR_MAX_BYTES 576 /* RFC 1812 section 4.3.2.3 */
@@ -20,15 +22,9 @@
 #define ICMP_FRAGMENTATION_NEEDED 4
 #define ICMPV6_DESTINATION_UNREACHABLE 1
 #define ICMPV6_PACKET_TOO_BIG 2
+#define ICMPV6_TIME_EXCEEDED 3
 #define ICMPV6_PORT_UNREACHABLE 4
 #define INTERNETWORK_CONTROL 0xc0 /* the precedence of ICMP errors: RFC 1812 section 4.3.2.5 */
-
-static __always_inline struct answer *answer_find(void)
-{
-	__u32 zero = 0;
-
-	return bpf_map_lookup_elem(&answers, &zero);
-}
 
 /* Whether the source is a single host that can be reached from this interface (RFC 1122 section 3.2.2). */
 static __always_inline bool has_unicast_source(const struct packet *packet)
@@ -46,8 +42,8 @@ static __always_inline bool has_unicast_source(const struct packet *packet)
 /* Excludes the packets whose answer could cause a loop or a storm of answers. */
 static __always_inline bool may_answer(hook_context *context, const struct packet *packet)
 {
-	return !(packet->flags & PACKET_LATER_FRAGMENT) && !(packet->tcp_flags & TCP_RST) &&
-	       has_unicast_source(packet) && !is_multicast(context, packet);
+	return (is_udp(packet) || packet->key.protocol == IPPROTO_TCP) && !(packet->flags & PACKET_LATER_FRAGMENT) &&
+	       !(packet->tcp_flags & TCP_RST) && has_unicast_source(packet) && !is_multicast(context, packet);
 }
 
 /*
@@ -159,10 +155,10 @@ __noinline int answer_tcp(hook_context *context, struct packet *packet)
 }
 
 /*
- * Builds "port unreachable", or "packet too big" if an MTU is given, and quotes as much of the packet as is allowed. Returns the
- * length of the answer, or 0 if there is none.
+ * Builds "packet too big" with this MTU, "time exceeded", or for other reasons "port unreachable". It quotes as much of the packet as
+ * is allowed. Returns the length of the answer, or 0 if there is none.
  */
-__noinline int answer_icmp(hook_context *context, struct packet *packet, __u32 mtu)
+__noinline int answer_icmp(hook_context *context, struct packet *packet, enum reason reason, __u32 mtu)
 {
 	const struct settings *settings = settings_find();
 	struct answer *answer = answer_find();
@@ -185,12 +181,16 @@ __noinline int answer_icmp(hook_context *context, struct packet *packet, __u32 m
 	icmp = (void *)(answer->packet + header);
 	icmp->type = v4 ? ICMP_DESTINATION_UNREACHABLE : ICMPV6_DESTINATION_UNREACHABLE;
 	icmp->code = v4 ? ICMP_PORT_UNREACHABLE : ICMPV6_PORT_UNREACHABLE;
-	if (mtu) {
+	icmp->rest = 0;
+	if (reason == REASON_TTL_EXPIRED) {
+		icmp->type = v4 ? ICMP_TIME_EXCEEDED : ICMPV6_TIME_EXCEEDED;
+		icmp->code = 0;
+	} else if (reason == REASON_TOO_BIG) {
+		icmp->rest = bpf_htonl(mtu);
 		icmp->type = v4 ? ICMP_DESTINATION_UNREACHABLE : ICMPV6_PACKET_TOO_BIG;
 		icmp->code = v4 ? ICMP_FRAGMENTATION_NEEDED : 0;
 	}
 	icmp->checksum = 0;
-	icmp->rest = bpf_htonl(mtu);
 	if (bpf_skb_load_bytes(context, packet->network, icmp + 1, quoted))
 		return 0;
 	__builtin_memset((__u8 *)(icmp + 1) + quoted, 0, sizeof(__u32));
@@ -230,47 +230,59 @@ static __always_inline bool answer_resize(hook_context *context, __u32 length)
 	       !bpf_skb_adjust_room(context, -HEADERS_MAX, BPF_ADJ_ROOM_MAC, 0);
 }
 
-/* Replaces the packet with the answer and sends it back. Returns the verdict, or 0 if that fails. */
-__noinline int answer_send(hook_context *context, __u32 length)
+/* Replaces the IP packet with the one in the buffer. The frame keeps its MACs and its VLAN tags. */
+__noinline bool answer_store(hook_context *context, __u32 length)
 {
 	struct answer_tag outer = {}, inner = {};
 	struct answer *answer = answer_find();
-	struct ethhdr *ethernet;
-	__u8 mac[ETH_ALEN];
 
 	if (!answer || length < sizeof(struct iphdr))
-		return 0;
+		return false;
 	length = answer_bound(length);
-	if (!answer_untag(context, &outer) || !answer_untag(context, &inner) || !answer_resize(context, length) ||
-	    bpf_skb_store_bytes(context, ETH_HLEN, answer->packet, length, BPF_F_RECOMPUTE_CSUM))
-		return 0;
-	ethernet = packet_at(context, 0, sizeof(*ethernet));
+	return answer_untag(context, &outer) && answer_untag(context, &inner) && answer_resize(context, length) &&
+	       !bpf_skb_store_bytes(context, ETH_HLEN, answer->packet, length, BPF_F_RECOMPUTE_CSUM) &&
+	       !(inner.protocol && bpf_skb_vlan_push(context, inner.protocol, inner.tag)) &&
+	       !(outer.protocol && bpf_skb_vlan_push(context, outer.protocol, outer.tag));
+}
+
+/* Replaces the packet with the answer and sends it back. Returns the verdict, or 0 if that fails. */
+__noinline int answer_send(hook_context *context, __u32 length)
+{
+	struct ethhdr *ethernet = answer_store(context, length) ? packet_at(context, 0, sizeof(*ethernet)) : NULL;
+	__u8 mac[ETH_ALEN];
+
 	if (!ethernet)
 		return 0;
 	__builtin_memcpy(mac, ethernet->h_dest, sizeof(mac));
 	__builtin_memcpy(ethernet->h_dest, ethernet->h_source, sizeof(mac));
 	__builtin_memcpy(ethernet->h_source, mac, sizeof(mac));
-	if ((inner.protocol && bpf_skb_vlan_push(context, inner.protocol, inner.tag)) ||
-	    (outer.protocol && bpf_skb_vlan_push(context, outer.protocol, outer.tag)))
-		return 0;
 	mark_sent(context);
 	return bpf_redirect(context->ifindex, 0);
 }
 
-/* Answers a packet that is refused for this reason, and returns the verdict. If it gets no answer, it is just dropped. */
-__noinline int reject(hook_context *context, struct packet *packet, enum reason reason)
+/* Answers the packet, which is refused for scratch->reason, and returns the verdict. If it gets no answer, it is just dropped. */
+__noinline int reject(hook_context *context, struct scratch *scratch)
 {
+	struct packet *packet;
+	enum reason reason;
 	int length, verdict;
 
-	if (!packet || !may_answer(context, packet))
+	if (!scratch)
+		return TC_ACT_SHOT;
+	packet = &scratch->packet;
+	reason = scratch->reason;
+	if (!may_answer(context, packet))
 		return drop(reason);
-	length = packet->key.protocol == IPPROTO_TCP ? answer_tcp(context, packet) : answer_icmp(context, packet, 0);
+	if (is_udp(packet) || reason == REASON_TOO_BIG || reason == REASON_TTL_EXPIRED)
+		length = answer_icmp(context, packet, reason, scratch->rewrite.hop.mtu);
+	else
+		length = answer_tcp(context, packet);
 	if (length <= 0)
 		return drop(reason);
 	verdict = answer_send(context, length);
 	if (!verdict)
 		return drop(REASON_REWRITE_FAILED);
-	count_reason(reason == REASON_ENDED || reason == REASON_CONNECTION_UNKNOWN ? reason : REASON_REJECTED);
+	count_reason(is_always_answered(reason) ? reason : REASON_REJECTED);
 	return verdict;
 }
 

@@ -31,7 +31,7 @@ static __always_inline __u32 route_to_source(hook_context *context, const struct
 
 	__builtin_memcpy(fib.ipv6_src, packet->key.destination, sizeof(fib.ipv6_src));
 	__builtin_memcpy(fib.ipv6_dst, packet->key.source, sizeof(fib.ipv6_dst));
-	result = bpf_fib_lookup(context, &fib, sizeof(fib), 0);
+	result = fib_lookup(context, &fib);
 	if (result < 0 || result == BPF_FIB_LKUP_RET_FWD_DISABLED || result == BPF_FIB_LKUP_RET_UNSUPP_LWT)
 		return HOP_UNRESOLVED;
 	return result == BPF_FIB_LKUP_RET_SUCCESS || result == BPF_FIB_LKUP_RET_NO_NEIGH ? fib.ifindex : HOP_STACK;

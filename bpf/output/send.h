@@ -65,7 +65,7 @@ __noinline int send_to_neighbour(hook_context *context, struct packet *packet, s
 	if (!packet || !rewrite)
 		return drop(REASON_REWRITE_FAILED);
 	fib_parameters(&fib, packet, rewrite);
-	result = bpf_fib_lookup(context, &fib, sizeof(fib), 0);
+	result = fib_lookup(context, &fib);
 	if (result != BPF_FIB_LKUP_RET_SUCCESS && result != BPF_FIB_LKUP_RET_NO_NEIGH) {
 		count_reason(REASON_NO_ROUTE); /* the route was removed since the first lookup */
 		return TC_ACT_UNSPEC;
@@ -124,6 +124,8 @@ __noinline enum reason obstacle_of(hook_context *context, struct packet *packet,
 
 	if (!packet || !rewrite)
 		return REASON_REWRITE_FAILED;
+	if (rewrite->mode & MODE_FULL_NAT && !packet->egress)
+		return full_nat_obstacle(packet, rewrite);
 	hop = &rewrite->hop;
 	obstacle = packet->egress ? REASON_NONE : hop_obstacle(packet, hop);
 	if (!packet->egress && (!obstacle || needs_neighbour_lookup(obstacle)) &&

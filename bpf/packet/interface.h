@@ -45,6 +45,14 @@ static __always_inline bool is_own_address(__u8 family, const __be32 *address)
 	return bpf_map_lookup_elem(&own_addresses, &key);
 }
 
+static __always_inline bool is_target_host(__u8 family, const __be32 *address)
+{
+	struct own_address key = { .family = family };
+
+	__builtin_memcpy(key.address, address, sizeof(key.address));
+	return bpf_map_lookup_elem(&target_hosts, &key);
+}
+
 __noinline bool is_local_mac(__u64 mac_key)
 {
 	__u64 key = mac_key; /* kernels before 6.2 take no map key from a global function's argument */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Finds options in a TCP header (RFC 9293 section 3.1). */
+/* Finds and erases options in a TCP header (RFC 9293 section 3.1). */
 #ifndef WEIR_PACKET_TCP_OPTIONS_H
 #define WEIR_PACKET_TCP_OPTIONS_H
 
@@ -14,6 +14,9 @@ enum option_kind {
 	OPTION_SCALE = 3,
 	OPTION_SACK_PERMITTED = 4,
 	OPTION_SACK = 5,
+	OPTION_TIMESTAMPS = 8,
+	OPTION_FAST_OPEN = 34,
+	OPTION_EXPERIMENT = 254, /* Fast Open, before it had a number */
 };
 
 /*
@@ -51,6 +54,30 @@ __noinline int option_find(hook_context *context, __u32 transport, __u32 kind)
 		at = next;
 	}
 	return 0;
+}
+
+/* Overwrites a byte of an option. Returns the delta of the checksum, in whose words a byte at an odd offset is the second. */
+__noinline int option_byte_erase(hook_context *context, __u32 at)
+{
+	__u8 *byte = packet_at(context, at_most(at, HEADERS_MAX + 1), 1);
+	__u32 shift = at & 1 ? 8 : 0, before;
+
+	if (!byte)
+		return 0;
+	before = *byte;
+	*byte = OPTION_NOP;
+	return (__u16) ~(before << shift) + (OPTION_NOP << shift);
+}
+
+/* Replaces an option with NOPs, if the header has it. Returns the delta of the checksum. */
+__noinline int option_erase(hook_context *context, __u32 transport, __u32 kind)
+{
+	__u32 found = option_find(context, transport, kind), delta = 0;
+
+#pragma clang loop unroll(disable)
+	for (__u32 i = 0; i < OPTION_BYTES && i < (found & 0xff); i++)
+		delta += option_byte_erase(context, (found >> 8) + i);
+	return delta;
 }
 
 #endif

@@ -15,10 +15,14 @@ static __always_inline __u32 port_bits(__be16 port)
 	return word ? (*word >> (4 * (number & 15))) & 15 : 0;
 }
 
+static __always_inline bool is_listener_port(__be16 port, __u8 protocol)
+{
+	return port_bits(port) & (protocol == IPPROTO_TCP ? PORT_LISTENER_TCP : PORT_LISTENER_UDP);
+}
+
 static __always_inline bool to_listener_port(const struct flow_key *key)
 {
-	return port_bits(key->destination_port) &
-	       (key->protocol == IPPROTO_TCP ? PORT_LISTENER_TCP : PORT_LISTENER_UDP);
+	return is_listener_port(key->destination_port, key->protocol);
 }
 
 static __always_inline bool from_target_port(const struct flow_key *key)
@@ -45,12 +49,32 @@ static __always_inline bool may_be_request(const struct settings *settings, cons
 	return !cannot_be_vip(settings, key->destination) && to_listener_port(key);
 }
 
+/* Whether a packet may be for a source address. The node adds those to the filter of VIPs. */
+static __always_inline bool may_be_for_source(const struct settings *settings, const struct flow_key *key)
+{
+	return settings->port_sets && !cannot_be_vip(settings, key->destination);
+}
+
 /* Whether a port may belong to a listener's port range. This filter saves all other ports a lookup in the trie. */
 static __always_inline bool may_be_in_range(__be16 port)
 {
 	const struct settings *settings = settings_find();
 
 	return settings && settings->ranges >> (bpf_ntohs(port) >> 10) & 1;
+}
+
+/* The listener that has this address as its VIP. */
+static __always_inline const struct service *listener_at(const __be32 *address, __be16 port, __u8 protocol, __u8 family)
+{
+	struct range_key key = {
+		.prefix_length = RANGE_BITS + 16,
+		.listener = { .port = port, .protocol = protocol, .family = family },
+	};
+	const struct service *service;
+
+	__builtin_memcpy(key.listener.address, address, sizeof(key.listener.address));
+	service = bpf_map_lookup_elem(&services, &key.listener);
+	return service ?: bpf_map_lookup_elem(&ranges, &key);
 }
 
 /*

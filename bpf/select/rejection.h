@@ -5,6 +5,12 @@
 
 #include "select/maglev.h"
 
+static __always_inline bool is_always_answered(enum reason reason)
+{
+	return reason == REASON_ENDED || reason == REASON_CONNECTION_UNKNOWN || reason == REASON_TOO_BIG ||
+	       reason == REASON_TTL_EXPIRED;
+}
+
 /*
  * Whether a packet that is dropped for this reason gets an RST or an ICMP error. If only a connection's own target is missing while
  * the group has others, it gets none: this node may just know fewer targets than the peer that carried the connection.
@@ -15,7 +21,7 @@ __noinline bool is_rejected(struct packet *packet, enum reason reason)
 	const struct service *service;
 	struct choice choice;
 
-	if (reason == REASON_ENDED || reason == REASON_CONNECTION_UNKNOWN)
+	if (is_always_answered(reason))
 		return true;
 	if (!packet || !settings ||
 	    (reason != REASON_NO_TARGET && reason != REASON_NO_TARGET_OF_FAMILY && reason != REASON_OWN_CLIENT))

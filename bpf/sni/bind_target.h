@@ -19,12 +19,25 @@ static __always_inline bool confirm_spliced(struct scratch *scratch, __u8 fins)
 	return result == CONFIRM_DONE || result == CONFIRM_TABLE_FULL;
 }
 
+/* Whether the target's packet acknowledges the SYN, which a PROXY header has moved. */
+static __always_inline bool acknowledges_syn(struct scratch *scratch, const struct hello_scratch *binding,
+					     const struct hello *hello)
+{
+	return binding->in.acknowledgment + header_length(&scratch->entry) == hello->first;
+}
+
+/* Whether the flow stays half open until the target acknowledges bytes that only this host can repeat. */
+static __always_inline bool owes_bytes(const struct hello *hello, const struct flow *flow)
+{
+	return hello->owed || flow->mode & MODE_PROXY;
+}
+
 /* The target has answered the SYN with anything but its SYN-ACK. */
 static __always_inline enum bind_step handle_refusal(hook_context *context, struct scratch *scratch,
 						     struct hello_scratch *binding, struct hello *hello)
 {
 	if (binding->in.flags & TCP_RST) {
-		if (binding->in.acknowledgment != hello->first)
+		if (!acknowledges_syn(scratch, binding, hello))
 			return bind_drop(binding, REASON_HELLO_DROPPED);
 		/* The client accepts an RST only with the exact sequence number that it expects (RFC 5961 section 3.2). */
 		scratch->entry.flow.sequence_offset = hello->cookie + 1 - binding->in.sequence;
@@ -56,14 +69,13 @@ __noinline enum bind_step match_target(hook_context *context, struct scratch *sc
 	has_accepted = scratch->entry.flow.state == FLOW_SYN_RECEIVED;
 	flags = binding->in.flags;
 	if (!hello || hello->stage < STAGE_CONNECTING) { /* it was evicted */
-		if (has_accepted)
+		if (has_accepted && acknowledges_header(&scratch->entry.flow, binding->in.acknowledgment))
 			confirm_spliced(scratch, 0);
-		else if (flags & (TCP_SYN | TCP_RST))
+		else if (!has_accepted && flags & (TCP_SYN | TCP_RST))
 			return bind_drop(binding, REASON_HELLO_DROPPED);
 		return BIND_BALANCE;
 	}
-	if ((flags & (TCP_SYN | TCP_ACK | TCP_RST)) == (TCP_SYN | TCP_ACK) &&
-	    binding->in.acknowledgment == hello->first)
+	if ((flags & (TCP_SYN | TCP_ACK | TCP_RST)) == (TCP_SYN | TCP_ACK) && acknowledges_syn(scratch, binding, hello))
 		return BIND_SPLICE;
 	if (!has_accepted)
 		return handle_refusal(context, scratch, binding, hello);
@@ -94,7 +106,7 @@ __noinline enum reason accept_syn_ack(struct scratch *scratch, struct hello *hel
 	entry->flow.scales = splice_scales(cookie_scale(hello->cookie), syn_ack->scale);
 	route_mark(entry, hello->route);
 	end_previous_flow(hello, entry);
-	if (!hello->owed)
+	if (!owes_bytes(hello, &entry->flow))
 		return REASON_NONE; /* the caller confirms the flow, which stores it */
 	resolve_conflicts(entry); /* or a closing flow of another VIP would take the target's packets */
 	hello_enter(hello, STAGE_REPLAYING);
@@ -141,7 +153,7 @@ __noinline enum bind_step splice_flow(hook_context *context, struct scratch *scr
 		scratch->entry.flow.state == FLOW_SYN_SENT ? accept_syn_ack(scratch, hello, &binding->in) : REASON_NONE;
 	if (reason)
 		return bind_drop(binding, reason);
-	if (!hello->owed) {
+	if (!owes_bytes(hello, &scratch->entry.flow)) {
 		if (!confirm_spliced(scratch, 0))
 			return bind_drop(binding, REASON_REPLY_TAKEN);
 		hello_end(hello, HELLO_ABANDONED);
@@ -188,7 +200,8 @@ __noinline enum bind_step report_mss(hook_context *context, struct scratch *scra
 	*packet = (struct packet){};
 	if (!segment_write(context, &hello->arrival, &binding->out, false, NULL) || parse_any(context, packet))
 		return bind_drop(binding, REASON_REWRITE_FAILED);
-	length = answer_icmp(context, packet, answer_header_length(packet) + sizeof(struct tcphdr) + binding->in.mss);
+	length = answer_icmp(context, packet, REASON_TOO_BIG,
+			     answer_header_length(packet) + sizeof(struct tcphdr) + binding->in.mss);
 	if (length <= 0 || !answer_send(context, length))
 		return bind_consume(binding);
 	count_reason(REASON_HELLO_TAKEN);

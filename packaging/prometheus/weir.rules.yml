@@ -146,6 +146,23 @@ groups:
           summary: "{{ $labels.instance }} has a group without a target"
           description: "All of its targets have failed, are cut off or are drained. weir status names it."
 
+      - alert: WeirSourcePortsNearlyOut
+        expr: >
+          sum by (instance, target_ip, target_port) (lb_source_ports_used)
+          > 0.8 * max by (instance, target_ip, target_port) (lb_source_ports_limit)
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has few source ports left for {{ $labels.target_ip }}:{{ $labels.target_port }}"
+          description: "Add an address to :source-addresses."
+
+      - alert: WeirNoSourcePort
+        expr: lb_outages{kind="no_source_port"} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} refuses connections for lack of source ports"
+          description: "Add an address to :source-addresses. weir status names the target."
+
       - alert: WeirProgramRefused
         expr: lb_outages{kind="program_refused"} > 0
         labels: {severity: critical}

@@ -31,6 +31,9 @@ tests:
       - {series: 'lb_outages{instance="b", kind="access_log_loss"}', values: '1x60'}
       - {series: 'lb_outages{instance="c", kind="peer_dead"}', values: '1x60'}
       - {series: 'lb_outages{instance="c", kind="program_refused"}', values: '1x60'}
+      - {series: 'lb_outages{instance="c", kind="no_source_port"}', values: '1x60'}
+      - {series: 'lb_source_ports_used{instance="c", proxy_name="web", target_ip="10.0.0.1", target_port="80"}', values: '30000x60'}
+      - {series: 'lb_source_ports_limit{instance="c", proxy_name="web", target_ip="10.0.0.1", target_port="80"}', values: '36280x60'}
       - {series: 'lb_outages{instance="c", kind="no_target"}', values: '1x60'}
     promql_expr_test:
       - expr: group by (alertname) (ALERTS{alertstate="firing"})
@@ -54,6 +57,8 @@ tests:
           - {labels: '{alertname="WeirPeerRefused"}', value: 1}
           - {labels: '{alertname="WeirReloadFailed"}', value: 1}
           - {labels: '{alertname="WeirRoleUnknown"}', value: 1}
+          - {labels: '{alertname="WeirNoSourcePort"}', value: 1}
+          - {labels: '{alertname="WeirSourcePortsNearlyOut"}', value: 1}
           - {labels: '{alertname="WeirStateNotStored"}', value: 1}
           - {labels: '{alertname="WeirTableFull"}', value: 1}
           - {labels: '{alertname="WeirTableNearlyFull"}', value: 1}

@@ -5,6 +5,7 @@ import io.weir.admin.server.AdminServer;
 import io.weir.cli.Version;
 import io.weir.host.HostObstacles;
 import io.weir.host.OwnAddress;
+import io.weir.host.SourceUses;
 import io.weir.model.AdminApi;
 import io.weir.reload.FileCodec;
 import java.util.Optional;
@@ -36,6 +37,7 @@ final class AdminApiSetup {
                 reload,
                 loadBalancer::vipRoles,
                 () -> HostObstacles.of(loadBalancer.status()),
+                () -> SourceUses.of(loadBalancer.status()),
                 loadBalancer.outages()::all,
                 loadBalancer::firstChecks,
                 OwnAddress::is,

@@ -60,6 +60,7 @@ import io.weir.peers.ClusterControl;
 import io.weir.peers.ClusterReload;
 import io.weir.peers.ClusterService;
 import io.weir.peers.MembershipNotifier;
+import io.weir.peers.PortShares;
 import io.weir.policy.VipRole;
 import io.weir.state.StateKeeper;
 import io.weir.stats.DataPathCounts;
@@ -71,6 +72,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -124,8 +126,12 @@ public final class LoadBalancer implements Operations {
         NextHopWatch nextHops = resources
                 .add(new NextHopWatch(desired.settings().pinPath()), NextHopWatch::close)
                 .start();
+        Consumer<Set<Endpoint>> reported = nextHops::changed;
         resources
-                .add(new HostWatch(engine, HostView.ofKernel(), nextHops::changed), HostWatch::close)
+                .add(
+                        new HostWatch(
+                                engine, HostView.ofKernel(), reported.andThen(_ -> dataplane.reviewSourcePorts())),
+                        HostWatch::close)
                 .start(targets(desired));
         this.probes = resources.add(TargetProbes.over(engine, desired.settings().control()), TargetProbes::close);
         this.operations = new EngineOperations(engine, probes, keeper::flush);
@@ -233,7 +239,10 @@ public final class LoadBalancer implements Operations {
      * this node leaves.
      */
     private void join(ClusterService cluster) {
-        resources.add(new MembershipNotifier(cluster.membership(), engine::announce), MembershipNotifier::close);
+        Consumer<Notice.MemberNotice> shares = new PortShares(cluster.membership(), dataplane)::changed;
+        resources.add(
+                new MembershipNotifier(cluster.membership(), shares.andThen(engine::announce)),
+                MembershipNotifier::close);
         cluster.start(engine, probes);
         resources.add(cluster, ClusterService::close);
     }

@@ -15,6 +15,7 @@ import io.weir.outage.EmptyGroups;
 import io.weir.outage.ForwardingOff;
 import io.weir.outage.MissingVips;
 import io.weir.outage.OutageWatch;
+import io.weir.outage.PortShortage;
 import io.weir.outage.VipHoldings;
 import io.weir.stats.DataPathCounts;
 import io.weir.vip.VipWatch;
@@ -35,6 +36,7 @@ final class NodeOutages {
             VipHoldings held) {
         MissingVips missing = new MissingVips(HeldVips::speaksVrrp, UnansweredAddresses::ask, held);
         BackupTraffic backup = new BackupTraffic(counts);
+        PortShortage ports = new PortShortage(counts);
         watch.add(Kind.VIP_MISSING, () -> missing.find(node.status(), vips.roles(), HostAddresses.read()))
                 .add(
                         Kind.FORWARDING_OFF,
@@ -47,6 +49,7 @@ final class NodeOutages {
                 .addSingle(
                         Kind.PROGRAM_REFUSED,
                         () -> node.delayedBindingRefusal().flatMap(why -> unserved(node.status(), why)))
+                .addSingle(Kind.NO_SOURCE_PORT, () -> ports.find(node.status(), System.nanoTime() / 1_000_000))
                 .addSingle(Kind.ROLE_UNKNOWN, () -> vips.trouble().or(missing::silentEnd))
                 .add(Kind.PEER_DEAD, () -> deadPeers(node.cluster()))
                 .add(Kind.HEALTH_DISPUTED, node::disagreements)

@@ -34,6 +34,7 @@ import io.weir.model.Change;
 import io.weir.model.Desired;
 import io.weir.model.Flow;
 import io.weir.model.NodeLocation;
+import io.weir.model.TranslatedSource;
 import io.weir.outage.VipHoldings;
 import io.weir.reload.NodeRecord;
 import io.weir.reload.ReloadRecord;
@@ -50,8 +51,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -284,7 +285,7 @@ final class Wiring implements CommandServices {
     }
 
     @Override
-    public void connections(Path pinPath, Predicate<Flow> visitor) {
+    public void connections(Path pinPath, BiPredicate<Flow, Optional<TranslatedSource>> visitor) {
         read(pinPath, pinned -> {
             pinned.walk(visitor);
             return true;

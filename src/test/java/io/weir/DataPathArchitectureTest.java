@@ -31,11 +31,12 @@ final class DataPathArchitectureTest {
             "flow/.*",
             "mode/.*",
             "output/.*",
-            "hook/.*|sni/.*",
+            "hook/.*|sni/.*|proxy/.*",
             "[^/]*");
 
     private static final Set<String> ONLY_AT_XDP = Set.of("hook/xdp.h", "fast_path.h", "fast_handshake.h");
-    private static final Pattern MAY_NAME_MODES = Pattern.compile("mode/.*|sni/.*|weir_hello\\.bpf\\.c");
+    private static final Pattern MAY_NAME_MODES =
+            Pattern.compile("mode/.*|sni/.*|proxy/.*|weir_(hello|order)\\.bpf\\.c");
     private static final List<String> FIRST_STATES =
             List.of("FLOW_NONE", "FLOW_SYN_SENT", "FLOW_PICKED_UP", "FLOW_UDP_NEW", "FLOW_SHADOWED");
 

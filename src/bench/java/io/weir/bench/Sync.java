@@ -1,5 +1,6 @@
 package io.weir.bench;
 
+import io.weir.flow.FlowKind;
 import io.weir.dataplane.flows.ShadowTable;
 import io.weir.flow.FlowRecord;
 import io.weir.flow.OwnFlows;
@@ -161,8 +162,8 @@ final class Sync implements Part {
         }
 
         @Override
-        public boolean holdsSplices() {
-            return true;
+        public FlowKind holds() {
+ return FlowKind.NEWEST;
         }
 
         @Override

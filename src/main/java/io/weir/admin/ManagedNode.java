@@ -8,6 +8,7 @@ import io.weir.engine.Notice;
 import io.weir.model.Change;
 import io.weir.model.IpAddress;
 import io.weir.model.Outage;
+import io.weir.model.SourceUse;
 import io.weir.model.Subscription;
 import io.weir.policy.VipRole;
 import java.util.List;
@@ -29,6 +30,7 @@ import java.util.function.Supplier;
  * @param reload reloads the configuration; empty without a configuration file
  * @param vips roles by VRRP instance
  * @param obstacles settings of the host that stop traffic, one line each; takes some time to find
+ * @param sources the source addresses that targets see
  * @param outages what is wrong at present
  * @param firstChecks says so while a starting node waits for its first health checks
  * @param isOwn whether an address belongs to this host
@@ -45,6 +47,7 @@ public record ManagedNode(
         Optional<Reload> reload,
         Supplier<Map<String, VipRole>> vips,
         Supplier<List<String>> obstacles,
+        Supplier<List<SourceUse>> sources,
         Supplier<List<Outage.Ongoing>> outages,
         Supplier<Optional<String>> firstChecks,
         Predicate<IpAddress> isOwn,

@@ -1,5 +1,6 @@
 package io.weir.api;
 
+import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot;
 import io.weir.model.Endpoint;
 import io.weir.model.ProxyTarget;
@@ -11,6 +12,7 @@ import io.weir.stats.DataPathCounts.Verdict;
 import io.weir.stats.FlowEvent;
 import io.weir.stats.HelloOutcome;
 import io.weir.stats.Latencies.TargetLatencies;
+import io.weir.stats.Sourced;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -88,6 +90,12 @@ public interface Stats {
      * @param capacity size of the subscriber's queue, at least 1; the subscription counts events that found it full
      */
     Subscription<FlowEvent> subscribe(int capacity);
+
+    /** The same events, each with the source that its connection has at the target. */
+    default Subscription<Sourced<FlowEvent>> subscribeWithSources(int capacity) {
+        throw new RefusedException(
+                RefusedException.Reason.UNSUPPORTED, "these statistics do not tell the sources of connections");
+    }
 
     /** Flow events that were lost because the data path's buffer was full. */
     long lostEvents();

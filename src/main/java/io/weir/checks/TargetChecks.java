@@ -99,7 +99,8 @@ final class TargetChecks implements AutoCloseable {
                         .forEach(target -> target.endpoint()
                                 .ifPresent(endpoint -> probes.putIfAbsent(
                                         new ProxyTarget(proxy.proxy().name(), endpoint),
-                                        Probe.of(target.target(), endpoint, settings.defaults()))));
+                                        Probe.of(target.target(), endpoint, settings.defaults())
+                                                .behind(proxy.proxy()))));
             }
         }
         return probes;

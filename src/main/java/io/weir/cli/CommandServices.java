@@ -4,13 +4,14 @@ import io.weir.model.Change;
 import io.weir.model.Desired;
 import io.weir.model.Flow;
 import io.weir.model.NodeLocation;
+import io.weir.model.TranslatedSource;
 import io.weir.setup.Network;
 import java.io.Console;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Predicate;
+import java.util.function.BiPredicate;
 
 /** The services that the commands need from other packages. Every method throws {@link CommandFailure} if it fails. */
 public interface CommandServices {
@@ -95,7 +96,7 @@ public interface CommandServices {
     StatusView status(Path pinPath);
 
     /** Visits the connections of the pinned flow table until the visitor returns false. */
-    void connections(Path pinPath, Predicate<Flow> visitor);
+    void connections(Path pinPath, BiPredicate<Flow, Optional<TranslatedSource>> visitor);
 
     /** The network of this host. */
     Network network();

@@ -6,6 +6,7 @@ import io.weir.cluster.link.LinkKind;
 import io.weir.cluster.link.Links;
 import io.weir.cluster.link.OutgoingLink;
 import io.weir.cluster.link.PeerAddress;
+import io.weir.flow.FlowKind;
 import io.weir.flow.PeerLink;
 import io.weir.flow.Replication;
 import io.weir.model.NodeId;
@@ -71,8 +72,12 @@ final class FlowLinks implements AutoCloseable {
     private synchronized void isUp(NodeId node, Route route, Identity peer) {
         if (!route.over && peer.node().equals(node)) {
             route.up = true;
-            replication.ifPresent(listener -> listener.up(new Link(node, route, peer.holdsSplices())));
+            replication.ifPresent(listener -> listener.up(new Link(node, route, holds(peer))));
         }
+    }
+
+    private static FlowKind holds(Identity peer) {
+        return peer.holdsSources() ? FlowKind.TRANSLATED : peer.holdsSplices() ? FlowKind.SPLICED : FlowKind.PLAIN;
     }
 
     private synchronized void isDown(NodeId node, Route route) {
@@ -114,12 +119,12 @@ final class FlowLinks implements AutoCloseable {
     private final class Link implements PeerLink {
         private final NodeId peer;
         private final Route route;
-        private final boolean holdsSplices;
+        private final FlowKind holds;
 
-        Link(NodeId peer, Route route, boolean holdsSplices) {
+        Link(NodeId peer, Route route, FlowKind holds) {
             this.peer = peer;
             this.route = route;
-            this.holdsSplices = holdsSplices;
+            this.holds = holds;
         }
 
         @Override
@@ -128,8 +133,8 @@ final class FlowLinks implements AutoCloseable {
         }
 
         @Override
-        public boolean holdsSplices() {
-            return holdsSplices;
+        public FlowKind holds() {
+            return holds;
         }
 
         @Override

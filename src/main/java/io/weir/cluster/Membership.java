@@ -133,7 +133,7 @@ public final class Membership implements AutoCloseable {
     }
 
     private Identity identity() {
-        return new Identity(self, boot, address, Duration.ofNanos(System.nanoTime() - started), true, hostName);
+        return new Identity(self, boot, address, Duration.ofNanos(System.nanoTime() - started), true, hostName, true);
     }
 
     /** Searches for peers in another thread: a node without peers works alone. */

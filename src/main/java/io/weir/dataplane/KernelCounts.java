@@ -64,4 +64,14 @@ public final class KernelCounts implements DataPathCounts {
     public Map<Integer, Map<HelloOutcome, Long>> hellos() {
         return counters.hellos();
     }
+
+    @Override
+    public Map<Place, Long> sourcePorts() {
+        return counters.sourcePorts();
+    }
+
+    @Override
+    public int sourcePortsPerAddress() {
+        return counters.sourcePortsPerAddress();
+    }
 }

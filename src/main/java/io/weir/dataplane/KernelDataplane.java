@@ -1,5 +1,6 @@
 package io.weir.dataplane;
 
+import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.abi.Sizes;
@@ -34,6 +35,7 @@ import io.weir.engine.Tally;
 import io.weir.engine.image.ActiveFlows;
 import io.weir.engine.image.Dataplane;
 import io.weir.engine.image.Image;
+import io.weir.engine.image.ServiceOptions;
 import io.weir.engine.image.Tallies;
 import io.weir.engine.image.Write;
 import io.weir.flow.OwnFlows;
@@ -46,6 +48,7 @@ import io.weir.stats.EventSource;
 import io.weir.stats.TrackedFlows;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -77,6 +80,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
     private final WaitingLine waiting;
     private final WaitingLine tick;
     private final ShadowTargets shadowTargets;
+    private final SourceNat sourceNat;
     private final List<String> hostChanges = new ArrayList<>();
     private boolean bindsLate;
     private volatile Optional<String> delayedBindingRefusal = Optional.empty();
@@ -84,12 +88,17 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
     private boolean balancesIpv6;
     private boolean balancesLoopback;
 
+    /** Whether any listener has been in the mode full NAT, and in the mode NAT. Only a host with none but the first does not forward. */
+    private boolean hasFullNat;
+
+    private boolean hasNat;
+
     private KernelDataplane(Settings settings, LoadedPrograms loaded, HostRecord record) {
         this.settings = settings;
         this.loaded = loaded;
         this.sysctls = new Sysctls(record);
         this.stacked = new StackedDevices(sysctls);
-        this.tables = new ConfigTables(loaded.objects()::map);
+        this.tables = new ConfigTables(loaded.objects()::map, this::sourcesOfFlows);
         this.attachments = loaded.attachments();
         this.counters = new Counters(loaded.objects()::map);
         tables.begin(this::addVipsOfFlows);
@@ -108,6 +117,14 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
             bindLate();
         }
         this.shadowTargets = new ShadowTargets(loaded.objects()::map, tables.targets(), System::nanoTime);
+        this.sourceNat = new SourceNat(loaded.objects(), tables, Sizes.of(settings), record);
+        if (!settings.control().cluster().enabled()) {
+            shareSourcePorts(0, 1);
+        }
+        if (tables.settings().hasPortIndex()) {
+            tables.read(Map.of()).services().values().forEach(this::note);
+            sourceNat.start();
+        }
         networkChanged();
     }
 
@@ -155,6 +172,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
         return KernelErrors.translate(() -> {
             Image image = tables.read(attachments.read());
             image.targets().values().forEach(this::note);
+            image.services().values().forEach(this::note);
             return image;
         });
     }
@@ -167,13 +185,24 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
                 case Write.Detach detach -> detach(detach.interfaceName());
                 case Write.PutTarget put -> {
                     tables.apply(put);
+                    sourceNat.added(put.index(), put.endpoint());
                     if (note(put.endpoint())) {
-                        attachments.read().keySet().forEach(name -> {
-                            prepare(name);
-                            openLocalnet(name);
-                        });
-                        prepareStacked();
+                        prepareAll();
                     }
+                }
+                case Write.RemoveTarget remove -> {
+                    tables.apply(remove);
+                    sourceNat.removed(remove.index());
+                }
+                case Write.PutService put -> {
+                    ServiceOptions options = put.service().options();
+                    if (options.has(ServiceOptions.Flag.FULL_NAT) || options.has(ServiceOptions.Flag.HAIRPIN)) {
+                        sourceNat.start();
+                    }
+                    if (note(put.service())) {
+                        prepareAll();
+                    }
+                    tables.apply(put);
                 }
                 case Write.PutSniRoute put -> {
                     bindLate();
@@ -205,9 +234,23 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
             attachments.lookAgain(this::withhold);
             waiting.repair();
             tick.repair();
+            sourceNat.networkChanged();
             lookAround();
             return true;
         });
+    }
+
+    /** Looks again which ports the host leaves for source ports. For any thread. */
+    public void reviewSourcePorts() {
+        KernelErrors.translate(() -> {
+            sourceNat.reviewPorts();
+            return true;
+        });
+    }
+
+    /** From now on this node gives out only one of so many shares of the source ports, counted from 0. For any thread. */
+    public void shareSourcePorts(int share, int shares) {
+        tables.settings().writePortShare(share, shares);
     }
 
     @Override
@@ -271,6 +314,15 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
         }
     }
 
+    private Set<Integer> sourcesOfFlows() {
+        Set<Integer> numbers = new HashSet<>();
+        FlowTable.walkRecords(loaded.objects().map(MapShape.FLOWS), stored -> {
+            numbers.add(stored.getInt(FlowAbi.Flow.SOURCE));
+            return true;
+        });
+        return numbers;
+    }
+
     private FlowTable flowTable() {
         BpfObjects objects = loaded.objects();
         return new FlowTable(
@@ -304,8 +356,8 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
      * @param proxyNames names of proxies by number; a new map after each change
      */
     public ShadowTable shadows(Supplier<Map<Integer, String>> proxyNames) {
-        return KernelErrors.translate(() ->
-                new ShadowTable(loaded.objects(), orders, loaded.jiffies(), new ProxyNames(proxyNames), () -> {}));
+        return KernelErrors.translate(() -> new ShadowTable(
+                loaded.objects(), orders, loaded.jiffies(), new ProxyNames(proxyNames), tables.sources(), () -> {}));
     }
 
     /**
@@ -358,8 +410,20 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
         prepareStacked();
     }
 
+    private void prepareAll() {
+        attachments.read().keySet().forEach(name -> {
+            prepare(name);
+            openLocalnet(name);
+        });
+        prepareStacked();
+    }
+
+    private boolean forwards() {
+        return hasNat || !hasFullNat;
+    }
+
     private void prepareStacked() {
-        tell(stacked.prepare(attachments.names(), balancesIpv6, needsLocalnet()));
+        tell(stacked.prepare(attachments.names(), forwards(), balancesIpv6, needsLocalnet()));
     }
 
     private boolean needsLocalnet() {
@@ -368,8 +432,8 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
 
     /** Changes the kernel settings that forwarding from this interface needs, before its first packet. */
     private void prepare(String name) {
-        List<String> changes = new ArrayList<>(sysctls.forwardIpv4(name));
-        if (balancesIpv6) {
+        List<String> changes = new ArrayList<>(forwards() ? sysctls.forwardIpv4(name) : List.of());
+        if (forwards() && balancesIpv6) {
             changes.addAll(sysctls.forwardIpv6(name));
         }
         if (name.equals(Sysctls.LOOPBACK)) {
@@ -388,6 +452,15 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
     private void tell(List<String> changes) {
         changes.forEach(change -> LOG.info("{}", change));
         hostChanges.addAll(changes);
+    }
+
+    /** @return whether the host has to forward from now on */
+    private boolean note(Image.Service service) {
+        boolean forwarded = forwards();
+        boolean isFullNat = service.options().has(ServiceOptions.Flag.FULL_NAT);
+        hasFullNat |= isFullNat;
+        hasNat |= !isFullNat;
+        return !forwarded && forwards();
     }
 
     /** @return whether the host has to be prepared for this target */

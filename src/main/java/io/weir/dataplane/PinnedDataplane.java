@@ -14,10 +14,12 @@ import io.weir.engine.DataplaneException;
 import io.weir.engine.image.Image;
 import io.weir.libbpf.BpfMap;
 import io.weir.model.Flow;
+import io.weir.model.TranslatedSource;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -90,9 +92,9 @@ public final class PinnedDataplane implements AutoCloseable {
      *
      * @param visitor returns whether to go on
      */
-    public void walk(Predicate<Flow> visitor) {
+    public void walk(BiPredicate<Flow, Optional<TranslatedSource>> visitor) {
         KernelErrors.translate(() -> {
-            flowTable().walk(tracked -> visitor.test(tracked.flow()));
+            flowTable().walk(tracked -> visitor.test(tracked.flow(), tracked.source()));
             return true;
         });
     }

@@ -8,6 +8,8 @@ import io.weir.cli.Finding;
 import io.weir.host.Reachability;
 import io.weir.libbpf.RoutingTable;
 import io.weir.model.Desired;
+import io.weir.model.Mode;
+import io.weir.model.ProxyOption;
 import io.weir.setup.Network;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -47,11 +49,13 @@ public final class BackendChecks {
         return findings;
     }
 
-    /** Of those with which {@link #answers} has found nothing wrong. Needs CAP_NET_RAW. */
+    /** Of those with which {@link #answers} has found nothing wrong. In full NAT they need no route to clients. Needs CAP_NET_RAW. */
     public List<Finding> routesBack(Vrrp vrrp) {
         return new RouteChecks(
                         network, vrrp, desired.settings().control().cluster().enabled())
-                .examine(List.copyOf(reached));
+                .examine(reached.stream()
+                        .filter(backend -> backend.proxy().option(ProxyOption.MODE) == Mode.NAT)
+                        .toList());
     }
 
     private Optional<Finding> ask(Backend backend) {

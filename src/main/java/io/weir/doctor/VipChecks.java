@@ -96,7 +96,7 @@ public final class VipChecks {
         Optional<ProcessHandle> process = HeldVips.keepalived();
         if (!vrrp.isUsed()) {
             return process
-                    .map(VipChecks::file)
+                    .map(HeldVips::fileOf)
                     .filter(file -> vips().keySet().stream().anyMatch(file.instances()::containsKey))
                     .flatMap(VipChecks::announcements)
                     .stream()
@@ -107,18 +107,12 @@ public final class VipChecks {
                     problem("keepalived does not run, so this host gets no VIP: systemctl enable --now keepalived"
                             + (Files.exists(Path.of("/usr/sbin/keepalived")) ? "" : ", after apt install keepalived")));
         }
-        KeepalivedFile file = file(process.get());
+        KeepalivedFile file = HeldVips.fileOf(process.get());
         List<Finding> findings = new ArrayList<>(compare(file, vrrp.roles()));
         adverts(file).forEach(findings::add);
         file.devices()
                 .forEach((address, device) -> networkd.of(address, device, true).ifPresent(findings::add));
         return findings.isEmpty() ? List.of(good("keepalived runs, and " + file.path() + " has all VIPs")) : findings;
-    }
-
-    private static KeepalivedFile file(ProcessHandle keepalived) {
-        Path named = KeepalivedFile.namedBy(
-                keepalived.info().arguments().map(List::of).orElse(List.of()));
-        return new KeepalivedFile(Path.of("/proc/" + keepalived.pid() + "/cwd").resolve(named));
     }
 
     /** What does not agree between the configuration, keepalived's file, its roles and the host's addresses. */

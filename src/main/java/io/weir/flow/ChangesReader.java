@@ -5,6 +5,7 @@ import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
+import io.weir.model.TranslatedSource;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -62,7 +63,7 @@ final class ChangesReader {
     }
 
     private static FlowFrame.Change change(ByteBuffer frame, List<Listener> listeners, List<Endpoint> targets) {
-        int bits = bits(frame, ChangesWriter.CLOSED | ChangesWriter.SPLICED);
+        int bits = bits(frame, ChangesWriter.CLOSED | ChangesWriter.SPLICED | ChangesWriter.TRANSLATED);
         Listener listener = place(listeners, frame);
         Endpoint target = place(targets, frame);
         IpAddress client = address(frame, listener.vip().address().family() == IpAddress.Family.V6);
@@ -77,7 +78,19 @@ final class ChangesReader {
                         listener.proxy(),
                         millis(frame),
                         millis(frame),
-                        (bits & ChangesWriter.SPLICED) == 0 ? Optional.empty() : Optional.of(splice(frame, listener))));
+                        (bits & ChangesWriter.SPLICED) == 0 ? Optional.empty() : Optional.of(splice(frame, listener)),
+                        (bits & ChangesWriter.TRANSLATED) == 0
+                                ? Optional.empty()
+                                : Optional.of(source(frame, client))));
+    }
+
+    private static TranslatedSource source(ByteBuffer frame, IpAddress client) {
+        Flow.Peer source =
+                new Flow.Peer(address(frame, client.family() == IpAddress.Family.V6), unsigned(frame.getShort()));
+        if (source.port() == 0) {
+            throw new MalformedFlowFrameException("a translated source has no port");
+        }
+        return new TranslatedSource(source, false);
     }
 
     private static Flow.Splice splice(ByteBuffer frame, Listener listener) {

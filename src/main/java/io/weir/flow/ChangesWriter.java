@@ -18,8 +18,9 @@ import java.util.function.Consumer;
  * <pre>
  * listeners (2), then each: bits (1; 1: UDP, 2: IPv6), address (4 or 16), port (2), length of the proxy's name (1), the name
  * targets (2), then each: bits (1; 2: IPv6), address (4 or 16), port (2), length of the zone's name (1), the name
- * flows (2), then each: bits (1; 1: carried no more, 2: spliced), listener (2), target (2), client's address (4 or 16), port (2),
- *         age (4) and idle time (4) in milliseconds; if spliced, offset (4) and scales (1)
+ * flows (2), then each: bits (1; 1: carried no more, 2: spliced, 4: translated), listener (2), target (2), client's address (4 or 16), port (2),
+ *         age (4) and idle time (4) in milliseconds; if spliced, offset (4) and scales (1); if translated,
+ *         the source address (4 or 16) and port (2)
  * </pre>
  */
 final class ChangesWriter {
@@ -28,6 +29,7 @@ final class ChangesWriter {
     static final int V6 = 2;
     static final int CLOSED = 1;
     static final int SPLICED = 2;
+    static final int TRANSLATED = 4;
 
     /** Bytes of a frame: the most that a link of any version takes. A peer applies it in about ten milliseconds. */
     static final int LIMIT = 65_536;
@@ -46,7 +48,7 @@ final class ChangesWriter {
     private final Consumer<Flow.Splice> writeSplice = this::write;
 
     private int flows;
-    private boolean hasSplices;
+    private byte version = FlowFrameWriter.VERSION;
 
     /** The fields that all flows of a listener share. */
     record Listener(Protocol protocol, Flow.Peer vip, String proxy) {
@@ -83,7 +85,9 @@ final class ChangesWriter {
         int listener = place(listeners, new Listener(flow.protocol(), flow.vip(), flow.proxy()), writeListener);
         int target = place(targets, flow.target(), writeTarget);
         flowBytes
-                .put((byte) ((open ? 0 : CLOSED) | (flow.splice().isPresent() ? SPLICED : 0)))
+                .put((byte) ((open ? 0 : CLOSED)
+                        | (flow.splice().isPresent() ? SPLICED : 0)
+                        | (flow.source().isPresent() ? TRANSLATED : 0)))
                 .putShort((short) listener)
                 .putShort((short) target);
         write(flowBytes, flow.client().address())
@@ -91,6 +95,11 @@ final class ChangesWriter {
                 .putInt(millis(flow.age()))
                 .putInt(millis(flow.idle()));
         flow.splice().ifPresent(writeSplice);
+        if (flow.source().isPresent()) {
+            Flow.Peer source = flow.source().get().peer();
+            write(flowBytes, source.address()).putShort((short) source.port());
+        }
+        version = (byte) Math.max(version, FlowFrameWriter.versionFor(flow));
         flows++;
         return true;
     }
@@ -101,9 +110,7 @@ final class ChangesWriter {
         frame.putShort((short) listeners.size()).put(listenerBytes.flip());
         frame.putShort((short) targets.size()).put(targetBytes.flip());
         frame.putShort((short) flows).put(flowBytes.flip());
-        if (hasSplices) {
-            frame.put(0, FlowFrameWriter.SPLICED_VERSION);
-        }
+        frame.put(0, version);
         clear();
         return frame.array();
     }
@@ -115,7 +122,7 @@ final class ChangesWriter {
         targetBytes.clear();
         flowBytes.clear();
         flows = 0;
-        hasSplices = false;
+        version = FlowFrameWriter.VERSION;
     }
 
     private static <K> int place(Map<K, Integer> known, K thing, Consumer<K> write) {
@@ -147,7 +154,6 @@ final class ChangesWriter {
 
     private void write(Flow.Splice splice) {
         flowBytes.putInt(splice.offset()).put((byte) splice.scales());
-        hasSplices = true;
     }
 
     private static ByteBuffer write(ByteBuffer to, IpAddress address) {

@@ -10,7 +10,7 @@ import java.util.Arrays;
  * choose ports and addresses that make different flows look the same.
  *
  * <p>From the top: 45 bits identity (protocol, client, VIP), of which the first ten are the bucket; 18 bits for the
- * target's address and port and the splice, hashed together with the identity, so that two flows that swap their targets do not cancel
+ * target's address and port, the splice and the source port, hashed together with the identity, so that two flows that swap their targets do not cancel
  * out in a sum; one bit for the user of the fingerprint, zero here.
  *
  * <p>Among a million flows, two have the same identity once in 64 times. The two are then replicated as one.
@@ -33,7 +33,8 @@ final class Fingerprint {
                 | flow.vip().port();
         long identity = add(add(mix(secret + small), flow.client()), flow.vip()) & ~REST;
         Endpoint target = flow.target();
-        long destination = mix(add(secret ^ identity, target.address()) + target.port() + splice(flow)) & REST & ~1;
+        long destination =
+                mix(add(secret ^ identity, target.address()) + target.port() + splice(flow) + source(flow)) & REST & ~1;
         long both = identity | destination;
         return both == 0 ? REST + 1 : both; // zero means "no flow"
     }
@@ -43,6 +44,11 @@ final class Fingerprint {
         return flow.splice()
                 .map(splice -> (long) splice.offset() << 24 | (long) splice.scales() << 16)
                 .orElse(0L);
+    }
+
+    /** Zero without a translated source, for the same reason. */
+    private static long source(FlowRecord flow) {
+        return flow.source().isPresent() ? mix(flow.source().get().peer().port()) : 0;
     }
 
     static int bucket(long fingerprint) {

@@ -71,7 +71,7 @@ final class FlowExchange {
         this.syncEnded = now - SYNC_PAUSE_NANOS;
         this.clock = now;
         this.orphans = new OrphanedFlows(
-                self, shadows, owners::mayHoldSplices, owner -> incoming(owner).dead(clock));
+                self, shadows, owners::heldBy, owner -> incoming(owner).dead(clock));
         for (NodeId owner : shadows.owners()) {
             incoming(owner);
             orphans.absent(owner, now);
@@ -101,12 +101,15 @@ final class FlowExchange {
         }
     }
 
-    /** Peers that hear nothing of a spliced flow must still hear that a plain one between the same ports is over. */
+    /** Peers that hear nothing of a flow must still hear that an earlier one between the same ports is over. */
     private void endDisplaced(FlowRecord flow, long at, long now) {
-        if (flow.splice().isPresent() && carried.contains(flow) && !carried.containsSpliced(flow)) {
+        if (flow.kind() != FlowKind.PLAIN && carried.contains(flow)) {
+            FlowKind earlier = carried.kindOf(flow);
+            FlowRecord plain = flow.withSplice(Optional.empty()).withSource(Optional.empty());
             outgoing.values().stream()
-                    .filter(peer -> !peer.holdsSplices())
-                    .forEach(peer -> peer.change(false, flow.withSplice(Optional.empty()), at, now));
+                    .filter(peer ->
+                            peer.holds().covers(earlier) && !peer.holds().covers(flow.kind()))
+                    .forEach(peer -> peer.change(false, plain, at, now));
         }
     }
 

@@ -4,6 +4,7 @@ import io.weir.model.Plural;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
+import java.util.List;
 
 /** Reads frames of {@link FlowFrameWriter} and rejects everything else. */
 final class FlowFrameReader {
@@ -16,7 +17,7 @@ final class FlowFrameReader {
     }
 
     private static boolean isKnown(int version) {
-        return version == FlowFrameWriter.VERSION || version == FlowFrameWriter.SPLICED_VERSION;
+        return version >= FlowFrameWriter.VERSION && version <= FlowFrameWriter.TRANSLATED_VERSION;
     }
 
     /** @throws MalformedFlowFrameException if no writer of this version can have written it */
@@ -32,7 +33,7 @@ final class FlowFrameReader {
                 throw new MalformedFlowFrameException(
                         Plural.of(frame.remaining(), "byte is", "bytes are") + " too many");
             }
-            if (hasSplices(read) != (version == FlowFrameWriter.SPLICED_VERSION)) {
+            if (versionOf(read) != version) {
                 throw new MalformedFlowFrameException("its content is not of version " + version);
             }
             return read;
@@ -41,10 +42,12 @@ final class FlowFrameReader {
         }
     }
 
-    private static boolean hasSplices(FlowFrame frame) {
-        return frame instanceof FlowFrame.Changes changes
-                && changes.changes().stream()
-                        .anyMatch(change -> change.flow().splice().isPresent());
+    private static int versionOf(FlowFrame frame) {
+        List<FlowFrame.Change> all = frame instanceof FlowFrame.Changes changes ? changes.changes() : List.of();
+        return all.stream()
+                .mapToInt(change -> FlowFrameWriter.versionFor(change.flow()))
+                .max()
+                .orElse(FlowFrameWriter.VERSION);
     }
 
     private static FlowFrame body(FlowFrameType type, ByteBuffer frame) {

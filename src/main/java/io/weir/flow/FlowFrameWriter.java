@@ -23,14 +23,21 @@ final class FlowFrameWriter {
     /** Version 1 computed fingerprints differently. */
     static final byte VERSION = 2;
 
-    /** The version of CHANGES with a spliced flow, and of no other frame. See {@link PeerLink#holdsSplices}. */
+    /** The versions of CHANGES with a spliced flow and with a translated one, and of no other frame. See {@link PeerLink#holds}. */
     static final byte SPLICED_VERSION = 3;
+
+    static final byte TRANSLATED_VERSION = 4;
 
     static final int HEAD = 14;
     static final int BITMAP = Fingerprint.BUCKETS / 8;
     static final int BUCKET = 12;
 
     private FlowFrameWriter() {}
+
+    /** The lowest version of a frame with this flow. */
+    static int versionFor(FlowRecord flow) {
+        return flow.source().isPresent() ? TRANSLATED_VERSION : flow.splice().isPresent() ? SPLICED_VERSION : VERSION;
+    }
 
     static byte[] write(FlowFrame frame) {
         return switch (frame) {

@@ -48,15 +48,15 @@ final class FlowOwners {
         return carried.contains(flow);
     }
 
-    /** False for a linked peer whose version knows no spliced flows. */
-    boolean mayHoldSplices(NodeId peer) {
+    /** The newest kind of flow that a peer may hold. Only of a linked one is the version known. */
+    FlowKind heldBy(NodeId peer) {
         OutgoingStream stream = outgoing.get(peer);
-        return stream == null || stream.holdsSplices();
+        return stream == null ? FlowKind.NEWEST : stream.holds();
     }
 
     /** Whether the peer can be told of the flow that this node carries between the same ports. */
     boolean canTell(NodeId peer, FlowRecord flow) {
-        return mayHoldSplices(peer) || !carried.containsSpliced(flow);
+        return heldBy(peer).covers(carried.kindOf(flow));
     }
 
     /** The flow's bucket among this node's own flows. */

@@ -3,6 +3,7 @@ package io.weir.flow;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.Protocol;
+import io.weir.model.TranslatedSource;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -16,6 +17,7 @@ import java.util.Optional;
  * @param age since it was confirmed
  * @param idle time since its last packet, in whole seconds
  * @param splice without which no node can carry a spliced flow on
+ * @param source what the target sees, if that is not the client
  */
 public record FlowRecord(
         Protocol protocol,
@@ -25,7 +27,21 @@ public record FlowRecord(
         String proxy,
         Duration age,
         Duration idle,
-        Optional<Flow.Splice> splice) {
+        Optional<Flow.Splice> splice,
+        Optional<TranslatedSource> source) {
+
+    /** A flow whose target sees the client. */
+    public FlowRecord(
+            Protocol protocol,
+            Flow.Peer client,
+            Flow.Peer vip,
+            Endpoint target,
+            String proxy,
+            Duration age,
+            Duration idle,
+            Optional<Flow.Splice> splice) {
+        this(protocol, client, vip, target, proxy, age, idle, splice, Optional.empty());
+    }
 
     /** A flow that is not spliced. */
     public FlowRecord(
@@ -40,6 +56,17 @@ public record FlowRecord(
     }
 
     public FlowRecord withSplice(Optional<Flow.Splice> other) {
-        return new FlowRecord(protocol, client, vip, target, proxy, age, idle, other);
+        return new FlowRecord(protocol, client, vip, target, proxy, age, idle, other, source);
+    }
+
+    public FlowRecord withSource(Optional<TranslatedSource> other) {
+        return new FlowRecord(protocol, client, vip, target, proxy, age, idle, splice, other);
+    }
+
+    FlowKind kind() {
+        if (source.isPresent()) {
+            return source.get().staysWithHost() ? FlowKind.HOST_BOUND : FlowKind.TRANSLATED;
+        }
+        return splice.isPresent() ? FlowKind.SPLICED : FlowKind.PLAIN;
     }
 }

@@ -2,11 +2,13 @@ package io.weir.flow;
 
 import io.weir.model.NodeId;
 import java.util.Collection;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
@@ -35,7 +37,7 @@ final class OrphanedFlows {
 
     private final NodeId self;
     private final Shadows shadows;
-    private final Predicate<NodeId> holdsSplices;
+    private final Function<NodeId, FlowKind> holds;
     private final Consumer<NodeId> gone;
     private final Map<NodeId, Absentee> absentees = new TreeMap<>();
 
@@ -46,13 +48,13 @@ final class OrphanedFlows {
     private record Absentee(boolean shared, int tries, long due) {}
 
     /**
-     * @param holdsSplices the peers that get a share of spliced flows
+     * @param holds the newest kind of flow of which a peer gets a share
      * @param gone called with an owner before any of its flows is claimed
      */
-    OrphanedFlows(NodeId self, Shadows shadows, Predicate<NodeId> holdsSplices, Consumer<NodeId> gone) {
+    OrphanedFlows(NodeId self, Shadows shadows, Function<NodeId, FlowKind> holds, Consumer<NodeId> gone) {
         this.self = self;
         this.shadows = shadows;
-        this.holdsSplices = holdsSplices;
+        this.holds = holds;
         this.gone = gone;
     }
 
@@ -108,8 +110,15 @@ final class OrphanedFlows {
     }
 
     private void claim(NodeId owner, Collection<NodeId> survivors) {
-        List<NodeId> splicing = survivors.stream().filter(holdsSplices).toList();
-        claim(owner, flow -> Rendezvous.isOwner(flow, self, flow.splice().isPresent() ? splicing : survivors));
+        Map<FlowKind, List<NodeId>> heirs = new EnumMap<>(FlowKind.class);
+        for (FlowKind kind : FlowKind.values()) {
+            heirs.put(
+                    kind,
+                    survivors.stream()
+                            .filter(peer -> holds.apply(peer).covers(kind))
+                            .toList());
+        }
+        claim(owner, flow -> Rendezvous.isOwner(flow, self, heirs.getOrDefault(flow.kind(), List.of())));
     }
 
     private void claim(NodeId owner, Predicate<FlowRecord> mine) {

@@ -101,8 +101,8 @@ final class OutgoingStream {
         return counts;
     }
 
-    boolean holdsSplices() {
-        return link.holdsSplices();
+    FlowKind holds() {
+        return link.holds();
     }
 
     int underwayBytes() {

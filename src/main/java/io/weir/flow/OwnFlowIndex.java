@@ -2,6 +2,10 @@ package io.weir.flow;
 
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * The flows that this node carries, as fingerprints: built from the data path's events and from walks over its table.
@@ -13,16 +17,19 @@ final class OwnFlowIndex {
 
     private final Fingerprints flows;
 
-    /** Those of {@link #flows} that are spliced. They are subtracted for peers that cannot hold them. */
-    private final Fingerprints spliced;
+    /** Those of {@link #flows} that are not plain, by their kinds. They are subtracted for peers that cannot hold them. */
+    private final Map<FlowKind, Fingerprints> special = new EnumMap<>(FlowKind.class);
 
-    private long opened;
-    private long openedSpliced;
+    /** Made once, because making it for each flow would cost more than noting the flow. */
+    private final Function<FlowKind, Fingerprints> makeSpecial;
+
+    /** By the ordinals of the kinds. */
+    private final long[] opened = new long[FlowKind.values().length];
 
     /** @param secret see {@link Fingerprint} */
     OwnFlowIndex(long secret) {
         this.flows = new Fingerprints(secret);
-        this.spliced = new Fingerprints(secret);
+        this.makeSpecial = _ -> new Fingerprints(secret);
     }
 
     private static long[] allOnes() {
@@ -33,24 +40,36 @@ final class OwnFlowIndex {
 
     void opened(FlowRecord flow) {
         put(flow, flows.of(flow));
-        opened++;
-        openedSpliced += flow.splice().isPresent() ? 1 : 0;
+        opened[flow.kind().ordinal()]++;
     }
 
     /** @return whether it was known */
     boolean closed(FlowRecord flow) {
         long fingerprint = flows.of(flow);
-        spliced.remove(fingerprint);
+        removeSpecial(fingerprint);
         return flows.remove(fingerprint);
+    }
+
+    private void removeSpecial(long fingerprint) {
+        if (!special.isEmpty()) {
+            for (Fingerprints ofKind : special.values()) {
+                ofKind.remove(fingerprint);
+            }
+        }
     }
 
     boolean contains(FlowRecord flow) {
         return flows.size() > 0 && flows.contains(flows.of(flow));
     }
 
-    /** Whether the flow that this node has between the same ports is a spliced one. */
-    boolean containsSpliced(FlowRecord flow) {
-        return spliced.contains(flows.of(flow));
+    /** The kind of the flow that this node has between the same ports; plain if it has none. */
+    FlowKind kindOf(FlowRecord flow) {
+        long fingerprint = flows.of(flow);
+        return special.entrySet().stream()
+                .filter(ofKind -> ofKind.getValue().contains(fingerprint))
+                .map(Map.Entry::getKey)
+                .findAny()
+                .orElse(FlowKind.PLAIN);
     }
 
     int size() {
@@ -60,16 +79,16 @@ final class OwnFlowIndex {
     /** Starts a walk over all flows. */
     void begin() {
         flows.begin();
-        spliced.begin();
+        special.values().forEach(Fingerprints::begin);
     }
 
     /** Notes a flow in place of any other between the same ports. */
     void put(FlowRecord flow, long fingerprint) {
         flows.put(fingerprint);
-        if (flow.splice().isPresent()) {
-            spliced.put(fingerprint);
-        } else if (spliced.size() > 0) {
-            spliced.remove(fingerprint);
+        removeSpecial(fingerprint);
+        FlowKind kind = flow.kind();
+        if (kind != FlowKind.PLAIN) {
+            special.computeIfAbsent(kind, makeSpecial).put(fingerprint);
         }
     }
 
@@ -79,7 +98,7 @@ final class OwnFlowIndex {
      * @return number of flows that neither the walk nor an event since its start has shown: their close event was lost
      */
     int end() {
-        spliced.sweep(ALL);
+        special.values().forEach(ofKind -> ofKind.sweep(ALL));
         return flows.sweep(ALL);
     }
 
@@ -90,33 +109,40 @@ final class OwnFlowIndex {
     /** Called when the last peer is gone. */
     void clear() {
         flows.clear();
-        spliced.clear();
+        special.values().forEach(Fingerprints::clear);
     }
 
     View viewOf(PeerLink peer) {
-        return new View(peer.holdsSplices());
+        return new View(peer.holds());
     }
 
-    /** The flows that one peer is told of: all, or all but the spliced ones. */
+    /** The flows that one peer is told of: those of the kinds that it holds. */
     final class View {
-        private final boolean whole;
 
-        private View(boolean whole) {
-            this.whole = whole;
+        private final FlowKind holds;
+
+        private View(FlowKind holds) {
+            this.holds = holds;
         }
 
         boolean shows(FlowRecord flow) {
-            return whole || flow.splice().isEmpty();
+            return holds.covers(flow.kind());
+        }
+
+        private Stream<Fingerprints> hiddenKinds() {
+            return special.entrySet().stream()
+                    .filter(ofKind -> !holds.covers(ofKind.getKey()))
+                    .map(Map.Entry::getValue);
         }
 
         /** Number of flows that the peer is not told of. */
         int hidden() {
-            return whole ? 0 : spliced.size();
+            return hiddenKinds().mapToInt(Fingerprints::size).sum();
         }
 
         /** Flows opened since the start. */
         long openings() {
-            return whole ? opened : opened - openedSpliced;
+            return Arrays.stream(opened, 0, holds.ordinal() + 1).sum();
         }
 
         long secret() {
@@ -129,19 +155,17 @@ final class OwnFlowIndex {
 
         int[] counts() {
             int[] counts = flows.counts();
-            if (!whole) {
-                int[] hidden = spliced.counts();
-                Arrays.setAll(counts, bucket -> counts[bucket] - hidden[bucket]);
-            }
+            hiddenKinds()
+                    .map(Fingerprints::counts)
+                    .forEach(hidden -> Arrays.setAll(counts, bucket -> counts[bucket] - hidden[bucket]));
             return counts;
         }
 
         long[] sums() {
             long[] sums = flows.sums();
-            if (!whole) {
-                long[] hidden = spliced.sums();
-                Arrays.setAll(sums, bucket -> sums[bucket] ^ hidden[bucket]);
-            }
+            hiddenKinds()
+                    .map(Fingerprints::sums)
+                    .forEach(hidden -> Arrays.setAll(sums, bucket -> sums[bucket] ^ hidden[bucket]));
             return sums;
         }
     }

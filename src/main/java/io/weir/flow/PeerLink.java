@@ -13,8 +13,8 @@ public interface PeerLink {
 
     NodeId peer();
 
-    /** Whether the peer's version knows spliced flows. If not, it is told of the others alone. */
-    boolean holdsSplices();
+    /** The newest kind of flow that the peer's version knows. It is not told of newer ones. */
+    FlowKind holds();
 
     /**
      * Queues a frame; never blocks.

@@ -317,7 +317,8 @@ final class ReplicatedFlows {
                 flow.proxy(),
                 flow.age().plusMillis(late),
                 here ? idle.plus(MARGIN) : idle,
-                flow.splice());
+                flow.splice(),
+                flow.source());
     }
 
     private void close(List<FlowRecord> closed) {

@@ -6,6 +6,7 @@ import io.weir.engine.image.Image.ServiceKey;
 import io.weir.files.TrustedProcess;
 import io.weir.model.IpAddress;
 import io.weir.policy.VipRole;
+import io.weir.vip.KeepalivedFile;
 import io.weir.vip.VipWatch;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -160,5 +161,20 @@ public final class HeldVips {
         } catch (IOException gone) {
             return Optional.empty();
         }
+    }
+
+    /** The file that a keepalived has read. */
+    public static KeepalivedFile fileOf(ProcessHandle keepalived) {
+        Path named = KeepalivedFile.namedBy(
+                keepalived.info().arguments().map(List::of).orElse(List.of()));
+        return new KeepalivedFile(Path.of("/proc/" + keepalived.pid() + "/cwd").resolve(named));
+    }
+
+    /** The addresses that the running keepalived moves; empty if there is none, or its file is not understood. */
+    static Optional<Set<IpAddress>> moving() {
+        return keepalived()
+                .map(HeldVips::fileOf)
+                .filter(file -> file.isUnderstood() && !file.instances().isEmpty())
+                .map(file -> file.instances().keySet());
     }
 }

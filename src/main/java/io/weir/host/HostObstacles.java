@@ -1,5 +1,6 @@
 package io.weir.host;
 
+import io.weir.dataplane.host.RoutesToTargets;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.HookStatus;
 import io.weir.host.Obstacles.Service;
@@ -8,13 +9,16 @@ import io.weir.model.Destination;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
+import io.weir.model.Mode;
 import io.weir.model.Outage;
 import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
 import io.weir.model.Settings;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -25,21 +29,31 @@ public final class HostObstacles {
 
     private HostObstacles() {}
 
-    /** The services, and the host as it is now. */
-    private record Look(Obstacles host, List<Service> services, Map<Endpoint, String> paths) {
+    /** The proxies with their targets, and the host as it is now. */
+    private record Look(Obstacles host, Settings settings, List<Served> proxies, Map<Endpoint, String> paths) {
 
-        static Look at(List<Service> services) {
+        static Look at(Settings settings, List<Served> proxies) {
             return new Look(
-                    Obstacles.ofThisHost(), services, HostView.ofKernel().paths(targets(services)));
+                    Obstacles.ofThisHost(),
+                    settings,
+                    proxies,
+                    HostView.ofKernel().paths(targets(services(proxies.stream()))));
+        }
+
+        /** The services for which this host is a router. */
+        private List<Service> routed() {
+            return services(proxies.stream().filter(served -> served.proxy().option(ProxyOption.MODE) == Mode.NAT));
         }
 
         List<String> obstacles(Predicate<String> catchesReplies) {
-            return host.of(services, paths, catchesReplies);
+            return and(
+                    host.of(services(proxies.stream()), paths, catchesReplies),
+                    ofSources((sources, served) -> sources.of(served.proxy(), served.targets(), catchesReplies)));
         }
 
         List<String> forwardingOff(Set<String> attached) {
             HostAddresses own = HostAddresses.read();
-            Set<Family> families = targets(services).stream()
+            Set<Family> families = targets(routed()).stream()
                     .map(Endpoint::address)
                     .filter(address -> !own.has(address))
                     .map(IpAddress::family)
@@ -49,13 +63,28 @@ public final class HostObstacles {
                     .toList();
         }
 
-        /** A warning if clients reach targets past the listeners. */
-        List<String> exposed(Settings settings) {
-            return settings.guards().protectTargets()
+        /** Warnings if clients reach targets past the listeners, if some cannot be served, or if a failover would end connections. */
+        List<String> risks() {
+            List<String> exposed = settings.guards().protectTargets()
                     ? List.of()
-                    : host.exposedTargets().of(services, paths).stream().toList();
+                    : host.exposedTargets().of(routed(), paths).stream().toList();
+            return and(
+                    exposed,
+                    ofSources((sources, served) -> sources.risks(served.proxy(), served.targets(), HeldVips::moving)));
+        }
+
+        private List<String> ofSources(BiFunction<SourceObstacles, Served, Stream<String>> finding) {
+            try (RoutesToTargets routes = new RoutesToTargets()) {
+                SourceObstacles sources = new SourceObstacles(settings, HostAddresses.read(), paths, routes::to);
+                return proxies.stream()
+                        .flatMap(served -> finding.apply(sources, served))
+                        .limit(Obstacles.MOST)
+                        .toList();
+            }
         }
     }
+
+    private record Served(Proxy proxy, Set<Endpoint> targets) {}
 
     /** Before a start. Host names are not looked up. */
     public static List<String> before(Desired desired) {
@@ -66,18 +95,18 @@ public final class HostObstacles {
                         .replyInterfaces()
                         .map(names -> names.contains(name))
                         .orElse(true);
-        Look look = Look.at(fixed(desired));
-        return and(look.obstacles(catchesReplies), look.exposed(desired.settings()));
+        Look look = fixed(desired);
+        return and(look.obstacles(catchesReplies), look.risks());
     }
 
     /** The lines of {@link #before} that stop no traffic. */
     public static List<String> exposures(Desired desired) {
-        return Look.at(fixed(desired)).exposed(desired.settings());
+        return fixed(desired).risks();
     }
 
     /** Of a pinned data path. Host names are not looked up. */
     public static List<String> of(Desired desired, Set<String> attached) {
-        Look look = Look.at(fixed(desired));
+        Look look = fixed(desired);
         return and(look.forwardingOff(attached), look.obstacles(attached::contains));
     }
 
@@ -86,18 +115,14 @@ public final class HostObstacles {
         return found(snapshot, look -> look.obstacles(attached(snapshot)::contains));
     }
 
-    /** Of a node that has just started: also what reaches its targets past the listeners. Never fails. */
+    /** Of a node that has just started: also what stops no traffic for certain. Never fails. */
     public static List<String> atStart(Snapshot snapshot) {
-        return found(
-                snapshot,
-                look -> and(
-                        look.obstacles(attached(snapshot)::contains),
-                        look.exposed(snapshot.settings().orElse(Settings.DEFAULT))));
+        return found(snapshot, look -> and(look.obstacles(attached(snapshot)::contains), look.risks()));
     }
 
     private static List<String> found(Snapshot snapshot, Function<Look, List<String>> finding) {
         try {
-            return finding.apply(Look.at(services(snapshot)));
+            return finding.apply(Look.at(snapshot.settings().orElse(Settings.DEFAULT), served(snapshot)));
         } catch (RuntimeException failed) { // such as too many open files
             return List.of("cannot look for settings of this host that stop traffic: " + failed.getMessage());
         }
@@ -114,16 +139,22 @@ public final class HostObstacles {
                 .collect(Collectors.toSet());
     }
 
-    private static List<Service> services(Snapshot snapshot) {
+    private static List<Served> served(Snapshot snapshot) {
         return snapshot.proxies().stream()
-                .map(status ->
-                        new Service(status.proxy().listen(), status.endpoints().collect(Collectors.toSet())))
+                .map(status -> new Served(status.proxy(), status.endpoints().collect(Collectors.toSet())))
                 .toList();
     }
 
-    private static List<Service> fixed(Desired desired) {
-        return desired.proxies().stream()
-                .map(proxy -> new Service(proxy.listen(), fixedTargets(proxy)))
+    private static Look fixed(Desired desired) {
+        return Look.at(
+                desired.settings(),
+                desired.proxies().stream()
+                        .map(proxy -> new Served(proxy, fixedTargets(proxy)))
+                        .toList());
+    }
+
+    private static List<Service> services(Stream<Served> proxies) {
+        return proxies.map(served -> new Service(served.proxy().listen(), served.targets()))
                 .toList();
     }
 

@@ -31,7 +31,7 @@ import java.util.stream.Stream;
  */
 public final class Obstacles {
 
-    private static final int MOST = 20;
+    static final int MOST = 20;
 
     private final Optional<Firewall> firewall;
     private final List<Held> addresses;

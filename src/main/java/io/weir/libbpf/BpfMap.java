@@ -29,6 +29,13 @@ public final class BpfMap implements AutoCloseable {
     private static final MethodHandle DELETE = NativeFunction.hot("bpf_map_delete_elem", JAVA_INT, ADDRESS);
     private static final MethodHandle NEXT = NativeFunction.hot("bpf_map_get_next_key", JAVA_INT, ADDRESS, ADDRESS);
     private static final NativeFunction BY_ID = NativeFunction.libbpfInt("bpf_map_get_fd_by_id", JAVA_INT);
+    private static final NativeFunction CREATE =
+            NativeFunction.libbpfInt("bpf_map_create", JAVA_INT, ADDRESS, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS);
+
+    private static final int TYPE_ARRAY = 2;
+
+    /** BPF_F_INNER_MAP, and BPF_F_MMAPABLE, which aligns the values to a page. */
+    private static final int INNER_FLAGS = 1 << 12 | 1 << 10;
 
     private final Descriptor descriptor;
     private final MapInfo info;
@@ -50,6 +57,23 @@ public final class BpfMap implements AutoCloseable {
     /** Opens a map by its id in the kernel. */
     public static BpfMap ofId(int id) {
         return new BpfMap(BY_ID.check("opening map " + id, id));
+    }
+
+    /** Creates an array that may be put into a map of maps, whatever size that has declared. */
+    public static BpfMap innerArray(String name, int valueSize, int entries) {
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment options = arena.allocate(32, 8); // the beginning of struct bpf_map_create_opts
+            options.set(JAVA_LONG, 0, options.byteSize());
+            options.set(JAVA_INT, 28, INNER_FLAGS);
+            return new BpfMap(CREATE.check(
+                    "creating map " + name,
+                    TYPE_ARRAY,
+                    arena.allocateFrom(name),
+                    Integer.BYTES,
+                    valueSize,
+                    entries,
+                    options));
+        }
     }
 
     public MapInfo info() {

@@ -1,5 +1,6 @@
 package io.weir.libbpf;
 
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.stream.Stream;
 
@@ -14,6 +15,7 @@ public final class RoutingTable implements AutoCloseable {
     private static final short RTM_GETROUTE = 26;
     private static final int RTA_DST = 1;
     private static final short RTA_OIF = 4;
+    private static final short RTA_PREFSRC = 7;
     private static final byte RTN_UNICAST = 1;
     private static final byte RTN_LOCAL = 2;
 
@@ -35,6 +37,23 @@ public final class RoutingTable implements AutoCloseable {
     }
 
     /**
+     * The address of this host that its own packets to an address would have. Both have 4 or 16 bytes, in network order.
+     *
+     * @param interfaceIndex the zone of a link-local address; else 0
+     * @return empty as for {@link #interfaceTo}
+     */
+    public Optional<byte[]> sourceTo(byte[] address, int interfaceIndex) {
+        NetlinkBody body = body(address);
+        byte[] request = NetlinkMessage.request(
+                RTM_GETROUTE, false, (interfaceIndex == 0 ? body : body.put(RTA_OIF, interfaceIndex)).bytes());
+        return answers(socket.request("a route", request))
+                .filter(message -> type(message) == RTN_UNICAST)
+                .map(message -> message.attributes(ROUTE).bytes(RTA_PREFSRC))
+                .filter(source -> source.length == address.length)
+                .findFirst();
+    }
+
+    /**
      * Whether an address belongs to this host.
      *
      * @param address 4 or 16 bytes, network order
@@ -44,11 +63,13 @@ public final class RoutingTable implements AutoCloseable {
     }
 
     private static byte[] request(byte[] address) {
+        return NetlinkMessage.request(RTM_GETROUTE, false, body(address).bytes());
+    }
+
+    private static NetlinkBody body(byte[] address) {
         int family = address.length == 4 ? AF_INET : AF_INET6;
         int prefixLength = 8 * address.length;
-        NetlinkBody body =
-                new NetlinkBody().numbers(family | prefixLength << 8, 0, 0).put(RTA_DST, address);
-        return NetlinkMessage.request(RTM_GETROUTE, false, body.bytes());
+        return new NetlinkBody().numbers(family | prefixLength << 8, 0, 0).put(RTA_DST, address);
     }
 
     private static OptionalInt outgoing(byte[] answer) {

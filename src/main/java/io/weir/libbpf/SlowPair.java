@@ -73,7 +73,8 @@ public record SlowPair(int first, int second) {
         }
     }
 
-    private static void create(String first, String second) {
+    /** Creates a pair that is switched off, and has no queue. */
+    public static void create(String first, String second) {
         NetlinkBody peer =
                 new NetlinkBody().numbers(0, 0, 0, 0).put(IFLA_IFNAME, second).put(IFLA_MTU, LARGEST);
         change(

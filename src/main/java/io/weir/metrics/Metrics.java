@@ -46,6 +46,7 @@ public final class Metrics {
     private final TrafficMetrics traffic;
     private final DataPathMetrics dataPath;
     private final HelloMetrics hellos;
+    private final DataPathCounts counts;
     private final ClusterMetrics cluster;
     private final Supplier<Map<String, Long>> refusedCalls;
     private final Supplier<List<Outage.Ongoing>> outages;
@@ -79,6 +80,7 @@ public final class Metrics {
         this.traffic = new TrafficMetrics(snapshots, counts, answers);
         this.dataPath = new DataPathMetrics(counts);
         this.hellos = new HelloMetrics(counts);
+        this.counts = counts;
         this.cluster = new ClusterMetrics(cluster);
         this.refusedCalls = refusedCalls;
         this.outages = outages;
@@ -106,6 +108,7 @@ public final class Metrics {
         families.addAll(conditions.of(snapshot, backends));
         families.addAll(dataPath.all());
         families.add(hellos.of(snapshot));
+        families.addAll(SourcePortMetrics.of(snapshot, backends, counts));
         families.addAll(cluster.all());
         families.add(refused());
         families.add(OutageMetrics.of(outages.get()));

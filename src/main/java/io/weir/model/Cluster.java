@@ -149,9 +149,25 @@ public record Cluster(
     }
 
     public Cluster {
-        seeds = List.copyOf(seeds);
+        seeds = AnnotatedList.copyOf(seeds);
         if (requireForwardSecrecy && keyringFile.isEmpty()) {
             throw new IllegalArgumentException("forward secrecy needs a keyring");
         }
+    }
+
+    Cluster withSeeds(List<Seed> others) {
+        return new Cluster(
+                enabled,
+                nodeId,
+                bindAddress,
+                bindPort,
+                advertiseAddress,
+                others,
+                gossip,
+                detection,
+                sync,
+                keyringFile,
+                insecure,
+                requireForwardSecrecy);
     }
 }

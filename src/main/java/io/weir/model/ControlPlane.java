@@ -152,4 +152,19 @@ public record ControlPlane(
                 cluster,
                 vrrpNotifyFifo);
     }
+
+    ControlPlane withCluster(Cluster other) {
+        return new ControlPlane(
+                health,
+                drains,
+                loadBalancing,
+                rateLimits,
+                metrics,
+                adminApi,
+                accessLog,
+                dnsCache,
+                circuitBreaker,
+                other,
+                vrrpNotifyFifo);
+    }
 }

@@ -32,7 +32,7 @@ public record Proxy(
 
     public Proxy {
         sourceRoutes = List.copyOf(sourceRoutes);
-        sniRoutes = sniRoutes instanceof RoutesWithOptions ? sniRoutes : List.copyOf(sniRoutes);
+        sniRoutes = AnnotatedList.copyOf(sniRoutes);
         if (!name.matches("[A-Za-z0-9._-]{1,64}")) {
             throw new IllegalArgumentException("a proxy's name is 1 to 64 of [A-Za-z0-9._-], not '" + name + "'");
         }
@@ -73,7 +73,7 @@ public record Proxy(
     }
 
     private Proxy with(List<SniRoute> plainRoutes, Map<ProxyOption<?>, Object> options) {
-        List<SniRoute> routes = RoutesWithOptions.of(plainRoutes, options);
+        List<SniRoute> routes = AnnotatedList.of(plainRoutes, Map.copyOf(options), Map.of());
         return new Proxy(
                 name, listen, defaultGroup, sourceRoutes, routes, sessionPersistence, circuitBreaker, whenNoTarget);
     }
@@ -102,7 +102,21 @@ public record Proxy(
     }
 
     private Map<ProxyOption<?>, Object> options() {
-        return RoutesWithOptions.options(sniRoutes);
+        return AnnotatedList.note(sniRoutes, Map.of());
+    }
+
+    /** Whether some or all connections get a source address of the balancer. */
+    public boolean translatesSource() {
+        return option(ProxyOption.MODE) == Mode.FULL_NAT || option(ProxyOption.HAIRPIN);
+    }
+
+    /** The source addresses that it has under these settings, sorted. Weir chooses the address for a family that has none here. */
+    public List<IpAddress> sourceAddresses(Settings settings) {
+        return translatesSource()
+                ? option(ProxyOption.SOURCE_ADDRESSES).orElseGet(settings::sourceAddresses).stream()
+                        .sorted()
+                        .toList()
+                : List.of();
     }
 
     /** The default group and those of the source routes and SNI routes. */

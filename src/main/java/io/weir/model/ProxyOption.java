@@ -1,7 +1,10 @@
 package io.weir.model;
 
 import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /**
@@ -22,6 +25,23 @@ public final class ProxyOption<T> {
     /** What becomes of a connection whose hello could not be read. */
     public static final ProxyOption<WhenNoName> WHEN_NO_NAME =
             new ProxyOption<>("whenNoName", WhenNoName.DEFAULT, _ -> {});
+
+    /** How packets reach the targets. */
+    public static final ProxyOption<Mode> MODE = new ProxyOption<>("mode", Mode.NAT, _ -> {});
+
+    /** Whether clients that a target would answer directly get a source address of the balancer, in {@link Mode#NAT}. */
+    public static final ProxyOption<Boolean> HAIRPIN = new ProxyOption<>("hairpin", false, _ -> {});
+
+    /** The addresses that targets see in place of the client's. Empty for those of the settings; an empty list lets Weir choose. */
+    public static final ProxyOption<Optional<List<IpAddress>>> SOURCE_ADDRESSES = new ProxyOption<>(
+            "sourceAddresses", Optional.empty(), value -> value.ifPresent(ProxyOption::checkSourceAddresses));
+
+    /** The header that a target gets before the first byte of each TCP connection. */
+    public static final ProxyOption<Optional<ProxyProtocol>> PROXY_PROTOCOL =
+            new ProxyOption<>("proxyProtocol", Optional.empty(), _ -> {});
+
+    /** {@code FAMILY_SOURCES} of {@code bpf/abi/service.h}. */
+    private static final int SOURCES_OF_FAMILY = 16;
 
     /** The data path looks for silent clients 20 times a second. */
     public static final long MIN_HELLO_TIMEOUT_MS = 100;
@@ -46,6 +66,26 @@ public final class ProxyOption<T> {
 
     void check(T value) {
         check.accept(value);
+    }
+
+    static void checkSourceAddresses(List<IpAddress> addresses) {
+        Set<IpAddress> seen = new HashSet<>();
+        for (IpAddress address : addresses) {
+            if (address.isLoopback() || address.isUnspecified() || address.isMulticast()) {
+                throw new IllegalArgumentException(
+                        "no target can answer " + address + "; write an address that they reach this host by");
+            }
+            if (!seen.add(address)) {
+                throw new IllegalArgumentException(address + " is listed twice");
+            }
+            if (seen.stream()
+                            .filter(other -> other.family() == address.family())
+                            .count()
+                    > SOURCES_OF_FAMILY) {
+                throw new IllegalArgumentException("there can be " + SOURCES_OF_FAMILY
+                        + " source addresses of each family, and " + address + " is one more");
+            }
+        }
     }
 
     private static void checkHelloTimeout(Duration timeout) {

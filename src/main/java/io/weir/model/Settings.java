@@ -219,6 +219,24 @@ public record Settings(
     }
 
     public Settings withControl(ControlPlane other) {
+        return with(other, sourceAddresses());
+    }
+
+    /** The source addresses of proxies without their own; none if Weir chooses. They are attached to {@link #control()}. */
+    public List<IpAddress> sourceAddresses() {
+        return AnnotatedList.note(control.cluster().seeds(), List.of());
+    }
+
+    /** @throws IllegalArgumentException if they cannot be source addresses */
+    public Settings withSourceAddresses(List<IpAddress> addresses) {
+        ProxyOption.checkSourceAddresses(addresses);
+        return with(control, List.copyOf(addresses));
+    }
+
+    private Settings with(ControlPlane plain, List<IpAddress> sources) {
+        Cluster cluster = plain.cluster();
+        ControlPlane other =
+                plain.withCluster(cluster.withSeeds(AnnotatedList.of(cluster.seeds(), sources, List.of())));
         return new Settings(
                 statsEnabled,
                 timeouts,
@@ -244,5 +262,31 @@ public record Settings(
                 onStop,
                 other,
                 control);
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return this == other || other instanceof Settings settings && values().equals(settings.values());
+    }
+
+    @Override
+    public int hashCode() {
+        return values().hashCode();
+    }
+
+    /** The components and the source addresses, which the generated methods of a record would leave out. */
+    private List<Object> values() {
+        return List.of(
+                statsEnabled,
+                timeouts,
+                maxConnections,
+                xdpMode,
+                replyInterfaces,
+                routeLocalnet,
+                pinPath,
+                onStop,
+                guards,
+                control,
+                sourceAddresses());
     }
 }

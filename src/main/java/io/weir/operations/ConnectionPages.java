@@ -1,5 +1,6 @@
 package io.weir.operations;
 
+import io.weir.model.TranslatedSource;
 import io.weir.stats.ConnectionFilter;
 import io.weir.stats.Connections.Entry;
 import io.weir.stats.Connections.Page;
@@ -16,7 +17,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 
 /**
  * Sorted pages of the flow table, which has no order. A walk for each page would make the time of a list grow with the
@@ -120,16 +120,24 @@ final class ConnectionPages {
 
         Page next(int limit) {
             List<Entry> found = new ArrayList<>();
-            Consumer<Entry> add = found::add; // made once: without the second compiler, making it calls into the JVM
+            List<Optional<TranslatedSource>> sources = new ArrayList<>();
             while (found.size() <= limit) {
                 List<Cursor> positions = positions(limit + 1L - found.size());
                 if (positions.isEmpty()) {
-                    return new Page(found, Optional.empty());
+                    return Page.of(found, sources, Optional.empty());
                 }
-                flows.find(positions).forEach(tracked -> shown(tracked).ifPresent(add));
+                for (TrackedFlow tracked : flows.find(positions)) {
+                    Optional<Entry> entry = shown(tracked);
+                    if (entry.isPresent()) { // no lambda: without the second compiler, making one that captures calls
+                        // into the JVM
+                        found.add(entry.get());
+                        sources.add(tracked.source());
+                    }
+                }
             }
             beyond.add(Cursor.of(found.removeLast().flow()));
-            return new Page(found, Optional.of(Cursor.of(found.getLast().flow())));
+            sources.removeLast();
+            return Page.of(found, sources, Optional.of(Cursor.of(found.getLast().flow())));
         }
 
         /** Up to so many of the next positions; none at the end of the list. */

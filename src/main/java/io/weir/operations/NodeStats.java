@@ -16,6 +16,7 @@ import io.weir.stats.FlowEvent;
 import io.weir.stats.FlowStatistics;
 import io.weir.stats.HelloOutcome;
 import io.weir.stats.Latencies.TargetLatencies;
+import io.weir.stats.Sourced;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
@@ -93,6 +94,11 @@ public record NodeStats(Operations operations, FlowStatistics statistics, Connec
     @Override
     public Subscription<FlowEvent> subscribe(int capacity) {
         return statistics.stream().subscribe(capacity);
+    }
+
+    @Override
+    public Subscription<Sourced<FlowEvent>> subscribeWithSources(int capacity) {
+        return statistics.stream().subscribeWithSources(capacity);
     }
 
     @Override

@@ -8,21 +8,27 @@ import io.weir.host.HostAddresses;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
+import io.weir.model.Mode;
 import io.weir.model.Outage;
+import io.weir.model.ProxyOption;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Finds forwarding that is switched off where the proxies need it. Targets on this host need none. */
+/** Finds forwarding that is switched off where the proxies need it. Targets on this host need none, and neither does full NAT. */
 public final class ForwardingOff {
 
     private volatile Optional<String> standstill = Optional.empty();
 
     public List<Outage> find(Snapshot snapshot, Forwarding forwarding, HostAddresses host) {
-        List<IpAddress> targets =
-                snapshot.targets().values().stream().map(Endpoint::address).toList();
+        long fullNat = snapshot.proxies().stream()
+                .filter(status -> status.proxy().option(ProxyOption.MODE) == Mode.FULL_NAT)
+                .count();
+        List<IpAddress> targets = fullNat > 0 && fullNat == snapshot.proxies().size()
+                ? List.of()
+                : snapshot.targets().values().stream().map(Endpoint::address).toList();
         Set<Family> families = targets.stream()
                 .filter(address -> !host.has(address))
                 .map(IpAddress::family)
@@ -31,7 +37,8 @@ public final class ForwardingOff {
         List<String> replying = attached(snapshot, Purpose.REPLY);
         List<Outage> outages = forwarding.outages(
                 Stream.concat(listening.stream(), replying.stream()).toList(), families);
-        boolean stopsAll = targets.stream().noneMatch(host::has)
+        boolean stopsAll = fullNat == 0
+                && targets.stream().noneMatch(host::has)
                 && families.stream()
                         .allMatch(family -> listening.stream().allMatch(name -> forwarding.isOff(name, family)));
         standstill = outages.stream().filter(_ -> stopsAll).map(Outage::text).findFirst();

@@ -3,6 +3,7 @@ package io.weir.peers;
 import io.weir.flow.FlowListener;
 import io.weir.flow.FlowRecord;
 import io.weir.model.Endpoint;
+import io.weir.model.TranslatedSource;
 import io.weir.stats.FlowEvent;
 import io.weir.stats.FlowStream;
 import java.time.Duration;
@@ -15,16 +16,16 @@ import java.util.Optional;
 public record FlowEventAdapter(FlowListener listener) implements FlowStream.Observer {
 
     @Override
-    public void seen(FlowEvent event, long nanos) {
+    public void seen(FlowEvent event, Optional<TranslatedSource> source, long nanos) {
         switch (event) {
             case FlowEvent.Opened opened ->
-                record(opened, opened.age()).ifPresent(flow -> listener.opened(flow, nanos));
+                record(opened, opened.age(), source).ifPresent(flow -> listener.opened(flow, nanos));
             case FlowEvent.Closed closed ->
-                record(closed, closed.duration()).ifPresent(flow -> listener.closed(flow, nanos));
+                record(closed, closed.duration(), source).ifPresent(flow -> listener.closed(flow, nanos));
         }
     }
 
-    private static Optional<FlowRecord> record(FlowEvent event, Duration age) {
+    private static Optional<FlowRecord> record(FlowEvent event, Duration age, Optional<TranslatedSource> source) {
         FlowEvent.Connection connection = event.connection();
         return connection
                 .place()
@@ -37,6 +38,7 @@ public record FlowEventAdapter(FlowListener listener) implements FlowStream.Obse
                         connection.proxy().orElse(""),
                         age,
                         Duration.ZERO,
-                        connection.splice()));
+                        connection.splice(),
+                        source));
     }
 }

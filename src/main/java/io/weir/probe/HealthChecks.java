@@ -96,6 +96,9 @@ public final class HealthChecks implements AutoCloseable {
             return new CheckResult.Passed(Duration.ZERO, "not checked");
         }
         Socket socket = connection.connect(probe.place());
+        if (probe.header().isPresent()) {
+            ProxyHeader.send(probe.header().get(), socket);
+        }
         return switch (probe.check().type()) {
             case HTTP -> HttpExchange.over(socket, probe, connection);
             case HTTPS -> HttpExchange.over(tls.over(socket, probe, connection), probe, connection);

@@ -4,6 +4,9 @@ import io.weir.model.Destination;
 import io.weir.model.Endpoint;
 import io.weir.model.HealthCheck;
 import io.weir.model.HealthCheck.Type;
+import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
+import io.weir.model.ProxyProtocol;
 import io.weir.model.Target;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -15,11 +18,17 @@ import java.util.regex.Pattern;
  * @param target the address that the data path sends to
  * @param name of a target that is configured by name: virtual hosts that share an address need it
  * @param check its settings, with all defaults filled in
+ * @param header what the connection begins with
  */
-public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
+public record Probe(Endpoint target, Optional<String> name, HealthCheck check, Optional<ProxyProtocol> header) {
 
     /** A Host header: the host, an IPv6 address in brackets, and perhaps a port. */
     private static final Pattern HOST = Pattern.compile("\\[?(.*?)]?(:[0-9]+)?");
+
+    /** A check without a header. */
+    public Probe(Endpoint target, Optional<String> name, HealthCheck check) {
+        this(target, name, check, Optional.empty());
+    }
 
     /** The check of a target that is configured by its address. */
     public Probe(Endpoint target, HealthCheck check) {
@@ -35,6 +44,16 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
         Optional<String> name =
                 target.destination() instanceof Destination.Named named ? Optional.of(named.host()) : Optional.empty();
         return new Probe(address, name, target.healthCheck().orElse(defaults));
+    }
+
+    /** This check with the header that the proxy's connections have. A port that none of them goes to is another service's, and gets none. */
+    public Probe behind(Proxy proxy) {
+        int port = place().port();
+        boolean isServed = target.hasPort()
+                ? port == target.port()
+                : proxy.listen().ports().stream().anyMatch(ports -> ports.contains(port));
+        return new Probe(
+                target, name, check, proxy.option(ProxyOption.PROXY_PROTOCOL).filter(_ -> isServed));
     }
 
     /** The address and port that the check connects to. */

@@ -3,6 +3,7 @@ package io.weir.setup;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
+import io.weir.model.Mode;
 import io.weir.model.Protocol;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,16 +39,36 @@ final class ConfigurationDraft {
         for (IpAddress vip : wish.vips()) {
             proxies.add("""
                     {:name "%s"
-                       :listen {:interfaces ["%s"] %s :address "%s" :protocols [:%s]}
-                       :default-target [%s]}""".formatted(
+                       :listen {:interfaces ["%s"] %s :address "%s" :protocols [:%s]}%s
+                     :default-target [%s]}""".formatted(
                             name(wish, vip),
                             place.clients().get(vip),
                             ports(wish.ports()),
                             vip,
                             wish.protocol().name().toLowerCase(Locale.ROOT),
+                            forwarding(wish, place, vip),
                             targets(wish, vip.family())));
         }
         return String.join("\n\n  ", proxies);
+    }
+
+    /** The keys for the way back from the backends. Those of a pair must see an address that moves. */
+    private static String forwarding(Wish wish, Placement place, IpAddress vip) {
+        boolean isFullNat = wish.mode() == Mode.FULL_NAT;
+        if (!isFullNat && !place.hairpins().contains(vip)) {
+            return "";
+        }
+        List<IpAddress> named = (isFullNat ? wish.sources() : wish.gateways())
+                .stream()
+                        .filter(source -> source.family() == vip.family() && !source.isLinkLocal())
+                        .toList();
+        List<IpAddress> sources = named.isEmpty() && wish.peer().isPresent() ? List.of(vip) : named;
+        return (isFullNat ? "\n   :mode :full-nat" : "\n   :hairpin true")
+                + (sources.isEmpty()
+                        ? ""
+                        : sources.stream()
+                                .map(source -> "\"" + source + "\"")
+                                .collect(Collectors.joining(" ", "\n   :source-addresses [", "]")));
     }
 
     /** The first VIP has the name alone; the first one of the other family says which. */

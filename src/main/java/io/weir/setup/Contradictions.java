@@ -3,6 +3,7 @@ package io.weir.setup;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
+import io.weir.model.Mode;
 import io.weir.setup.Wish.Part;
 import java.util.List;
 import java.util.Optional;
@@ -18,7 +19,18 @@ final class Contradictions {
         if (wish.unicast()) {
             refuseUnicast(wish);
         }
+        if (wish.mode() == Mode.FULL_NAT && !wish.gateways().isEmpty()) {
+            throw new SetupException("in full NAT the backends keep their default gateway: leave --gateway out");
+        }
+        if (wish.mode() == Mode.NAT && !wish.sources().isEmpty()) {
+            throw new SetupException("--source-address goes with --mode full-nat");
+        }
         List<IpAddress> targets = wish.targets().stream().map(Endpoint::address).toList();
+        refuseShared(wish.sources(), targets, "a backend: --source-address is an address of the load balancer");
+        refuseShared(
+                wish.sources(),
+                wish.peer().stream().toList(),
+                "the peer's own: --source-address is an address that moves between the load balancers");
         refuseShared(
                 wish.vips(),
                 targets,

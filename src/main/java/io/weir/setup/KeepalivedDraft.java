@@ -33,22 +33,34 @@ final class KeepalivedDraft {
         place.clients()
                 .forEach((vip, name) ->
                         vips.put(vip, new Place(name, vip.family().bits())));
+        place.sources()
+                .forEach((source, beside) -> vips.put(
+                        source,
+                        new Place(beside.interfaceName(), source.family().bits())));
         Map<IpAddress, Place> gateways = new LinkedHashMap<>();
         place.gateways()
                 .forEach((gateway, beside) -> gateways.put(
                         gateway,
                         new Place(beside.interfaceName(), beside.network().prefixLength())));
         int clients = number(wish.vips().getFirst());
-        int backends = number(place.gateways().keySet().iterator().next());
+
         Optional<Unicast> unicast = network.addresses().stream()
                 .filter(held -> wish.unicast() && held.address().equals(own))
                 .findFirst()
                 .map(held -> new Unicast(held.interfaceName(), own, peer));
         String example = example();
-        return "# keepalived on " + hostName + ", written by `weir setup`.\n\n"
+        String head = "# keepalived on " + hostName + ", written by `weir setup`.\n\n"
                 + example.substring(example.indexOf("global_defs"), example.indexOf("vrrp_instance "))
-                        .replace("router_id lb-1", "router_id " + hostName)
-                + instance("clients", clients, priority, vips, unicast)
+                        .replace("router_id lb-1", "router_id " + hostName);
+        String first = instance("clients", clients, priority, vips, unicast);
+        if (gateways.isEmpty()) {
+            // keepalived takes no group of one instance, so the instance tracks the script itself.
+            return head.substring(0, head.lastIndexOf("\n\n", head.indexOf("vrrp_sync_group")) + 2)
+                    + first.substring(0, first.lastIndexOf('}')) + "    track_script {\n        weir_ready\n    }\n}\n";
+        }
+        int backends = number(gateways.keySet().iterator().next());
+        return head
+                + first
                 + "\n# The backends' default gateway: answers must come back through the node that has the connection.\n"
                 + instance(
                         "backends", backends == clients ? backends % 255 + 1 : backends, priority, gateways, unicast);

@@ -4,6 +4,7 @@ import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
+import io.weir.model.Mode;
 import io.weir.setup.Network.Held;
 import io.weir.setup.Wish.Part;
 import java.nio.ByteBuffer;
@@ -12,6 +13,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -20,8 +23,15 @@ import java.util.stream.Stream;
  * @param clients the interface where clients of each VIP come in
  * @param own this host's address for its peer; empty without one
  * @param gateways the backends' default gateways, with this host's address in the same network
+ * @param sources the same for the source addresses that were named, other than VIPs
+ * @param hairpins the VIPs whose clients come in by a link that has backends
  */
-record Placement(Map<IpAddress, String> clients, Optional<IpAddress> own, Map<IpAddress, Held> gateways) {
+record Placement(
+        Map<IpAddress, String> clients,
+        Optional<IpAddress> own,
+        Map<IpAddress, Held> gateways,
+        Map<IpAddress, Held> sources,
+        Set<IpAddress> hairpins) {
 
     private static final int LINK_LOCAL_PREFIX = 64;
     private static final int POINT_TO_POINT_PREFIX = 31;
@@ -39,12 +49,63 @@ record Placement(Map<IpAddress, String> clients, Optional<IpAddress> own, Map<Ip
         wish.targets().forEach(target -> requireBackend(target, wish, network));
         Optional<IpAddress> own = wish.peer().map(peer -> own(peer, wish, network));
         Map<IpAddress, Held> gateways = new LinkedHashMap<>();
-        if (wish.peer().isPresent()) {
+        if (wish.peer().isPresent() && wish.mode() == Mode.NAT) {
             families(wish).forEach(family -> requireGateway(family, wish));
             wish.gateways().forEach(gateway -> gateways.put(gateway, beside(gateway, wish, network)));
         }
         Contradictions.refuseUseless(wish);
-        return new Placement(clients, own, gateways);
+        Set<IpAddress> hairpins = wish.vips().stream()
+                .filter(vip -> wish.mode() == Mode.NAT
+                        && targets(wish, vip.family())
+                                .anyMatch(target -> !isHere(target, network)
+                                        && inNetworkOf(target.address(), network)
+                                                .filter(held ->
+                                                        held.interfaceName().equals(clients.get(vip)))
+                                                .isPresent()))
+                .collect(Collectors.toSet());
+        if (wish.peer().isPresent() && wish.mode() == Mode.FULL_NAT) {
+            clients.forEach((vip, name) -> requireMovingSource(vip, name, wish, network));
+        }
+        return new Placement(clients, own, gateways, sources(wish, own, network), hairpins);
+    }
+
+    private static Stream<Endpoint> targets(Wish wish, Family family) {
+        return wish.targets().stream().filter(target -> target.address().family() == family);
+    }
+
+    private static Map<IpAddress, Held> sources(Wish wish, Optional<IpAddress> own, Network network) {
+        Map<IpAddress, Held> sources = new LinkedHashMap<>();
+        for (IpAddress source : wish.sources()) {
+            requireHostAddress(source, network, Part.TARGETS);
+            if (own.equals(Optional.of(source))) {
+                throw new SetupException(
+                        source
+                                + " stays with this host: --source-address is an address that moves between the load balancers");
+            }
+            if (!wish.vips().contains(source)) {
+                sources.put(
+                        source,
+                        inNetworkOf(source, network)
+                                .orElseThrow(() -> new SetupException("the source address " + source
+                                        + " is in no network of this host: name a free address beside the backends")));
+            }
+        }
+        return sources;
+    }
+
+    /** The VIP serves as the source address of a pair, unless backends are reached by another interface than its own. */
+    private static void requireMovingSource(IpAddress vip, String clients, Wish wish, Network network) {
+        targets(wish, vip.family())
+                .filter(_ -> wish.sources().stream().noneMatch(source -> source.family() == vip.family()))
+                .filter(target -> !target.zone()
+                        .or(() -> network.interfaceTo(target.address()))
+                        .equals(Optional.of(clients)))
+                .findFirst()
+                .ifPresent(target -> {
+                    throw new SetupException(
+                            "a pair needs an address that moves with the VIP and that " + target.scopedAddress()
+                                    + " can answer: name a free one of its network with --source-address");
+                });
     }
 
     /** The first and the last address of an IPv4 network are no host's, unless it has no others (RFC 3021). */
@@ -163,7 +224,7 @@ record Placement(Map<IpAddress, String> clients, Optional<IpAddress> own, Map<Ip
                     .orElseThrow();
             throw new SetupException(
                     "a pair needs the address that " + target.scopedAddress()
-                            + " and its like have as their default gateway, because it moves with the VIPs: name it with --gateway",
+                            + " and its like have as their default gateway, because it moves with the VIPs: name it with --gateway, or leave the backends as they are with --mode full-nat",
                     Part.GATEWAYS);
         }
     }

@@ -2,9 +2,12 @@ package io.weir.setup;
 
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
+import io.weir.model.Mode;
 import io.weir.model.Protocol;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** The files for a wish, and what is left to do. */
@@ -34,16 +37,16 @@ public final class Setup {
         return wish.peer().map(_ -> KeepalivedDraft.of(wish, place, network));
     }
 
-    /** The VIPs that this host lacks and nobody gives it. */
+    /** The VIPs and source addresses that this host lacks and nobody gives it. */
     public List<String> missingAddresses() {
-        return wish.peer().isPresent()
-                ? List.of()
-                : wish.vips().stream()
-                        .filter(vip -> network.addresses().stream()
-                                .noneMatch(held -> held.address().equals(vip)))
-                        .map(vip -> vip + "/" + vip.family().bits() + " dev "
-                                + place.clients().get(vip))
-                        .toList();
+        Map<IpAddress, String> wanted = new LinkedHashMap<>(place.clients());
+        place.sources().forEach((source, beside) -> wanted.put(source, beside.interfaceName()));
+        network.addresses().forEach(held -> wanted.remove(held.address()));
+        return wanted.entrySet().stream()
+                .filter(_ -> wish.peer().isEmpty())
+                .map(address ->
+                        address.getKey() + "/" + address.getKey().family().bits() + " dev " + address.getValue())
+                .toList();
     }
 
     /** The options that set up the peer in the same way. Its interfaces may have other names. */
@@ -57,6 +60,10 @@ public final class Setup {
             }
             wish.targets().stream().map(Setup::text).forEach(target -> options.add("--target " + target));
             wish.gateways().forEach(gateway -> options.add("--gateway " + gateway));
+            if (wish.mode() == Mode.FULL_NAT) {
+                options.add("--mode full-nat");
+            }
+            wish.sources().forEach(source -> options.add("--source-address " + source));
             options.add("--name " + wish.name());
             options.add("--peer " + own);
             if (wish.unicast()) {

@@ -2,6 +2,7 @@ package io.weir.setup;
 
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
+import io.weir.model.Mode;
 import io.weir.model.Protocol;
 import java.util.List;
 import java.util.Optional;
@@ -14,8 +15,9 @@ import java.util.Optional;
  * @param ports single ports and ranges, as in {@code 443} and {@code 10000-10100}
  * @param clients the interface where clients come in; empty to find it
  * @param peer the other load balancer's own address; empty without one
- * @param gateways what the backends have as their default gateway: it moves with the VIPs. Needed with a peer
+ * @param gateways what the backends have as their default gateway: it moves with the VIPs. Needed with a peer in NAT
  * @param unicast whether VRRP goes to the peer's address, and not to a multicast group
+ * @param sources the source addresses in full NAT; empty to choose them
  */
 public record Wish(
         String name,
@@ -26,7 +28,9 @@ public record Wish(
         Optional<String> clients,
         Optional<IpAddress> peer,
         List<IpAddress> gateways,
-        boolean unicast) {
+        boolean unicast,
+        Mode mode,
+        List<IpAddress> sources) {
 
     /** The parts of a wish that can be asked for, in the order of the questions. */
     public enum Part {
@@ -44,5 +48,6 @@ public record Wish(
         ports = ports.stream().distinct().toList();
         targets = targets.stream().distinct().toList();
         gateways = gateways.stream().distinct().toList();
+        sources = sources.stream().distinct().toList();
     }
 }

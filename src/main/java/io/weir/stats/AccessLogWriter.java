@@ -42,13 +42,13 @@ final class AccessLogWriter implements AutoCloseable {
     /** Losses come in bursts. They are reported for this long, so that a scrape between two bursts sees them. */
     private static final Duration LOSS_REPORTED = Duration.ofMinutes(1);
 
-    private final Subscription<Closed> subscription;
+    private final Subscription<Sourced<Closed>> subscription;
     private final RotatingFile file;
-    private final Function<Closed, String> format;
+    private final Function<Sourced<Closed>, String> format;
     private final Duration patience;
     private final Thread thread;
     private final CountDownLatch stop = new CountDownLatch(1);
-    private List<Closed> pending = List.of();
+    private List<Sourced<Closed>> pending = List.of();
     private volatile Optional<String> failure = Optional.empty();
     private volatile boolean reopen;
     private volatile long written;
@@ -87,7 +87,10 @@ final class AccessLogWriter implements AutoCloseable {
 
     /** @param patience the longest wait for events before the file is checked again */
     AccessLogWriter(
-            Subscription<Closed> subscription, RotatingFile file, Function<Closed, String> format, Duration patience) {
+            Subscription<Sourced<Closed>> subscription,
+            RotatingFile file,
+            Function<Sourced<Closed>, String> format,
+            Duration patience) {
         this.subscription = subscription;
         this.file = file;
         this.format = format;
@@ -153,7 +156,7 @@ final class AccessLogWriter implements AutoCloseable {
     /** Waits for events and writes them. */
     void writeNext() throws InterruptedException {
         if (pending.isEmpty()) {
-            List<Closed> next = new ArrayList<>();
+            List<Sourced<Closed>> next = new ArrayList<>();
             subscription.next(patience).ifPresent(next::add);
             next.addAll(subscription.take(BATCH_LINES - next.size()));
             pending = next;
@@ -201,9 +204,9 @@ final class AccessLogWriter implements AutoCloseable {
         }
     }
 
-    private byte[] lines(List<Closed> events) {
+    private byte[] lines(List<Sourced<Closed>> events) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        for (Closed closed : events) {
+        for (Sourced<Closed> closed : events) {
             bytes.writeBytes((format.apply(closed) + "\n").getBytes(StandardCharsets.US_ASCII));
         }
         return bytes.toByteArray();

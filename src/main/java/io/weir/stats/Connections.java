@@ -1,7 +1,9 @@
 package io.weir.stats;
 
+import io.weir.model.AnnotatedList;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
+import io.weir.model.TranslatedSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -17,7 +19,19 @@ public final class Connections {
     /** @param next start of the next page; empty on the last one */
     public record Page(List<Entry> connections, Optional<Cursor> next) {
         public Page {
-            connections = List.copyOf(connections);
+            connections = AnnotatedList.copyOf(connections);
+        }
+
+        /** @param sources one for each connection */
+        public static Page of(
+                List<Entry> connections, List<Optional<TranslatedSource>> sources, Optional<Cursor> next) {
+            return new Page(AnnotatedList.of(connections, List.copyOf(sources), List.of()), next);
+        }
+
+        /** What the target of the connection with this index sees in place of the client; empty if it sees the client. */
+        public Optional<TranslatedSource> source(int index) {
+            List<Optional<TranslatedSource>> sources = AnnotatedList.note(connections, List.of());
+            return sources.isEmpty() ? Optional.empty() : sources.get(index);
         }
     }
 

@@ -70,4 +70,14 @@ public interface DataPathCounts {
     default Map<Integer, Map<HelloOutcome, Long>> hellos() {
         return Map.of();
     }
+
+    /** The source ports that the established connections of each proxy to each target have. */
+    default Map<Place, Long> sourcePorts() {
+        return Map.of();
+    }
+
+    /** How many source ports this node can give out for one source address and one target. */
+    default int sourcePortsPerAddress() {
+        return 0;
+    }
 }

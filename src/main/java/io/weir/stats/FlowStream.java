@@ -2,9 +2,11 @@ package io.weir.stats;
 
 import io.weir.model.Feed;
 import io.weir.model.Subscription;
+import io.weir.model.TranslatedSource;
 import io.weir.stats.FlowEvent.Closed;
 import io.weir.stats.FlowEvent.Connection;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -30,7 +32,8 @@ public final class FlowStream implements AutoCloseable {
     private final Observer observer;
     private final long pollNanos;
     private final Feed<FlowEvent> all = new Feed<>();
-    private final Feed<Closed> ends = new Feed<>();
+    private final Feed<Sourced<FlowEvent>> sourced = new Feed<>();
+    private final Feed<Sourced<Closed>> ends = new Feed<>();
     private final Thread thread;
     private volatile boolean closed;
 
@@ -38,7 +41,7 @@ public final class FlowStream implements AutoCloseable {
     public interface Observer {
 
         /** @param nanos when the data path wrote the event, by the monotonic clock */
-        void seen(FlowEvent event, long nanos);
+        void seen(FlowEvent event, Optional<TranslatedSource> source, long nanos);
     }
 
     /**
@@ -46,7 +49,7 @@ public final class FlowStream implements AutoCloseable {
      * @param observer receives every event on the reader's own thread; must not block
      */
     public FlowStream(EventSource source, IndexLookup names, Consumer<FlowEvent> observer) {
-        this(source, names, (event, _) -> observer.accept(event), PAUSE_NANOS);
+        this(source, names, (event, _, _) -> observer.accept(event), PAUSE_NANOS);
     }
 
     /**
@@ -76,12 +79,17 @@ public final class FlowStream implements AutoCloseable {
         return all.subscribe(capacity);
     }
 
+    /** The same with the source of each connection. */
+    public Subscription<Sourced<FlowEvent>> subscribeWithSources(int capacity) {
+        return sourced.subscribe(capacity);
+    }
+
     /**
      * Subscribes to the ends of connections from now on.
      *
      * @param capacity how many events may wait, at least 1
      */
-    public Subscription<Closed> subscribeToEnds(int capacity) {
+    public Subscription<Sourced<Closed>> subscribeToEnds(int capacity) {
         return ends.subscribe(capacity);
     }
 
@@ -109,18 +117,20 @@ public final class FlowStream implements AutoCloseable {
         Instant now = Instant.now();
         long nanos = System.nanoTime();
         return source.read(
-                event -> deliver(resolve(event, now.plusNanos(event.nanos() - nanos)), event.nanos()), BATCH);
+                event -> deliver(resolve(event, now.plusNanos(event.nanos() - nanos)), event.source(), event.nanos()),
+                BATCH);
     }
 
-    private void deliver(FlowEvent event, long nanos) {
+    private void deliver(FlowEvent event, Optional<TranslatedSource> source, long nanos) {
         try {
-            observer.seen(event, nanos);
+            observer.seen(event, source, nanos);
         } catch (RuntimeException failed) {
             LOG.warn("an observer failed to handle a flow event: {}", failed.toString());
         }
         all.tell(event);
+        sourced.tell(new Sourced<>(event, source));
         if (event instanceof Closed closing) {
-            ends.tell(closing);
+            ends.tell(new Sourced<>(closing, source));
         }
     }
 

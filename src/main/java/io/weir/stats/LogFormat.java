@@ -22,7 +22,7 @@ final class LogFormat {
     private LogFormat() {}
 
     /** @param zone for the common log format; JSON uses UTC */
-    static Function<Closed, String> of(AccessLog.Format format, ZoneId zone) {
+    static Function<Sourced<Closed>, String> of(AccessLog.Format format, ZoneId zone) {
         return switch (format) {
             case JSON -> LogFormat::json;
             case CLF -> closed -> commonLog(closed, zone);
@@ -30,7 +30,8 @@ final class LogFormat {
     }
 
     /** A JSON object with the time in the format of RFC 3339. */
-    static String json(Closed closed) {
+    static String json(Sourced<Closed> sourced) {
+        Closed closed = sourced.event();
         FlowEvent.Connection connection = closed.connection();
         Flow.Totals totals = closed.totals();
         return "{\"time\":"
@@ -43,14 +44,18 @@ final class LogFormat {
                 + totals.bytesToTarget() + ",\"packets-to-target\":" + totals.packetsToTarget()
                 + ",\"bytes-to-client\":"
                 + totals.bytesToClient() + ",\"packets-to-client\":" + totals.packetsToClient() + ",\"duration-ms\":"
-                + closed.duration().toMillis() + ",\"ended\":" + quoted(ending(closed)) + "}";
+                + closed.duration().toMillis() + ",\"ended\":" + quoted(ending(closed))
+                + sourced.source()
+                        .map(source -> ",\"source\":" + quoted(source.peer().toString()))
+                        .orElse("") + "}";
     }
 
     /**
      * {@code client - proxy [time] "PROTOCOL vip target" ending bytes-to-client} and, as the combined format adds fields,
-     * {@code bytes-to-target packets-to-target packets-to-client duration-ms}.
+     * {@code bytes-to-target packets-to-target packets-to-client duration-ms}, and the source if it is translated.
      */
-    static String commonLog(Closed closed, ZoneId zone) {
+    static String commonLog(Sourced<Closed> sourced, ZoneId zone) {
+        Closed closed = sourced.event();
         FlowEvent.Connection connection = closed.connection();
         Flow.Totals totals = closed.totals();
         return connection.client().address() + " - "
@@ -61,7 +66,8 @@ final class LogFormat {
                         + connection.place().map(Object::toString).orElse("-"))
                 + " " + ending(closed) + " " + totals.bytesToClient() + " " + totals.bytesToTarget() + " "
                 + totals.packetsToTarget() + " " + totals.packetsToClient() + " "
-                + closed.duration().toMillis();
+                + closed.duration().toMillis()
+                + sourced.source().map(source -> " " + source.peer()).orElse("");
     }
 
     private static String ending(Closed closed) {

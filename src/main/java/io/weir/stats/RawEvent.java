@@ -2,6 +2,7 @@ package io.weir.stats;
 
 import io.weir.model.Flow;
 import io.weir.model.Protocol;
+import io.weir.model.TranslatedSource;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -21,7 +22,21 @@ public record RawEvent(
         int proxy,
         int target,
         Optional<Flow.Splice> splice,
-        Change what) {
+        Change what,
+        Optional<TranslatedSource> source) {
+
+    /** Of a connection whose target sees the client. */
+    public RawEvent(
+            long nanos,
+            Protocol protocol,
+            Flow.Peer client,
+            Flow.Peer vip,
+            int proxy,
+            int target,
+            Optional<Flow.Splice> splice,
+            Change what) {
+        this(nanos, protocol, client, vip, proxy, target, splice, what, Optional.empty());
+    }
 
     public sealed interface Change {}
 

@@ -1,9 +1,11 @@
 package io.weir.stats;
 
 import io.weir.model.Flow;
+import io.weir.model.TranslatedSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 
@@ -16,7 +18,12 @@ public interface TrackedFlows {
      * @param target index of the target
      * @param silent whether it no longer counts, because nothing came for its timeout
      */
-    record TrackedFlow(Flow flow, int proxy, int target, boolean silent) {
+    record TrackedFlow(Flow flow, int proxy, int target, boolean silent, Optional<TranslatedSource> source) {
+
+        /** A flow whose target sees the client. */
+        public TrackedFlow(Flow flow, int proxy, int target, boolean silent) {
+            this(flow, proxy, target, silent, Optional.empty());
+        }
 
         /** A flow that counts. */
         public TrackedFlow(Flow flow, int proxy, int target) {

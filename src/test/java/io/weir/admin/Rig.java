@@ -28,6 +28,7 @@ import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
 import io.weir.model.SniRoute;
+import io.weir.model.SourceUse;
 import io.weir.model.Subscription;
 import io.weir.model.Target;
 import io.weir.operations.EngineOperations;
@@ -209,6 +210,8 @@ public final class Rig implements AutoCloseable {
                 Optional.of(new Reloading()),
                 () -> Map.of("clients", new VipRole.Master(0)),
                 () -> List.of("the firewall drops something: accept it"),
+                () -> List.of(
+                        new SourceUse("web", Optional.of(IpAddress.parse("10.0.0.81")), SourceUse.Origin.LISTED, 2)),
                 () -> outages,
                 () -> firstChecks,
                 caller -> isOwn.test(caller),

@@ -10,6 +10,7 @@ import io.weir.model.IpAddress;
 import io.weir.model.NodeLocation;
 import io.weir.model.Protocol;
 import io.weir.model.Settings;
+import io.weir.model.TranslatedSource;
 import io.weir.setup.Network;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,7 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Predicate;
+import java.util.function.BiPredicate;
 
 /** Returns fixed results and records the calls. */
 public final class FakeCommandServices implements CommandServices {
@@ -170,7 +171,7 @@ public final class FakeCommandServices implements CommandServices {
     }
 
     @Override
-    public void connections(Path pinPath, Predicate<Flow> visitor) {
+    public void connections(Path pinPath, BiPredicate<Flow, Optional<TranslatedSource>> visitor) {
         Flow flow = new Flow(
                 new Flow.Peer(IpAddress.parse("192.0.2.1"), 4000),
                 new Flow.Peer(IpAddress.parse("192.0.2.80"), 80),
@@ -180,7 +181,7 @@ public final class FakeCommandServices implements CommandServices {
                 Duration.ZERO,
                 Duration.ofSeconds(9),
                 totals);
-        visitor.test(flow);
+        visitor.test(flow, Optional.empty());
     }
 
     @Override

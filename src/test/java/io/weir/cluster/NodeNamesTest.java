@@ -24,7 +24,13 @@ class NodeNamesTest {
 
     private void meet(NodeId node, String host) {
         names.met(new Identity(
-                node, new UUID(0, 1), new PeerAddress("192.0.2.1", 7946), Duration.ZERO, true, Optional.of(host)));
+                node,
+                new UUID(0, 1),
+                new PeerAddress("192.0.2.1", 7946),
+                Duration.ZERO,
+                true,
+                Optional.of(host),
+                true));
     }
 
     @Test

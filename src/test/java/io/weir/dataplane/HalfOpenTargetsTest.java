@@ -86,6 +86,7 @@ class HalfOpenTargetsTest {
                 0,
                 0,
                 0,
-                EarlierFlow.UNCOUNTED);
+                EarlierFlow.UNCOUNTED,
+                EarlierFlow.Translation.NONE);
     }
 }

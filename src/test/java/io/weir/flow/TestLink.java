@@ -8,11 +8,15 @@ import java.util.function.Predicate;
  *
  * @param road accepts a frame, or returns false if it is full
  */
-record TestLink(NodeId peer, boolean holdsSplices, Predicate<byte[]> road) implements PeerLink {
+record TestLink(NodeId peer, FlowKind holds, Predicate<byte[]> road) implements PeerLink {
+
+    TestLink(NodeId peer, boolean holdsSplices, Predicate<byte[]> road) {
+        this(peer, holdsSplices ? FlowKind.NEWEST : FlowKind.PLAIN, road);
+    }
 
     @Override
     public boolean offer(byte[] frame) {
-        if (!holdsSplices && frame[0] != 2) {
+        if (frame[0] > 2 + holds.ordinal()) {
             throw new AssertionError(peer + " reads only version 2, and got " + frame[0]);
         }
         return road.test(frame);

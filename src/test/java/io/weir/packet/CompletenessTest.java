@@ -63,6 +63,10 @@ class CompletenessTest {
             Map.entry(Reason.PROTECTED, ONLY_WHERE_PACKETS_COME_IN),
             Map.entry(
                     Reason.FRAGMENT_EARLY, "what this host sends is in order, and what it forwards waited at ingress"),
+            Map.entry(Reason.NO_SOURCE_PORT, ONLY_WHERE_PACKETS_COME_IN),
+            Map.entry(Reason.UNROUTABLE, ONLY_WHERE_PACKETS_COME_IN),
+            Map.entry(Reason.TOO_BIG, ONLY_WHERE_PACKETS_COME_IN),
+            Map.entry(Reason.TTL_EXPIRED, ONLY_WHERE_PACKETS_COME_IN),
             Map.entry(Reason.SYN_ANSWERED, ONLY_WHERE_PACKETS_COME_IN),
             Map.entry(Reason.CONNECTION_UNKNOWN, ONLY_WHERE_PACKETS_COME_IN),
             Map.entry(Reason.HELLO_REJECTED, ONLY_WHERE_PACKETS_COME_IN),

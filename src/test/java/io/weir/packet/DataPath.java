@@ -54,6 +54,7 @@ public final class DataPath implements AutoCloseable {
     private final boolean checksumComplete;
     private Hellos hellos;
     private boolean poisoned;
+    private Modes modes = Modes.NONE;
     private boolean forgetsSums;
     private Counters last; // the counters after the last packet, valid while nothing else can have counted
     private long knownCount;
@@ -86,6 +87,9 @@ public final class DataPath implements AutoCloseable {
     public void install(Setup setup) {
         last = null;
         installation.write(setup);
+        if (!modes.equals(Modes.NONE)) {
+            modes.write(objects, surroundings);
+        }
         tables.buckets(setup.buckets());
         tables.limits(setup.limits());
     }
@@ -116,6 +120,16 @@ public final class DataPath implements AutoCloseable {
             }
         }
         work.join();
+    }
+
+    /** Installs a setup whose listeners have these modes, as those of later setups do. */
+    public void install(Setup setup, Modes wanted) {
+        boolean isFirst = modes.equals(Modes.NONE) && !wanted.equals(Modes.NONE);
+        modes = wanted;
+        install(setup);
+        if (isFirst) {
+            Modes.forgetPorts(objects);
+        }
     }
 
     public BpfObjects objects() {

@@ -38,7 +38,10 @@ final class Rows {
                         OfferRows.all(),
                         SpliceRows.all(),
                         ContestRows.all(),
-                        ClockRows.all())
+                        ClockRows.all(),
+                        FullNatRows.all(),
+                        SourcePortRows.all(),
+                        ProxyProtocolRows.all())
                 .flatMap(List::stream)
                 .toList();
     }

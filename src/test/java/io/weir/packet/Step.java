@@ -6,6 +6,7 @@ import io.weir.dataplane.abi.Reason;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
@@ -212,5 +213,10 @@ public final class Step {
     private IpAddress arrivedFrom(Packet expected) {
         int at = 14 + 4 * expected.tags().size() + (family == Family.V4 ? 12 : 8);
         return IpAddress.ofBytes(Arrays.copyOfRange(frame, at, at + family.bits() / 8));
+    }
+
+    /** The source port of the TCP or UDP packet that has left, for a row that cannot know it beforehand. */
+    int sourcePort() {
+        return ByteBuffer.wrap(outcome.frame()).getChar(family == Family.V4 ? 34 : 54);
     }
 }

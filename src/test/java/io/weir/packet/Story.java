@@ -36,7 +36,7 @@ public final class Story {
         this.path = path;
         path.tables().clear();
         path.forgetSums(false);
-        path.install(setup);
+        path.install(setup, Modes.NONE);
     }
 
     public Family family() {
@@ -59,6 +59,11 @@ public final class Story {
     public void node(UnaryOperator<Setup> change) {
         setup = change.apply(setup);
         path.install(setup);
+    }
+
+    /** Gives all listeners these modes. */
+    void forwardBy(Modes modes) {
+        path.install(setup, modes);
     }
 
     /** Sets the targets of the group. */

@@ -51,8 +51,8 @@ class FlowEventAdapterTest {
     @Test
     void a_flow_is_told_without_the_zone_of_its_target() {
         Connection connection = to(Optional.of(Endpoint.of("fe80::2%eth0", 8080)));
-        adapter.seen(new FlowEvent.Opened(Instant.EPOCH, connection, Optional.empty()), 1);
-        adapter.seen(closing(connection), 2);
+        adapter.seen(new FlowEvent.Opened(Instant.EPOCH, connection, Optional.empty()), Optional.empty(), 1);
+        adapter.seen(closing(connection), Optional.empty(), 2);
         assertThat(opened).singleElement().satisfies(flow -> {
             assertThat(flow.target()).isEqualTo(Endpoint.of("fe80::2", 8080));
             assertThat(flow.client()).isEqualTo(CLIENT);
@@ -66,7 +66,10 @@ class FlowEventAdapterTest {
     @Test
     void a_flow_that_a_peer_carried_is_told_with_the_age_it_had_there() {
         Connection connection = to(Optional.of(Endpoint.of("fe80::2", 8080)));
-        adapter.seen(new FlowEvent.Opened(Instant.EPOCH, connection, Optional.empty(), true, Duration.ofMinutes(7)), 1);
+        adapter.seen(
+                new FlowEvent.Opened(Instant.EPOCH, connection, Optional.empty(), true, Duration.ofMinutes(7)),
+                Optional.empty(),
+                1);
         assertThat(opened).extracting(FlowRecord::age).containsExactly(Duration.ofMinutes(7));
     }
 
@@ -75,13 +78,13 @@ class FlowEventAdapterTest {
     void a_flow_of_a_proxy_that_was_removed_is_told_without_a_name() {
         Connection connection =
                 new Connection(Protocol.TCP, CLIENT, VIP, Optional.empty(), Optional.of(Endpoint.of("10.0.0.1", 8080)));
-        adapter.seen(closing(connection), 1);
+        adapter.seen(closing(connection), Optional.empty(), 1);
         assertThat(closed).extracting(FlowRecord::proxy).containsExactly("");
     }
 
     @Test
     void a_flow_whose_target_is_forgotten_is_left_to_the_next_walk() {
-        adapter.seen(new FlowEvent.Opened(Instant.EPOCH, to(Optional.empty()), Optional.empty()), 1);
+        adapter.seen(new FlowEvent.Opened(Instant.EPOCH, to(Optional.empty()), Optional.empty()), Optional.empty(), 1);
         assertThat(opened).isEmpty();
     }
 
@@ -90,7 +93,7 @@ class FlowEventAdapterTest {
         Optional<Flow.Splice> splice = Optional.of(new Flow.Splice(-7, 8));
         Connection connection = new Connection(
                 Protocol.TCP, CLIENT, VIP, Optional.of("web"), Optional.of(Endpoint.of("fe80::2", 8080)), splice);
-        adapter.seen(new FlowEvent.Opened(Instant.EPOCH, connection, Optional.empty()), 1);
+        adapter.seen(new FlowEvent.Opened(Instant.EPOCH, connection, Optional.empty()), Optional.empty(), 1);
         assertThat(opened).extracting(FlowRecord::splice).containsExactly(splice);
     }
 }

@@ -8,6 +8,7 @@ import io.weir.model.Cidr;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
+import io.weir.model.Mode;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.Target;
@@ -74,7 +75,9 @@ class SetupTest {
                 Optional.empty(),
                 Optional.of(IpAddress.parse("10.0.0.252")),
                 gateways.stream().map(IpAddress::parse).toList(),
-                false);
+                false,
+                Mode.NAT,
+                List.of());
     }
 
     private static Wish single(Protocol protocol, List<String> ports, String vip, String... targets) {
@@ -87,7 +90,9 @@ class SetupTest {
                 Optional.empty(),
                 Optional.empty(),
                 List.of(),
-                false);
+                false,
+                Mode.NAT,
+                List.of());
     }
 
     private Desired read(Setup setup) throws IOException {
@@ -197,7 +202,9 @@ class SetupTest {
                 pair.clients(),
                 words(peer).map(IpAddress::parse).findFirst(),
                 pair.gateways(),
-                true);
+                true,
+                Mode.NAT,
+                List.of());
     }
 
     @Test
@@ -226,7 +233,9 @@ class SetupTest {
                 Optional.empty(),
                 words(peer).map(IpAddress::parse).findFirst(),
                 words(gateways).map(IpAddress::parse).toList(),
-                false);
+                false,
+                Mode.NAT,
+                List.of());
     }
 
     private static Stream<String> words(@Nullable String text) {

@@ -23,19 +23,19 @@ class AccessLogWriterTest {
     @TempDir
     private Path directory;
 
-    private final Feed<Closed> feed = new Feed<>();
-    private final Subscription<Closed> subscription = feed.subscribe(BUFFER);
+    private final Feed<Sourced<Closed>> feed = new Feed<>();
+    private final Subscription<Sourced<Closed>> subscription = feed.subscribe(BUFFER);
 
     private AccessLogWriter writer(Path path) {
         return new AccessLogWriter(
                 subscription,
                 new RotatingFile(path, 1 << 20, 3),
-                closed -> String.valueOf(closed.connection().client().port()),
+                closed -> String.valueOf(closed.event().connection().client().port()),
                 Duration.ZERO);
     }
 
     private void tell(int... ports) {
-        IntStream.of(ports).forEach(port -> feed.tell(Events.closed(port)));
+        IntStream.of(ports).forEach(port -> feed.tell(new Sourced<>(Events.closed(port), Optional.empty())));
     }
 
     @Test

@@ -88,7 +88,7 @@ class FlowStreamTest {
         try (FlowStream stream = new FlowStream(source, NAMES, event -> {}).start()) {
             Subscription<FlowEvent> slow = stream.subscribe(2);
             Subscription<FlowEvent> quick = stream.subscribe(1000);
-            Subscription<Closed> ends = stream.subscribeToEnds(1000);
+            Subscription<Sourced<Closed>> ends = stream.subscribeToEnds(1000);
             for (int port = 1; port <= 100; port++) {
                 ring.add(Events.raw(port));
             }

@@ -10,6 +10,7 @@ import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.Protocol;
+import io.weir.model.TranslatedSource;
 import io.weir.stats.ConnectionFilter;
 import io.weir.stats.Connections.Entry;
 import io.weir.stats.Connections.Page;
@@ -25,6 +26,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** The connections in the flow table. An answer may walk the whole table, so only one request is handled at a time. */
 final class ConnectionRoutes {
@@ -44,6 +46,7 @@ final class ConnectionRoutes {
     /**
      * @param proxy null if it was removed
      * @param target null if it was removed
+     * @param source the address and port that the target sees; null if they are the client's
      * @param helloRead whether it came through a listener with SNI routes
      * @param sniRoute null if it took none, began on another node, or no proxy has that route any more
      * @param packetsForward from client to target; null without statistics
@@ -55,6 +58,7 @@ final class ConnectionRoutes {
             String vip,
             Optional<String> proxy,
             Optional<String> target,
+            Optional<String> source,
             Flow.State state,
             long ageSec,
             long idleSec,
@@ -157,11 +161,13 @@ final class ConnectionRoutes {
         int limit = request.wholeQuery("limit", 1, LARGEST_PAGE).orElse(PAGE);
         Page page = alone(() -> connections.list(filter, after, limit));
         return Answer.ok(new PageView(
-                page.connections().stream().map(ConnectionRoutes::view).toList(),
+                IntStream.range(0, page.connections().size())
+                        .mapToObj(i -> view(page.connections().get(i), page.source(i)))
+                        .toList(),
                 page.next().map(Cursor::toString)));
     }
 
-    private static ConnectionView view(Entry entry) {
+    private static ConnectionView view(Entry entry, Optional<TranslatedSource> source) {
         Flow flow = entry.flow();
         Optional<Endpoint> target = entry.target();
         return new ConnectionView(
@@ -172,6 +178,7 @@ final class ConnectionRoutes {
                 target.isPresent()
                         ? Optional.of(target.get().orPort(flow.target().port()).toString())
                         : Optional.empty(),
+                source.map(translated -> translated.peer().toString()),
                 flow.state(),
                 flow.age().toSeconds(),
                 flow.idle().toSeconds(),

@@ -12,6 +12,7 @@ import io.weir.model.Feed;
 import io.weir.model.Subscription;
 import io.weir.probe.NameStatus;
 import io.weir.stats.FlowEvent;
+import io.weir.stats.Sourced;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -133,7 +134,7 @@ public final class EventStreams implements AutoCloseable {
         private final Subscription<Notice> notices = node.notices().apply(WAITING);
         private final RouteBacklog routes;
         private final Subscription<NameStatus> names;
-        private final Subscription<FlowEvent> flows;
+        private final Subscription<Sourced<FlowEvent>> flows;
 
         /** Notices that wait for the routes before them, because weights follow from routes. */
         private final List<Notice> held = new ArrayList<>();
@@ -147,8 +148,8 @@ public final class EventStreams implements AutoCloseable {
                     ? node.operations().dns().subscribe(WAITING)
                     : new Feed<NameStatus>().subscribe(1);
             flows = kinds.contains(EventView.CONNECTIONS)
-                    ? node.stats().subscribe(WAITING)
-                    : new Feed<FlowEvent>().subscribe(1);
+                    ? node.stats().subscribeWithSources(WAITING)
+                    : new Feed<Sourced<FlowEvent>>().subscribe(1);
             backlogs.add(routes);
         }
 

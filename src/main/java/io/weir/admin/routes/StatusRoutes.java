@@ -11,6 +11,7 @@ import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.Outage;
 import io.weir.model.Outage.Ongoing;
+import io.weir.model.SourceUse;
 import io.weir.stats.DataPathCounts.Verdict;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,6 +33,7 @@ final class StatusRoutes {
     private final SharedReading<List<Verdict>> verdicts;
     private final SharedReading<List<HelloView>> hellos;
     private final SharedReading<List<String>> obstacles;
+    private final SharedReading<List<SourceUse>> sources;
     private final long started = System.nanoTime();
 
     StatusRoutes(ManagedNode node, EventStreams events) {
@@ -40,6 +42,7 @@ final class StatusRoutes {
         this.verdicts = new SharedReading<>(node.stats()::verdicts, OLDEST_VERDICTS, System::nanoTime);
         this.hellos = new SharedReading<>(() -> hellos(node.stats()), OLDEST_VERDICTS, System::nanoTime);
         this.obstacles = new SharedReading<>(node.obstacles(), OLDEST_OBSTACLES, System::nanoTime);
+        this.sources = new SharedReading<>(node.sources(), OLDEST_VERDICTS, System::nanoTime);
     }
 
     /**
@@ -68,6 +71,7 @@ final class StatusRoutes {
      *     old
      * @param hellos what TLS hellos led to, without zeros; as old as the verdicts
      * @param vips VRRP roles of this node, from keepalived
+     * @param sources the addresses that targets see in place of their clients
      * @param obstacles settings of the host that stop traffic, and how to correct them; at most half a minute old
      * @param outages what is wrong at present
      * @param events readers of {@code GET events}
@@ -88,6 +92,7 @@ final class StatusRoutes {
             List<Verdict> verdicts,
             List<HelloView> hellos,
             List<VipView> vips,
+            List<SourceView> sources,
             List<String> obstacles,
             List<OutageView> outages,
             StreamsView events) {}
@@ -108,6 +113,22 @@ final class StatusRoutes {
                     outage.text(),
                     outage.kind().stopsTraffic(),
                     ongoing.since().toMillis());
+        }
+    }
+
+    /**
+     * @param address null for targets without a route
+     * @param targets how many see this address
+     * @param why one sentence
+     */
+    record SourceView(String proxyName, Optional<String> address, int targets, String why) {
+
+        static SourceView of(SourceUse use) {
+            return new SourceView(
+                    use.proxy(),
+                    use.address().map(Object::toString),
+                    use.targets(),
+                    use.origin().text());
         }
     }
 
@@ -190,6 +211,7 @@ final class StatusRoutes {
                 verdicts.get().stream().filter(verdict -> verdict.packets() > 0).toList(),
                 hellos.get(),
                 vips(),
+                sources.get().stream().map(SourceView::of).toList(),
                 obstacles(outages),
                 outages.stream().map(OutageView::of).toList(),
                 events.view());

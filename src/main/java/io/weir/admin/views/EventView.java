@@ -11,6 +11,7 @@ import io.weir.model.ProxyTarget;
 import io.weir.model.Target;
 import io.weir.probe.NameStatus;
 import io.weir.stats.FlowEvent;
+import io.weir.stats.Sourced;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -110,9 +111,11 @@ public record EventView(
         };
     }
 
-    public static EventView of(FlowEvent event) {
+    public static EventView of(Sourced<FlowEvent> sourced) {
+        FlowEvent event = sourced.event();
         FlowEvent.Connection connection = event.connection();
-        String peers = Refusals.kebab(connection.protocol()) + " " + connection.client() + " to " + connection.vip();
+        String peers = Refusals.kebab(connection.protocol()) + " " + connection.client() + " to " + connection.vip()
+                + sourced.source().map(source -> " as " + source.peer()).orElse("");
         String state = event instanceof FlowEvent.Opened ? "opened" : "closed";
         String detail = event instanceof FlowEvent.Closed closed
                 ? peers + ", " + Refusals.kebab(closed.ending()) + " after "

@@ -72,12 +72,12 @@ public final class Demo implements AutoCloseable {
     }
 
     private void introduce() {
-        say("Weir's demo: a client, a load balancer and three servers, each in a network namespace of its own.");
+        say("Weir's demo: a client, a load balancer and three servers on one switch, each in a network namespace.");
         say("");
-        say("  client                  load balancer                 servers           weight");
-        say("  192.0.2.10      ──►     192.0.2.80:80        ──┬──►   web-1  10.80.1.2      50");
-        say("  2001:db8::10            [2001:db8::80]:80      ├──►   web-2  10.80.2.2      30");
-        say("                                                 └──►   web-3  10.80.3.2      20");
+        say("  client          load balancer         web-1         web-2         web-3");
+        say("  192.0.2.10      192.0.2.80:80         192.0.2.21    192.0.2.22    192.0.2.23");
+        say("  2001:db8::10    [2001:db8::80]:80     weight 50     weight 30     weight 20");
+        say("  ─────┴───────────────┴─────────────────────┴─────────────┴─────────────┴─────");
         say("");
     }
 
@@ -90,7 +90,7 @@ public final class Demo implements AutoCloseable {
                     List.of("demo-server", "--name", "web-" + number, "--port", String.valueOf(SERVER_PORT))));
         }
         servers.forEach(server -> server.await(DemoServer.READY::equals));
-        tick("five network namespaces, three servers that answer HTTP and UDP");
+        tick("three servers that answer HTTP and UDP, and know nothing of a load balancer");
         try {
             Files.writeString(config, DemoConfig.text(PINS, SERVER_PORT));
         } catch (IOException e) {
@@ -119,7 +119,8 @@ public final class Demo implements AutoCloseable {
         }
         say("");
         tick("every connection was answered, in the proportion of the weights");
-        tick("every server saw the client's own address and port");
+        expect(!DemoNetwork.forwards(), "the load balancer forwards packets that are not for it");
+        tick("every server saw the VIP as the source (:mode :full-nat): no route was needed, and forwarding is off");
     }
 
     /** Kills weir during a download, and starts it again during another one. */

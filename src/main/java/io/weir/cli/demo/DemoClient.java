@@ -84,7 +84,7 @@ public final class DemoClient {
             InputStream in = new BufferedInputStream(socket.getInputStream());
             skipHead(in);
             String answer = new String(in.readAllBytes(), StandardCharsets.US_ASCII);
-            return seenBy(answer, socket.getLocalAddress(), socket.getLocalPort());
+            return seenBy(answer);
         } catch (ConnectException e) {
             return REFUSED;
         }
@@ -101,7 +101,7 @@ public final class DemoClient {
                 try {
                     socket.receive(answer);
                     String text = new String(buffer, 0, answer.getLength(), StandardCharsets.US_ASCII);
-                    return seenBy(text, socket.getLocalAddress(), socket.getLocalPort());
+                    return seenBy(text);
                 } catch (SocketTimeoutException lost) {
                     if (attempt == UDP_TRIES) {
                         throw new IOException("no answer to " + UDP_TRIES + " datagrams", lost);
@@ -111,12 +111,12 @@ public final class DemoClient {
         }
     }
 
-    /** The name of the server that answered. Fails if the server saw another client address or port. */
-    private static String seenBy(String answer, InetAddress local, int port) throws IOException {
+    /** The name of the server that answered. Fails if the server saw another source than the VIP. */
+    private String seenBy(String answer) throws IOException {
         String[] parts = answer.strip().split(" ");
-        String here = local.getHostAddress() + " " + port;
-        if (parts.length != 3 || !(parts[1] + " " + parts[2]).equals(here)) {
-            throw new IOException("the server says '" + answer.strip() + "', but the client is " + here);
+        String vip = server.getAddress().getHostAddress();
+        if (parts.length != 3 || !parts[1].equals(vip)) {
+            throw new IOException("the server says '" + answer.strip() + "', but the VIP is " + vip);
         }
         return parts[0];
     }

@@ -12,10 +12,12 @@ final class DemoConfig {
         return """
                 {:proxies
                  [{:name "web"
-                   :listen {:interfaces ["front"] :address "%s" :port 80 :protocols [:tcp :udp]}
+                   :listen {:interfaces ["eth0"] :address "%s" :port 80 :protocols [:tcp :udp]}
+                   :mode :full-nat
                    :default-target %s}
                   {:name "web6"
-                   :listen {:interfaces ["front"] :address "%s" :port 80 :protocols [:tcp :udp]}
+                   :listen {:interfaces ["eth0"] :address "%s" :port 80 :protocols [:tcp :udp]}
+                   :mode :full-nat
                    :default-target %s}]
                  :settings {:pin-path "%s"}}
                 """.formatted(

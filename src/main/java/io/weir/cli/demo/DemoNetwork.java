@@ -6,13 +6,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The network namespaces of the demo and the veth pairs between them. The client is connected to the load balancer's
- * interface {@code front}. Each server has its own network, with the load balancer as its router.
+ * The network namespaces of the demo. All hosts have one interface, and hang on one switch. Nobody has a router.
  */
 final class DemoNetwork {
 
     static final String CLIENT = "weir-demo-client";
     static final String BALANCER = "weir-demo-lb";
+    private static final String SWITCH = "weir-demo-switch";
     static final String CLIENT_V4 = "192.0.2.10";
     static final String CLIENT_V6 = "2001:db8::10";
     static final String VIP_V4 = "192.0.2.80";
@@ -26,29 +26,29 @@ final class DemoNetwork {
     }
 
     static String serverV4(int number) {
-        return "10.80." + number + ".2";
+        return "192.0.2.2" + number;
     }
 
     static String serverV6(int number) {
-        return "fd80:" + number + "::2";
+        return "2001:db8::2" + number;
     }
 
     /** Creates all namespaces, links, addresses and routes. */
     static void build() {
         namespaces().forEach(name -> run("ip", "netns", "add", name));
         namespaces().forEach(name -> run("ip", "-n", name, "link", "set", "lo", "up"));
-        connect("front", CLIENT);
-        address(BALANCER, "front", "192.0.2.1/24", "2001:db8::1/64");
-        address(BALANCER, "front", VIP_V4 + "/32", VIP_V6 + "/128");
-        address(CLIENT, "eth0", CLIENT_V4 + "/24", CLIENT_V6 + "/64");
+        run("ip", "-n", SWITCH, "link", "add", "lan", "up", "type", "bridge", "mcast_snooping", "0");
+        connect(CLIENT, CLIENT_V4, CLIENT_V6);
+        connect(BALANCER, "192.0.2.1", "2001:db8::1");
+        address(BALANCER, VIP_V4 + "/32", VIP_V6 + "/128");
         for (int number = 1; number <= SERVERS; number++) {
-            String back = "back" + number;
-            connect(back, server(number));
-            address(BALANCER, back, "10.80." + number + ".1/24", "fd80:" + number + "::1/64");
-            address(server(number), "eth0", serverV4(number) + "/24", serverV6(number) + "/64");
-            run("ip", "-n", server(number), "route", "add", "default", "via", "10.80." + number + ".1");
-            run("ip", "-n", server(number), "-6", "route", "add", "default", "via", "fd80:" + number + "::1");
+            connect(server(number), serverV4(number), serverV6(number));
         }
+    }
+
+    /** Whether the load balancer's kernel would route packets between other hosts. */
+    static boolean forwards() {
+        return run("ip", "-n", BALANCER, "netconf", "show", "dev", "eth0").contains(" forwarding on");
     }
 
     /** Kills all processes in the demo's namespaces, also those of a demo that was killed. */
@@ -81,36 +81,25 @@ final class DemoNetwork {
     }
 
     private static List<String> namespaces() {
-        List<String> names = new ArrayList<>(List.of(CLIENT, BALANCER));
+        List<String> names = new ArrayList<>(List.of(SWITCH, CLIENT, BALANCER));
         for (int number = 1; number <= SERVERS; number++) {
             names.add(server(number));
         }
         return names;
     }
 
-    private static void connect(String balancerEnd, String namespace) {
-        run(
-                "ip",
-                "-n",
-                BALANCER,
-                "link",
-                "add",
-                balancerEnd,
-                "type",
-                "veth",
-                "peer",
-                "name",
-                "eth0",
-                "netns",
-                namespace);
-        run("ip", "-n", BALANCER, "link", "set", balancerEnd, "up");
+    private static void connect(String namespace, String v4, String v6) {
+        String port = "port-" + namespaces().indexOf(namespace);
+        run("ip", "-n", SWITCH, "link", "add", port, "type", "veth", "peer", "name", "eth0", "netns", namespace);
+        run("ip", "-n", SWITCH, "link", "set", port, "master", "lan", "up");
         run("ip", "-n", namespace, "link", "set", "eth0", "up");
+        address(namespace, v4 + "/24", v6 + "/64");
     }
 
     /** Adds addresses without duplicate address detection, which would delay IPv6 by a second or two. */
-    private static void address(String namespace, String link, String v4, String v6) {
-        run("ip", "-n", namespace, "addr", "add", v4, "dev", link);
-        run("ip", "-n", namespace, "addr", "add", v6, "dev", link, "nodad");
+    private static void address(String namespace, String v4, String v6) {
+        run("ip", "-n", namespace, "addr", "add", v4, "dev", "eth0");
+        run("ip", "-n", namespace, "addr", "add", v6, "dev", "eth0", "nodad");
     }
 
     private static String run(String... command) {

@@ -3,8 +3,10 @@ package io.weir.cli.render;
 import io.weir.model.Desired;
 import io.weir.model.IpAddress;
 import io.weir.model.Listen;
+import io.weir.model.Mode;
 import io.weir.model.Plural;
 import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,7 +30,8 @@ public final class ConfigurationSummary {
         return desired.proxies().stream()
                 .map(proxy ->
                         proxy.name() + " on " + String.join("+", proxy.listen().interfaces()) + " "
-                                + address(proxy.listen()) + ":" + proxy.listen().portsText() + sniRoutes(proxy))
+                                + address(proxy.listen()) + ":" + proxy.listen().portsText() + sniRoutes(proxy)
+                                + (proxy.option(ProxyOption.MODE) == Mode.FULL_NAT ? " in full NAT" : ""))
                 .collect(Collectors.joining(", "));
     }
 

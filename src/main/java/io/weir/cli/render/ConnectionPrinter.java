@@ -23,6 +23,7 @@ public final class ConnectionPrinter {
             text("CLIENT", "client"),
             text("VIP", "vip"),
             text("PROXY", "proxy"),
+            text("SOURCE", "source"),
             text("TARGET", "target"),
             text("STATE", "state"),
             new Column("AGE s", true, row -> row.path("age-sec").asText()),
@@ -37,6 +38,7 @@ public final class ConnectionPrinter {
     private boolean named;
     private boolean counted;
     private boolean read;
+    private boolean translated;
     private long printed;
 
     private static final class Column {
@@ -113,17 +115,19 @@ public final class ConnectionPrinter {
         lines.forEach(cells -> text.append(line(cells)).append('\n'));
     }
 
-    /** The proxy if a node returned the rows, else the VIP; bytes if they are counted; SNI routes if any hello was read. */
+    /** The proxy if a node returned the rows, else the VIP; bytes if they are counted; SNI routes and sources if any row has one. */
     private List<Column> columnsFor(List<JsonNode> rows) {
         named |= rows.stream().anyMatch(row -> row.path("proxy").isTextual());
         counted |= rows.stream().anyMatch(row -> row.path("bytes-forward").isNumber());
         read |= rows.stream().anyMatch(ConnectionPrinter::isRead);
+        translated |= rows.stream().anyMatch(row -> row.path("source").isTextual());
         return columns.stream()
                 .filter(column -> switch (column.heading) {
                     case "VIP" -> !named;
                     case "PROXY" -> named;
                     case "TO", "FROM" -> counted;
                     case "SNI ROUTE" -> read;
+                    case "SOURCE" -> translated;
                     default -> true;
                 })
                 .toList();

@@ -62,6 +62,7 @@ public record NodeStatus(String url, JsonNode general, JsonNode targets, JsonNod
         out.println();
         printInterfaces(out);
         printVips(out);
+        printSources(out);
         printTargets(out);
         printCircuits(out);
         printDrains(out);
@@ -99,6 +100,20 @@ public record NodeStatus(String url, JsonNode general, JsonNode targets, JsonNod
             vips.forEach(vip ->
                     table.row(vip.path("instance").asText(), vip.path("role").asText(), since(vip.path("since-ms"))));
             table.print(out);
+        }
+    }
+
+    private void printSources(PrintWriter out) {
+        JsonNode sources = general.path("sources");
+        if (!sources.isEmpty()) {
+            out.println();
+            Table table = new Table("SOURCE ADDRESS", "PROXY", "TARGETS", "WHY");
+            sources.forEach(source -> table.row(
+                    source.path("address").asText("-"),
+                    source.path("proxy-name").asText(),
+                    source.path("targets").asInt(),
+                    source.path("why").asText()));
+            table.printWrapped(out);
         }
     }
 

@@ -5,6 +5,7 @@ import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
+import io.weir.model.Mode;
 import io.weir.model.PortRange;
 import io.weir.model.Protocol;
 import io.weir.setup.Setup;
@@ -28,8 +29,8 @@ public final class SetupQuestions {
 
     private final CommandServices services;
     private final PrintWriter out;
-    private final String name;
-    private final boolean unicast;
+
+    private final Unasked unasked;
     private final Map<Part, List<String>> options;
     private final Map<Part, List<String>> answers = new EnumMap<>(Part.class);
 
@@ -97,12 +98,13 @@ public final class SetupQuestions {
         }
     }
 
-    public SetupQuestions(
-            CommandServices services, PrintWriter out, String name, boolean unicast, Map<Part, List<String>> options) {
+    /** The options for which there is no question. */
+    public record Unasked(String name, boolean unicast, Mode mode, List<String> sources) {}
+
+    public SetupQuestions(CommandServices services, PrintWriter out, Unasked unasked, Map<Part, List<String>> options) {
         this.services = services;
         this.out = out;
-        this.name = name;
-        this.unicast = unicast;
+        this.unasked = unasked;
         this.options = options;
     }
 
@@ -112,6 +114,7 @@ public final class SetupQuestions {
      */
     public Setup setup(Consumer<Setup> check) {
         Stream.of(Part.values()).forEach(this::requireReadableOption);
+        sources(); // fails before the first question
         if (isOpen(Part.VIPS) || isOpen(Part.TARGETS)) {
             Stream.of(Part.VIPS, Part.PORTS, Part.PROTOCOL, Part.TARGETS, Part.PEER)
                     .filter(this::isOpen)
@@ -120,7 +123,9 @@ public final class SetupQuestions {
         Refusal last = null;
         int turn = 0;
         while (true) {
-            if (peer().isPresent() && words(Part.GATEWAYS).isEmpty()) {
+            if (peer().isPresent()
+                    && unasked.mode() == Mode.NAT
+                    && words(Part.GATEWAYS).isEmpty()) {
                 ask(Part.GATEWAYS);
             }
             Refusal refusal = refusal(check).orElse(null);
@@ -215,12 +220,17 @@ public final class SetupQuestions {
         return new CommandFailure(
                 ExitCode.USAGE,
                 "nothing was set up: "
-                        + (answers.isEmpty() ? missing.option() + " is missing" : "the input has ended"));
+                        + (answers.isEmpty()
+                                ? missing.option() + " is missing"
+                                        + (missing.option().equals("--gateway")
+                                                ? "; with --mode full-nat a pair needs none"
+                                                : "")
+                                : "the input has ended"));
     }
 
     private Wish wish() {
         return new Wish(
-                name,
+                unasked.name(),
                 parsed(Part.VIPS, IpAddress::parse),
                 parsed(Part.PORTS, port -> PortRange.parse(port).toString()),
                 protocol(words(Part.PROTOCOL).getFirst()),
@@ -228,7 +238,17 @@ public final class SetupQuestions {
                 words(Part.INTERFACE).stream().findFirst(),
                 peer(),
                 peer().isPresent() ? parsed(Part.GATEWAYS, IpAddress::parse) : List.of(),
-                unicast);
+                unasked.unicast(),
+                unasked.mode(),
+                sources());
+    }
+
+    private List<IpAddress> sources() {
+        try {
+            return unasked.sources().stream().map(SetupQuestions::address).toList();
+        } catch (IllegalArgumentException wrong) {
+            throw new CommandFailure(ExitCode.USAGE, "--source-address: " + wrong.getMessage());
+        }
     }
 
     private <T> List<T> parsed(Part part, Function<String, T> parser) {

@@ -6,11 +6,13 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.ConnectionPrinter;
 import io.weir.model.Flow;
+import io.weir.model.TranslatedSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -54,11 +56,15 @@ final class ConnectionRows {
      *
      * @param table visits its flows until the visitor returns false
      */
-    static void print(Consumer<Predicate<Flow>> table, Predicate<Flow> wanted, int limit, ConnectionPrinter printer) {
+    static void print(
+            Consumer<BiPredicate<Flow, Optional<TranslatedSource>>> table,
+            Predicate<Flow> wanted,
+            int limit,
+            ConnectionPrinter printer) {
         List<JsonNode> page = new ArrayList<>();
-        table.accept(flow -> {
+        table.accept((flow, source) -> {
             if (wanted.test(flow)) {
-                page.add(of(flow));
+                page.add(of(flow, source));
             }
             boolean more = printer.printed() + page.size() < limit;
             if (page.size() == PAGE_SIZE) {
@@ -70,7 +76,7 @@ final class ConnectionRows {
         printer.print(page);
     }
 
-    private static ObjectNode of(Flow flow) {
+    private static ObjectNode of(Flow flow, Optional<TranslatedSource> source) {
         ObjectNode row = JsonNodeFactory.instance
                 .objectNode()
                 .put("protocol", ConnectionOptions.word(flow.protocol()))
@@ -78,6 +84,9 @@ final class ConnectionRows {
                 .put("vip", flow.vip().toString())
                 .putNull("proxy")
                 .put("target", flow.target().toString())
+                .put(
+                        "source",
+                        source.map(translated -> translated.peer().toString()).orElse(null))
                 .put("state", ConnectionOptions.word(flow.state()))
                 .put("age-sec", flow.age().toSeconds())
                 .put("idle-sec", flow.idle().toSeconds())

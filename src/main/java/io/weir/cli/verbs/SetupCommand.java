@@ -5,6 +5,7 @@ import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.cli.setup.SetupFiles;
 import io.weir.cli.setup.SetupQuestions;
+import io.weir.model.Mode;
 import io.weir.setup.Setup;
 import io.weir.setup.Wish.Part;
 import java.io.PrintWriter;
@@ -33,6 +34,7 @@ import picocli.CommandLine.Spec;
             "",
             "Examples:",
             "  weir setup --vip 192.0.2.80 --target 10.0.0.1:8080 --target 10.0.0.2:8080",
+            "  weir setup --mode full-nat --vip 10.0.0.80 --target 10.0.0.1:8080 --peer 10.0.0.252",
             "  weir setup --vip 192.0.2.80 --target 10.0.0.1:8080 --peer 10.0.0.252 --gateway 10.0.0.254"
         })
 final class SetupCommand implements Callable<Integer> {
@@ -79,6 +81,20 @@ final class SetupCommand implements Callable<Integer> {
                     "What the backends of a pair have as their default gateway; it moves with the VIPs. One for each family")
     private List<String> gateways = new ArrayList<>();
 
+    @Option(
+            names = "--mode",
+            paramLabel = "MODE",
+            description =
+                    "nat: backends see the clients, and must answer through this host (default); full-nat: they stay as they are")
+    private String mode = "nat";
+
+    @Option(
+            names = "--source-address",
+            paramLabel = "ADDRESS",
+            description =
+                    "With full-nat, what backends see in place of the clients; repeatable (default: the VIP, or this host's address)")
+    private List<String> sources = new ArrayList<>();
+
     @Option(names = "--unicast", description = "Send VRRP to the peer's address, for networks without multicast")
     private boolean unicast;
 
@@ -104,7 +120,8 @@ final class SetupCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         PrintWriter out = spec.commandLine().getOut();
-        Setup setup = new SetupQuestions(services, out, name(), unicast, options())
+        Setup setup = new SetupQuestions(
+                        services, out, new SetupQuestions.Unasked(name(), unicast, mode(), sources), options())
                 .setup(draft -> new SetupFiles(etc, draft).requireValid(services));
         SetupFiles files = new SetupFiles(etc, setup);
         files.difference().forEach(out::println);
@@ -140,6 +157,15 @@ final class SetupCommand implements Callable<Integer> {
                 gateways,
                 Part.INTERFACE,
                 Stream.ofNullable(clients).toList());
+    }
+
+    private Mode mode() {
+        return switch (mode.replaceFirst("^:", "")) {
+            case "nat" -> Mode.NAT;
+            case "full-nat" -> Mode.FULL_NAT;
+            default ->
+                throw new CommandFailure(ExitCode.USAGE, "--mode: '" + mode + "' is no mode; write nat or full-nat");
+        };
     }
 
     private String name() {

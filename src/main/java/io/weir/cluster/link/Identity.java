@@ -23,12 +23,20 @@ import java.util.regex.Pattern;
  * @param holdsSplices whether it reads frames with spliced flows. Sent as the lowest bit of a byte that earlier versions lack
  * @param hostName what people call a node whose id is generated. Follows that byte if its second bit is set. A name that is not
  *     fit for a log or a terminal is left out
+ * @param holdsSources whether it reads frames with flows whose source is translated: the third bit of that byte
  */
 public record Identity(
-        NodeId node, UUID boot, PeerAddress address, Duration age, boolean holdsSplices, Optional<String> hostName) {
+        NodeId node,
+        UUID boot,
+        PeerAddress address,
+        Duration age,
+        boolean holdsSplices,
+        Optional<String> hostName,
+        boolean holdsSources) {
 
     private static final int SPLICES = 1;
     private static final int NAMED = 2;
+    private static final int SOURCES = 4;
 
     private static final Pattern HOST_NAME = Pattern.compile("[A-Za-z0-9._-]{1,64}");
 
@@ -38,7 +46,7 @@ public record Identity(
 
     /** A node of this version that goes by its id. */
     public Identity(NodeId node, UUID boot, PeerAddress address, Duration age) {
-        this(node, boot, address, age, true, Optional.empty());
+        this(node, boot, address, age, true, Optional.empty(), true);
     }
 
     /** Its host name, else its id. */
@@ -56,7 +64,9 @@ public record Identity(
             out.writeShort(address.port());
             out.writeLong(age.toMillis());
             if (holdsSplices || hostName.isPresent()) {
-                out.writeByte((holdsSplices ? SPLICES : 0) | (hostName.isPresent() ? NAMED : 0));
+                out.writeByte((holdsSplices ? SPLICES : 0)
+                        | (hostName.isPresent() ? NAMED : 0)
+                        | (holdsSources ? SOURCES : 0));
             }
             if (hostName.isPresent()) {
                 out.writeUTF(hostName.get());
@@ -75,7 +85,8 @@ public record Identity(
             Duration age = Duration.ofMillis(Math.max(0, in.readLong()));
             int abilities = in.available() > 0 ? in.readUnsignedByte() : 0;
             Optional<String> hostName = (abilities & NAMED) != 0 ? Optional.of(in.readUTF()) : Optional.empty();
-            return new Identity(node, boot, address, age, (abilities & SPLICES) != 0, hostName);
+            return new Identity(
+                    node, boot, address, age, (abilities & SPLICES) != 0, hostName, (abilities & SOURCES) != 0);
         } catch (IOException | IllegalArgumentException malformed) {
             throw new RefusedLinkException(LinkRefusal.MALFORMED);
         }

@@ -1,19 +1,20 @@
 package io.weir.config.keys;
 
-import io.weir.config.schema.JsonSchema;
 import io.weir.config.schema.Keys;
-import io.weir.config.schema.Keyword;
 import io.weir.config.schema.Kind;
 import io.weir.config.schema.Reader;
 import io.weir.config.schema.Structure;
 import io.weir.model.CircuitBreaker;
 import io.weir.model.Group;
 import io.weir.model.HealthCheck;
+import io.weir.model.IpAddress;
 import io.weir.model.Listen;
+import io.weir.model.Mode;
 import io.weir.model.PortRange;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
+import io.weir.model.ProxyProtocol;
 import io.weir.model.Settings;
 import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
@@ -22,6 +23,7 @@ import io.weir.model.WhenNoTarget;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /** The keys of a proxy. */
 public final class ProxyKeys {
@@ -30,6 +32,11 @@ public final class ProxyKeys {
     private static final Kind<String> NAME = Kind.text("[A-Za-z0-9._-]{1,64}", NAMES);
     private static final Kind<Duration> HELLO_TIMEOUT =
             Kind.millis(ProxyOption.MIN_HELLO_TIMEOUT_MS, ProxyOption.MAX_HELLO_TIMEOUT_MS);
+
+    private static final String SOME_ADDRESSES = "write :auto, or a vector of addresses such as [\"10.0.0.81\"]";
+
+    /** {@code :auto} is the empty list. */
+    static final Kind<List<IpAddress>> SOURCE_ADDRESSES = sourceAddresses();
 
     public static final Structure<Proxy> STRUCTURE = under(Settings.DEFAULT).named("Proxy");
 
@@ -112,8 +119,7 @@ public final class ProxyKeys {
                         "`:drop` lets clients wait. `:reject` refuses a connection at once that no target can take "
                                 + "(TCP reset, ICMP port unreachable); targets that have failed get none then")
                 .optional(Kind.oneOf(WhenNoTarget.class), WhenNoTarget.DROP, Proxy::whenNoTarget);
-        keys.key("mode", "how packets reach the targets; there is one mode")
-                .maybe(mode(), "`:nat`", _ -> Optional.empty());
+        UnaryOperator<Proxy> forwarding = forwarding(keys, listen);
         keys.close();
         boolean tcp = listen.map(all -> all.protocols().contains(Protocol.TCP)).orElse(true);
         if (!tcp && !byName.isEmpty()) {
@@ -122,7 +128,44 @@ public final class ProxyKeys {
         return name.flatMap(called -> listen.flatMap(taken -> defaultGroup.map(
                         to -> new Proxy(called, taken, to, bySource, byName, persistent, breaker, whenNoTarget))))
                 .map(proxy ->
-                        proxy.with(ProxyOption.HELLO_TIMEOUT, helloTimeout).with(ProxyOption.WHEN_NO_NAME, whenNoName));
+                        proxy.with(ProxyOption.HELLO_TIMEOUT, helloTimeout).with(ProxyOption.WHEN_NO_NAME, whenNoName))
+                .map(forwarding);
+    }
+
+    /** Reads the keys that say how packets reach the targets, and returns what sets them in a proxy. */
+    private static UnaryOperator<Proxy> forwarding(Keys<Proxy> keys, Optional<Listen> listen) {
+        Mode mode = keys.key(
+                        "mode",
+                        "with `:nat` targets see the client's address and must answer through Weir; with `:full-nat` they see one of Weir's")
+                .maybe(mode(), "`:nat`", proxy -> changed(proxy, ProxyOption.MODE))
+                .orElse(Mode.NAT);
+        boolean hairpin = keys.key("hairpin", "in `:nat`, clients in a target's own network get a source address too")
+                .maybe(Kind.flag(), "`false`", proxy -> changed(proxy, ProxyOption.HAIRPIN))
+                .orElse(false);
+        Optional<List<IpAddress>> sources = keys.key(
+                        "source-addresses",
+                        "what targets see in place of the client, up to 16 of each family. `:auto`: the VIP where it lies in the target's network, else this host's address on the route to the target")
+                .maybe(SOURCE_ADDRESSES, "the settings'", proxy -> proxy.option(ProxyOption.SOURCE_ADDRESSES));
+        Optional<ProxyProtocol> header = keys.key(
+                        "proxy-protocol",
+                        "`:v1` or `:v2`: TCP connections and health checks begin with the header of the PROXY protocol")
+                .maybe(Kind.oneOf(ProxyProtocol.class), "none", proxy -> proxy.option(ProxyOption.PROXY_PROTOCOL));
+
+        if (header.isPresent()
+                && listen.filter(all -> !all.protocols().contains(Protocol.TCP)).isPresent()) {
+            keys.refuse("proxy-protocol", "this proxy takes no TCP, and datagrams get no header: leave it out");
+        }
+        listen.flatMap(Listen::address)
+                .filter(vip -> sources.filter(some ->
+                                !some.isEmpty() && some.stream().noneMatch(source -> source.family() == vip.family()))
+                        .isPresent())
+                .ifPresent(vip -> keys.refuse(
+                        "source-addresses",
+                        "none of them has the family of the VIP " + vip + ": write one that has, or :auto"));
+        return proxy -> proxy.with(ProxyOption.MODE, mode)
+                .with(ProxyOption.HAIRPIN, hairpin)
+                .with(ProxyOption.SOURCE_ADDRESSES, sources)
+                .with(ProxyOption.PROXY_PROTOCOL, header);
     }
 
     private static <T> Optional<List<T>> some(List<T> items) {
@@ -134,14 +177,27 @@ public final class ProxyKeys {
         return Optional.of(proxy.option(option)).filter(value -> !value.equals(option.defaultValue()));
     }
 
-    private static Kind<Keyword> mode() {
-        Reader<Keyword> reader = value -> switch (value.word().orElse("")) {
-            case "nat" -> value.word().map(Keyword::new);
-            case "full-nat", "dsr" ->
-                value.refuse(
-                        "the mode :" + value.word().orElseThrow() + " does not exist yet; write :nat or leave it out");
-            default -> value.refuseFor("write :nat");
-        };
-        return Kind.of(reader, word -> word, () -> JsonSchema.type("string", "enum", List.of("nat")));
+    private static Kind<Mode> mode() {
+        Kind<Mode> known = Kind.oneOf(Mode.class);
+        Reader<Mode> reader = value -> value.word().equals(Optional.of("dsr"))
+                ? value.refuse("the mode :dsr does not exist yet; write :nat or :full-nat")
+                : known.read(value);
+        return Kind.of(reader, known::write, known::schema);
+    }
+
+    private static Kind<List<IpAddress>> sourceAddresses() {
+        Kind<Optional<List<IpAddress>>> listed = Kind.orAuto(Kind.atLeastOne(
+                Kind.vectorOf(Kind.hostAddress("write an address that the targets reach this host by"), SOME_ADDRESSES),
+                SOME_ADDRESSES));
+        Reader<List<IpAddress>> reader = value -> listed.read(value).flatMap(some -> {
+            try {
+                return Optional.of(Settings.DEFAULT
+                        .withSourceAddresses(some.orElse(List.of()))
+                        .sourceAddresses());
+            } catch (IllegalArgumentException refused) {
+                return value.refuse(String.valueOf(refused.getMessage()));
+            }
+        });
+        return Kind.of(reader, addresses -> listed.write(some(addresses)), listed::schema);
     }
 }

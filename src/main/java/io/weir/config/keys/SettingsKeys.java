@@ -14,6 +14,7 @@ import io.weir.model.Settings.OnStop;
 import io.weir.model.Settings.Timeouts;
 import io.weir.model.Settings.XdpMode;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -32,7 +33,7 @@ public final class SettingsKeys {
 
     private static Optional<Settings> read(Keys<Settings> keys) {
         Keys<Settings> atStart = keys.restart(Restart.YES);
-        return Optional.of(new Settings(
+        Settings settings = new Settings(
                 keys.key(
                                 "stats-enabled",
                                 "count packets and bytes of each connection, and report its beginning and end")
@@ -55,7 +56,14 @@ public final class SettingsKeys {
                 keys.key("on-stop", "`:keep` leaves the data path when the process is stopped, `:detach` removes it")
                         .optional(Kind.oneOf(OnStop.class), Settings::onStop),
                 guards(keys.part(Settings::guards)),
-                control(keys.part(Settings::control))));
+                control(keys.part(Settings::control)));
+        return Optional.of(settings.withSourceAddresses(keys.key(
+                        "source-addresses", "those of proxies that have none of their own")
+                .maybe(
+                        ProxyKeys.SOURCE_ADDRESSES,
+                        "`:auto`",
+                        all -> Optional.of(all.sourceAddresses()).filter(some -> !some.isEmpty()))
+                .orElse(List.of())));
     }
 
     private static Guards guards(Keys<Guards> keys) {

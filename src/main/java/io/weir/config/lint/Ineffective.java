@@ -9,6 +9,7 @@ import io.weir.config.schema.AddressText;
 import io.weir.model.Desired;
 import io.weir.model.Group;
 import io.weir.model.HealthCheck;
+import io.weir.model.Mode;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
@@ -29,6 +30,7 @@ public final class Ineffective {
     private static final String NEVER = " is never made: write :health-check-enabled true under :settings";
 
     private static final String NO_HELLO = "does nothing without :sni-routes, because no hello is read";
+    private static final String NO_SOURCE = "does nothing without :mode :full-nat or :hairpin true";
 
     private final Desired desired;
     private final Lines lines;
@@ -49,6 +51,7 @@ public final class Ineffective {
         found.sections();
         found.checks();
         found.helloKeys();
+        found.sourceKeys();
         found.origins();
         found.metricsPath();
         hosts.forEach(found::name);
@@ -102,6 +105,26 @@ public final class Ineffective {
                     tell(Paths.key(path, "when-no-name"), NO_HELLO);
                 }
             }
+        }
+    }
+
+    private void sourceKeys() {
+        for (int i = 0; i < desired.proxies().size(); i++) {
+            Proxy proxy = desired.proxies().get(i);
+            String path = Paths.item("proxies", i);
+            if (!proxy.translatesSource()
+                    && proxy.option(ProxyOption.SOURCE_ADDRESSES).isPresent()) {
+                tell(Paths.key(path, "source-addresses"), NO_SOURCE);
+            }
+            if (proxy.option(ProxyOption.HAIRPIN) && proxy.option(ProxyOption.MODE) == Mode.FULL_NAT) {
+                tell(
+                        Paths.key(path, "hairpin"),
+                        "does nothing in :mode :full-nat, where all clients get a source address");
+            }
+        }
+        if (!desired.settings().sourceAddresses().isEmpty()
+                && desired.proxies().stream().noneMatch(Proxy::translatesSource)) {
+            tell("settings.source-addresses", NO_SOURCE);
         }
     }
 

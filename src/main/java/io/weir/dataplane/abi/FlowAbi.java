@@ -17,7 +17,15 @@ public final class FlowAbi {
     public static final int FLOW_REOPENING = 64;
 
     public static final int MODE_NAT = 0;
+    public static final int MODE_FULL_NAT = 1;
+    public static final int MODE_PROXY_V1 = 8;
+    public static final int MODE_PROXY_V2 = 16;
+    public static final int MODE_NO_TIMESTAMPS = 32;
+    public static final int MODE_HOST_SOURCE = 64;
     public static final int MODE_SPLICED = 128;
+
+    public static final int SOURCE_NONE = 0;
+    public static final int SOURCE_VIP = 255;
 
     private FlowAbi() {}
 
@@ -51,6 +59,8 @@ public final class FlowAbi {
         public static final Field ACKNOWLEDGMENT = LAYOUT.field("acknowledgment");
         public static final Field OWNER = LAYOUT.field("owner");
         public static final Field RECENT_TOTALS = LAYOUT.field("recent_totals");
+        public static final Field SOURCE_PORT = LAYOUT.field("source_port");
+        public static final Field SOURCE = LAYOUT.field("source");
         public static final Field MODE = LAYOUT.field("mode");
         public static final Field HOP_CHECKED = LAYOUT.field("hop_checked");
         public static final Field ANSWERED = LAYOUT.field("answered");

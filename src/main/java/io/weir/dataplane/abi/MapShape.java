@@ -8,6 +8,8 @@ public final class MapShape {
 
     public static final String FLOWS = "flows";
     public static final String TOTALS = "totals";
+    public static final String PORT_INDEX = "port_index";
+    public static final String SOURCES = "sources";
     public static final String EXPIRY = "expiry_state";
     public static final String DIRECT_CONNECTIONS = "direct_connections";
     public static final String FRAGMENTS = "fragments";

@@ -96,6 +96,12 @@ public final class NodeAbi {
         public static final Field RANGES = LAYOUT.field("ranges");
         public static final Field HASH_KEY = LAYOUT.field("hash_key");
         public static final Field NAMESPACE = LAYOUT.field("namespace");
+        public static final Field PORT_SETS = LAYOUT.field("port_sets");
+        public static final Field PORTS_FIRST = LAYOUT.field("ports_first");
+        public static final Field PORTS_COUNT = LAYOUT.field("ports_count");
+        public static final Field PORT_SHARE = LAYOUT.field("port_share");
+        public static final Field PORT_SHARES = LAYOUT.field("port_shares");
+        public static final Field ROUTE_INTERFACE = LAYOUT.field("route_interface");
         public static final Field LOCAL_MACS = LAYOUT.field("local_macs");
 
         private Settings() {}
@@ -122,6 +128,9 @@ public final class NodeAbi {
         public static final Field FLAGS = LAYOUT.field("flags");
         public static final Field OFFSET = LAYOUT.field("offset");
         public static final Field SCALES = LAYOUT.field("scales");
+        public static final Field MODE = LAYOUT.field("mode");
+        public static final Field SOURCE_PORT = LAYOUT.field("source_port");
+        public static final Field SOURCE = LAYOUT.field("source");
 
         private Event() {}
     }

@@ -56,7 +56,13 @@ public enum Reason {
     TARGET_SILENT(Verdict.DROPPED),
     SYN_ANSWERED(Verdict.TAKEN),
     HELLO_TAKEN(Verdict.TAKEN),
-    HELLO_REJECTED(Verdict.DROPPED);
+    HELLO_REJECTED(Verdict.DROPPED),
+    NO_SOURCE_PORT(Verdict.DROPPED),
+    UNROUTABLE(Verdict.DROPPED),
+    TOO_BIG(Verdict.DROPPED),
+    TTL_EXPIRED(Verdict.DROPPED),
+    HEADER_PENDING(Verdict.DROPPED),
+    FLOW_PENDING(Verdict.DROPPED);
 
     /** What happened to the packet. */
     public enum Verdict {

@@ -10,6 +10,10 @@ public final class ServiceAbi {
     public static final int SERVICE_REJECT = 16;
     public static final int SERVICE_SNI = 32;
     public static final int SERVICE_REJECT_UNNAMED = 64;
+    public static final int SERVICE_FULL_NAT = 128;
+    public static final int SERVICE_HAIRPIN = 256;
+    public static final int SERVICE_PROXY_V1 = 512;
+    public static final int SERVICE_PROXY_V2 = 1024;
 
     public static final int PORTS_IN_WORD = 16;
 
@@ -45,6 +49,8 @@ public final class ServiceAbi {
         public static final Field GROUP = LAYOUT.field("group");
         public static final Field FLAGS = LAYOUT.field("flags");
         public static final Field HELLO_TIMEOUT_MS = LAYOUT.field("hello_timeout_ms");
+        public static final Field SOURCE_COUNTS = LAYOUT.field("source_counts");
+        public static final Field SOURCES = LAYOUT.field("sources");
 
         private Service() {}
     }

@@ -23,6 +23,7 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
     public static final int NEIGHBOURS = 16;
 
     private static final int MIN_BUCKETS = 256;
+    private static final int MIN_PORT_SETS = 8192;
     private static final int TOTALS_LATER = 65536;
 
     public Sizes {
@@ -54,6 +55,11 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
         long places = 28L * maxConnections / 10 + 14L * shadows / 10;
         long groups = Math.ceilDiv(places, (long) WAYS * NEIGHBOURS);
         return Math.toIntExact(Math.max(MIN_BUCKETS, groups * NEIGHBOURS));
+    }
+
+    /** Sets of the index of source ports: 48 bytes for each connection, and enough to remember the TIME-WAIT of one busy target. */
+    public int portSets() {
+        return Math.max(MIN_PORT_SETS, (int) (3L * maxConnections / 8));
     }
 
     /** The number of confirmed flows above which only proven ones are added: three quarters of the connections. */

@@ -2,9 +2,11 @@ package io.weir.dataplane.abi;
 
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
+import io.weir.model.TranslatedSource;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.Optional;
+import java.util.function.IntFunction;
 import java.util.function.Predicate;
 
 /** A record of the flow table, read from a copy of its bucket. One object serves all records of a walk, and each only during the call. */
@@ -110,6 +112,21 @@ public final class StoredFlow {
 
     public Optional<Flow.Splice> splice() {
         return splice(getInt(FlowAbi.Flow.ACKNOWLEDGMENT), getInt(FlowAbi.Flow.SCALES));
+    }
+
+    /** @param addresses the source address with a number */
+    public Optional<TranslatedSource> source(IntFunction<IpAddress> addresses) {
+        int mode = getInt(FlowAbi.Flow.MODE);
+        if ((mode & FlowAbi.MODE_FULL_NAT) == 0) {
+            return Optional.empty();
+        }
+        int number = getInt(FlowAbi.Flow.SOURCE);
+        IpAddress address = number == FlowAbi.SOURCE_VIP ? vip().address() : addresses.apply(number);
+        return Optional.of(source(address, getInt(FlowAbi.Flow.SOURCE_PORT), mode));
+    }
+
+    public static TranslatedSource source(IpAddress address, int port, int mode) {
+        return new TranslatedSource(new Flow.Peer(address, port), (mode & FlowAbi.MODE_HOST_SOURCE) != 0);
     }
 
     /** Without scales there is no splice, whatever the offset is. */

@@ -12,6 +12,8 @@ public final class TargetAbi {
         public static final Field PORT = LAYOUT.field("port");
         public static final Field FAMILY = LAYOUT.field("family");
         public static final Field INTERFACE = LAYOUT.field("interface");
+        public static final Field SOURCE = LAYOUT.field("source");
+        public static final Field NETWORK_BITS = LAYOUT.field("network_bits");
 
         private Target() {}
     }
@@ -57,6 +59,7 @@ public final class TargetAbi {
     public static final class ConnectionCounts {
         public static final Layout LAYOUT = Layout.of("connection_counts");
         public static final Field OPENED = LAYOUT.field("opened");
+        public static final Field PORTS = LAYOUT.field("ports");
         public static final Field ACTIVE = LAYOUT.field("active");
 
         private ConnectionCounts() {}

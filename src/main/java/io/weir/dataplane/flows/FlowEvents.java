@@ -12,6 +12,7 @@ import io.weir.libbpf.RingBuffer;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
+import io.weir.model.TranslatedSource;
 import io.weir.stats.EventSource;
 import io.weir.stats.FlowEvent.Ending;
 import io.weir.stats.RawEvent;
@@ -57,7 +58,16 @@ public final class FlowEvents implements EventSource {
                 NodeAbi.Event.PROXY.getInt(record),
                 NodeAbi.Event.TARGET.getInt(record),
                 StoredFlow.splice(NodeAbi.Event.OFFSET.getInt(record), NodeAbi.Event.SCALES.getInt(record)),
-                NodeAbi.Event.TYPE.get(record) == NodeAbi.EVENT_OPENED ? opening(record) : end(record));
+                NodeAbi.Event.TYPE.get(record) == NodeAbi.EVENT_OPENED ? opening(record) : end(record),
+                source(record, family));
+    }
+
+    private static Optional<TranslatedSource> source(MemorySegment record, IpAddress.Family family) {
+        int port = NodeAbi.Event.SOURCE_PORT.getInt(record);
+        return port == 0
+                ? Optional.empty()
+                : Optional.of(StoredFlow.source(
+                        Addresses.read(record, NodeAbi.Event.SOURCE, family), port, NodeAbi.Event.MODE.getInt(record)));
     }
 
     private RawEvent.Opening opening(MemorySegment record) {

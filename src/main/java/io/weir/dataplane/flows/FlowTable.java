@@ -7,9 +7,11 @@ import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.StoredFlow;
 import io.weir.dataplane.maps.Counters;
 import io.weir.dataplane.maps.SettingsTable;
+import io.weir.dataplane.maps.SourceTable;
 import io.weir.libbpf.BpfMap;
 import io.weir.libbpf.MapSlices;
 import io.weir.model.Flow;
+import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
 import io.weir.stats.Cursor;
 import io.weir.stats.TrackedFlows.TrackedFlow;
@@ -20,6 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.Predicate;
 
 /** Reads the flow table. */
@@ -118,6 +121,7 @@ public final class FlowTable {
         private final Optional<RouteMarks> routes =
                 marks.map(map -> new RouteMarks(map, maps.apply(MapShape.SNI_ROUTES), arena));
         private final long now = Counters.jiffies(maps.apply(MapShape.EXPIRY));
+        private final IntFunction<IpAddress> sources = SourceTable.reader(maps);
 
         /** Empty unless the flow is this node's own, confirmed, and has not ended. */
         Optional<TrackedFlow> read(StoredFlow stored) {
@@ -138,7 +142,11 @@ public final class FlowTable {
                     stored.splice(),
                     routes.isPresent() ? routes.get().of(stored) : Optional.empty());
             return Optional.of(new TrackedFlow(
-                    flow, stored.proxy(), stored.getInt(FlowAbi.Flow.TARGET), state == FlowState.SILENT));
+                    flow,
+                    stored.proxy(),
+                    stored.getInt(FlowAbi.Flow.TARGET),
+                    state == FlowState.SILENT,
+                    stored.source(sources)));
         }
 
         @Override

@@ -6,6 +6,7 @@ import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.OrderAbi;
 import io.weir.dataplane.abi.StoredFlow;
+import io.weir.dataplane.maps.SourceTable;
 import io.weir.flow.FlowRecord;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
@@ -13,6 +14,7 @@ import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.IntFunction;
 
 /** Writes orders about flows of peers, and reads records in the form for peers. */
 public final class OrderCodec {
@@ -49,7 +51,7 @@ public final class OrderCodec {
         }
     }
 
-    void write(byte[] order, int work, int owner, FlowRecord flow) {
+    void write(byte[] order, int work, int owner, FlowRecord flow, SourceTable sources) {
         Flow.Peer target = new Flow.Peer(flow.target().address(), flow.target().port());
         writeEnds(order, flow.client(), flow.vip(), target, flow.protocol().number());
         OrderAbi.FlowOrder.AGE.set(order, ticks(flow.age()));
@@ -61,6 +63,13 @@ public final class OrderCodec {
             Flow.Splice splice = flow.splice().get();
             OrderAbi.FlowOrder.ACKNOWLEDGMENT.set(order, Integer.toUnsignedLong(splice.offset()));
             OrderAbi.FlowOrder.SCALES.set(order, splice.scales());
+        }
+        if (flow.source().isPresent()) {
+            Flow.Peer source = flow.source().get().peer();
+            boolean isVip = source.address().equals(flow.vip().address());
+            OrderAbi.FlowOrder.MODE.set(order, FlowAbi.MODE_FULL_NAT);
+            OrderAbi.FlowOrder.SOURCE.set(order, isVip ? FlowAbi.SOURCE_VIP : sources.number(source.address()));
+            OrderAbi.FlowOrder.SOURCE_PORT.set(order, source.port());
         }
     }
 
@@ -77,8 +86,9 @@ public final class OrderCodec {
      * The flow of a record.
      *
      * @param now jiffies
+     * @param sources the source addresses by their numbers
      */
-    FlowRecord flow(StoredFlow stored, long now) {
+    FlowRecord flow(StoredFlow stored, long now, IntFunction<IpAddress> sources) {
         Flow.Peer target = stored.target();
         return new FlowRecord(
                 Protocol.ofNumber(stored.protocol()),
@@ -88,6 +98,7 @@ public final class OrderCodec {
                 proxies.name(stored.proxy()),
                 jiffies.since(stored.get(FlowAbi.Flow.CREATED), now),
                 jiffies.since(stored.get(FlowAbi.Flow.SEEN), now),
-                stored.splice());
+                stored.splice(),
+                stored.source(sources));
     }
 }

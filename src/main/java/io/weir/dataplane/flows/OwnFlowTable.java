@@ -7,10 +7,12 @@ import io.weir.dataplane.abi.StoredFlow;
 import io.weir.dataplane.host.KernelErrors;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.dataplane.maps.Counters;
+import io.weir.dataplane.maps.SourceTable;
 import io.weir.flow.FlowRecord;
 import io.weir.flow.OwnFlows;
 import io.weir.libbpf.BpfMap;
 import io.weir.libbpf.MapSlices;
+import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -23,6 +25,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
 /** Reads this node's flows in the form for peers. For one thread. */
@@ -64,7 +67,7 @@ public final class OwnFlowTable implements OwnFlows {
             try (Arena arena = Arena.ofConfined()) {
                 return new FlowLookup(maps, arena)
                         .find(flow.client(), flow.vip(), flow.protocol(), OwnFlowTable::isToldOf)
-                        .map(stored -> codec.flow(stored, now()));
+                        .map(stored -> codec.flow(stored, now(), SourceTable.reader(maps)));
             }
         });
     }
@@ -114,11 +117,12 @@ public final class OwnFlowTable implements OwnFlows {
                     return false;
                 }
                 long now = now();
+                IntFunction<IpAddress> sources = SourceTable.reader(maps);
                 slices.next((key, bucket) -> {
                     stored.load(key.get(ValueLayout.JAVA_INT, 0), bucket);
                     while (stored.next()) {
                         if (isToldOf(stored)) {
-                            consumer.accept(codec.flow(stored, now));
+                            consumer.accept(codec.flow(stored, now, sources));
                         }
                     }
                     return true;

@@ -7,8 +7,10 @@ import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.OrderAbi;
 import io.weir.dataplane.maps.BpfObjects;
+import io.weir.dataplane.maps.SourceTable;
 import io.weir.flow.FlowRecord;
 import io.weir.flow.Shadows;
+import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
 import java.lang.foreign.Arena;
 import java.util.ArrayList;
@@ -18,6 +20,7 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -32,6 +35,7 @@ public final class ShadowTable implements Shadows, AutoCloseable {
     private final BpfObjects objects;
     private final FlowOrders orders;
     private final OrderCodec codec;
+    private final SourceTable sources;
     private final ShadowOwners owners;
     private final Runnable closing;
 
@@ -41,7 +45,14 @@ public final class ShadowTable implements Shadows, AutoCloseable {
      * @param objects closed after this
      * @param closing called when this closes
      */
-    public ShadowTable(BpfObjects objects, FlowOrders orders, Jiffies jiffies, ProxyNames proxies, Runnable closing) {
+    public ShadowTable(
+            BpfObjects objects,
+            FlowOrders orders,
+            Jiffies jiffies,
+            ProxyNames proxies,
+            SourceTable sources,
+            Runnable closing) {
+        this.sources = sources;
         this.objects = objects;
         this.orders = orders;
         this.closing = closing;
@@ -61,12 +72,19 @@ public final class ShadowTable implements Shadows, AutoCloseable {
      */
     public static ShadowTable of(BpfObjects objects, int hz, Supplier<Map<Integer, String>> proxyNames) {
         FlowOrders orders = new FlowOrders(objects);
-        return new ShadowTable(objects, orders, new Jiffies(hz), new ProxyNames(proxyNames), orders::close);
+        return new ShadowTable(
+                objects,
+                orders,
+                new Jiffies(hz),
+                new ProxyNames(proxyNames),
+                new SourceTable(objects::map),
+                orders::close);
     }
 
     /** Drops the flows of all peers: a node without a cluster would keep them for ever. */
     public static void forgetAll(BpfObjects objects, FlowOrders orders, Jiffies jiffies) {
-        try (ShadowTable table = new ShadowTable(objects, orders, jiffies, new ProxyNames(Map::of), () -> {})) {
+        try (ShadowTable table = new ShadowTable(
+                objects, orders, jiffies, new ProxyNames(Map::of), new SourceTable(objects::map), () -> {})) {
             table.owners().forEach(table::forget);
         }
     }
@@ -106,7 +124,7 @@ public final class ShadowTable implements Shadows, AutoCloseable {
     }
 
     private BiConsumer<FlowRecord, byte[]> writer(int work, int owner) {
-        return (flow, order) -> codec.write(order, work, owner, flow);
+        return (flow, order) -> codec.write(order, work, owner, flow, sources);
     }
 
     @Override
@@ -117,7 +135,7 @@ public final class ShadowTable implements Shadows, AutoCloseable {
             return; // the flows stay with this owner until it sends all of them again
         }
         orders.runAll(flows, (flow, order) -> {
-            codec.write(order, OrderAbi.ORDER_TURN, owner.getAsInt(), flow);
+            codec.write(order, OrderAbi.ORDER_TURN, owner.getAsInt(), flow, sources);
             OrderAbi.FlowOrder.HEIR.set(order, heir.getAsInt());
         });
     }
@@ -183,14 +201,15 @@ public final class ShadowTable implements Shadows, AutoCloseable {
      */
     private long walk(int work, Set<Integer> numbers, Predicate<FlowRecord> which) {
         long now = orders.now();
+        IntFunction<IpAddress> addresses = SourceTable.reader(objects::map);
         long[] done = {0};
         FlowOrders.Batch<Map.Entry<FlowRecord, Integer>> batch = orders.batch(
-                (owned, order) -> codec.write(order, work, owned.getValue(), owned.getKey()),
+                (owned, order) -> codec.write(order, work, owned.getValue(), owned.getKey(), sources),
                 (_, result) -> done[0] += result == OrderAbi.ORDER_DONE ? 1 : 0);
         FlowTable.walkRecords(objects.map(MapShape.FLOWS), stored -> {
             if (stored.state() == FlowState.SHADOWED && numbers.contains(stored.owner())) {
 
-                FlowRecord flow = codec.flow(stored, now);
+                FlowRecord flow = codec.flow(stored, now, addresses);
                 if (which.test(flow)) {
                     batch.add(Map.entry(flow, stored.owner()));
                 }

@@ -29,21 +29,23 @@ public final class StackedDevices {
     /** A device is prepared once. Whoever switches forwarding off later causes an outage, as on a card. */
     private Set<Prepared> prepared = Set.of();
 
-    private record Prepared(int index, boolean ipv6, boolean localnet) {}
+    private record Prepared(int index, boolean forwards, boolean ipv6, boolean localnet) {}
 
     public StackedDevices(Sysctls sysctls) {
         this.sysctls = sysctls;
     }
 
     /** @return the changed settings, one line each */
-    public List<String> prepare(Set<String> attached, boolean ipv6, boolean localnet) {
+    public List<String> prepare(Set<String> attached, boolean forwards, boolean ipv6, boolean localnet) {
         List<String> changes = new ArrayList<>();
         Set<Prepared> present = new HashSet<>();
         above(attached).forEach(device -> {
-            Prepared wanted = new Prepared(device.index(), ipv6, localnet && isOfVrrp(device));
+            Prepared wanted = new Prepared(device.index(), forwards, ipv6, localnet && isOfVrrp(device));
             if (present.add(wanted) && !prepared.contains(wanted)) {
-                changes.addAll(set(device, () -> sysctls.forwardIpv4(device.name())));
-                if (ipv6) {
+                if (forwards) {
+                    changes.addAll(set(device, () -> sysctls.forwardIpv4(device.name())));
+                }
+                if (forwards && ipv6) {
                     changes.addAll(set(device, () -> sysctls.forwardIpv6(device.name())));
                 }
                 if (wanted.localnet()) {

@@ -1,7 +1,10 @@
 package io.weir.dataplane.host;
 
 import io.weir.engine.DataplaneException;
+import io.weir.model.PortRange;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -23,7 +26,12 @@ public final class Sysctls {
     static final String KIND = "sysctl";
     private static final String ALL_IPV6 = "ipv6/conf/all/forwarding";
     private static final String LOCALNET = "/route_localnet";
+    private static final String DEFAULT_IPV6 = "ipv6/conf/default/forwarding";
+    private static final String RESERVED_PORTS = "ipv4/ip_local_reserved_ports";
     private static final Path ROOT = Path.of("/proc/sys/net");
+
+    /** Bytes of a list of reserved ports that has every other one. */
+    private static final int LONGEST = 200_000;
 
     /** All settings that Weir changes. */
     private static final Pattern KNOWN =
@@ -113,9 +121,61 @@ public final class Sysctls {
         return set(List.of("ipv4/conf/" + LOOPBACK + "/accept_local"));
     }
 
-    /** Whether Weir changes this setting, and it can have had this value: a whole number. */
+    /** Whether an interface forwards all families that it has. */
+    static boolean forwards(String interfaceName) {
+        return Stream.of("ipv4", "ipv6")
+                .map(family -> family + "/conf/" + interfaceName + "/forwarding")
+                .allMatch(
+                        path -> !Files.exists(ROOT.resolve(path)) || read(path).equals("1"));
+    }
+
+    /**
+     * Lets an interface forward from its creation. For IPv6 it inherits that: switching it on afterwards would make the kernel forget the
+     * default routes that routers have advertised on all interfaces.
+     */
+    static void createForwarding(String interfaceName, Runnable create) {
+        HostLock.holding(() -> {
+            Optional<String> before =
+                    Files.exists(ROOT.resolve(DEFAULT_IPV6)) ? Optional.of(read(DEFAULT_IPV6)) : Optional.empty();
+            before.ifPresent(_ -> write(DEFAULT_IPV6, "1"));
+            try {
+                create.run();
+            } finally {
+                before.ifPresent(value -> write(DEFAULT_IPV6, value));
+            }
+            write("ipv4/conf/" + interfaceName + "/forwarding", "1");
+            return true;
+        });
+    }
+
+    /** The ports from which the kernel chooses for this host's own connections, in both families. */
+    public static PortRange localPorts() {
+        String[] ends = read("ipv4/ip_local_port_range").split("\\s+");
+        return new PortRange(Integer.parseInt(ends[0]), Integer.parseInt(ends[1]));
+    }
+
+    /** Keeps the kernel from choosing these ports for this host's own connections. */
+    public List<String> reservePorts(PortRange ports) {
+        return HostLock.holding(() -> {
+            String before = read(RESERVED_PORTS);
+            if (Stream.of(before.split(","))
+                    .filter(range -> range.contains("-"))
+                    .map(PortRange::parse)
+                    .anyMatch(range -> range.contains(ports.first()) && range.contains(ports.last()))) {
+                inherit(RESERVED_PORTS);
+                return List.of();
+            }
+            record.add(List.of(entry(RESERVED_PORTS)));
+            write(RESERVED_PORTS, before.isEmpty() ? ports.toString() : before + "," + ports);
+            return List.of("set " + text(RESERVED_PORTS) + " = " + read(RESERVED_PORTS));
+        });
+    }
+
+    /** Whether Weir changes this setting, and it can have had this value: a whole number, or a list of ports. */
     static boolean isPossible(HostRecord.Entry entry) {
-        return KNOWN.matcher(entry.subject()).matches() && entry.before().matches("-?[0-9]{1,10}");
+        return entry.subject().equals(RESERVED_PORTS)
+                ? entry.before().matches("[0-9,-]*")
+                : KNOWN.matcher(entry.subject()).matches() && entry.before().matches("-?[0-9]{1,10}");
     }
 
     /**
@@ -162,11 +222,7 @@ public final class Sysctls {
         List<String> changed = new ArrayList<>();
         for (String path : paths) {
             if (read(path).equals("1")) {
-                // Another data path may have changed it first and been detached before.
-                record.others().stream()
-                        .flatMap(other -> other.find(KIND, path).stream())
-                        .findFirst()
-                        .ifPresent(entry -> record.add(List.of(entry)));
+                inherit(path);
             } else {
                 record.add(List.of(entry(path)));
                 write(path, "1");
@@ -174,6 +230,14 @@ public final class Sysctls {
             }
         }
         return changed;
+    }
+
+    /** Another data path may have changed a setting first, and may be detached before this one. */
+    private void inherit(String path) {
+        record.others().stream()
+                .flatMap(other -> other.find(KIND, path).stream())
+                .findFirst()
+                .ifPresent(entry -> record.add(List.of(entry)));
     }
 
     private static HostRecord.Entry entry(String path) {
@@ -185,8 +249,10 @@ public final class Sysctls {
     }
 
     private static String read(String path) {
-        try {
-            return Files.readString(ROOT.resolve(path)).strip();
+        // The kernel gives a setting only to the first read, and Files.readString would ask that for one byte.
+        try (InputStream setting = Files.newInputStream(ROOT.resolve(path))) {
+            byte[] text = new byte[LONGEST];
+            return new String(text, 0, Math.max(0, setting.read(text)), StandardCharsets.US_ASCII).strip();
         } catch (IOException failed) {
             throw refused(path, failed);
         }
@@ -194,7 +260,7 @@ public final class Sysctls {
 
     private static void write(String path, String value) {
         try {
-            Files.writeString(ROOT.resolve(path), value);
+            Files.writeString(ROOT.resolve(path), value + "\n"); // without it, an empty value would be no write
         } catch (IOException failed) {
             throw refused(path, failed);
         }

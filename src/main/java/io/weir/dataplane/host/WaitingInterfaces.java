@@ -1,15 +1,18 @@
 package io.weir.dataplane.host;
 
+import io.weir.libbpf.Interfaces;
 import io.weir.libbpf.SlowPair;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Stream;
 import java.util.zip.CRC32;
 
-/** The pairs of interfaces that a data path adds to the host, one for each {@link io.weir.dataplane.attach.WaitingLine}. */
+/** The pairs of interfaces that a data path adds to the host, one for each {@link io.weir.dataplane.attach.WaitingLine}, and one for routes. */
 public enum WaitingInterfaces {
     FRAGMENTS(0),
-    TICK(2);
+    TICK(2),
+    /** Stays switched off. Routes are looked up in its name, see {@code fib_lookup} in {@code bpf/output/next_hop.h}. */
+    ROUTES(4);
 
     /** The kind of record for these interfaces. */
     static final String KIND = "waiting-line";
@@ -28,6 +31,17 @@ public enum WaitingInterfaces {
     public SlowPair open(HostRecord record, int roundsPerSecond) {
         record.add(List.of(new HostRecord.Entry(KIND, name(record, number), "")));
         return SlowPair.open(name(record, number), name(record, number + 1), roundsPerSecond, ROOM);
+    }
+
+    /** Records and creates a pair whose first interface forwards, unless there is one. Returns the index of that interface. */
+    public int openForwarding(HostRecord record) {
+        String name = name(record, number);
+        if (Interfaces.index(name).isEmpty() || !Sysctls.forwards(name)) {
+            record.add(List.of(new HostRecord.Entry(KIND, name, "")));
+            SlowPair.remove(name);
+            Sysctls.createForwarding(name, () -> SlowPair.create(name, name(record, number + 1)));
+        }
+        return Interfaces.index(name).orElse(0);
     }
 
     /** Whether a record names an interface of its own data path. */

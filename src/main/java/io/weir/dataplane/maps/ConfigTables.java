@@ -7,14 +7,19 @@ import io.weir.engine.image.Image;
 import io.weir.engine.image.Write;
 import io.weir.libbpf.BpfMap;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** All maps that the engine's thread writes, read and written as an {@link Image}. */
 public final class ConfigTables implements AutoCloseable {
 
     private final TargetTable targets;
+    private final SourceTable sources;
     private final SlotTable slots;
     private final ServiceTable services;
     private final SniTable names;
@@ -26,6 +31,12 @@ public final class ConfigTables implements AutoCloseable {
 
     /** @param maps the maps by name; the caller closes them */
     public ConfigTables(Function<String, BpfMap> maps) {
+        this(maps, Set::of);
+    }
+
+    /** @param sourcesOfFlows the numbers of the source addresses that flows have */
+    public ConfigTables(Function<String, BpfMap> maps, Supplier<Set<Integer>> sourcesOfFlows) {
+        this.sources = new SourceTable(maps, () -> usedSources(sourcesOfFlows.get()));
         this.targets = new TargetTable(
                 maps.apply(MapShape.TARGETS),
                 maps.apply(MapShape.TARGET_INDICES),
@@ -33,7 +44,11 @@ public final class ConfigTables implements AutoCloseable {
         this.slots =
                 new SlotTable(maps.apply(MapShape.SLOTS), maps.apply(MapShape.MEMBERS), maps.apply(MapShape.GROUPS));
         this.services = new ServiceTable(
-                maps.apply(MapShape.SERVICES), maps.apply(MapShape.RANGES), maps.apply(MapShape.ROUTES));
+                maps.apply(MapShape.SERVICES),
+                maps.apply(MapShape.RANGES),
+                maps.apply(MapShape.ROUTES),
+                sources,
+                () -> SourceTable.reader(maps));
         this.names =
                 new SniTable(maps.apply(MapShape.SNI_ROUTES), maps.apply(MapShape.HELLO_COUNTS), services::proxies);
         this.ports = new PortTable(maps.apply(MapShape.PORTS));
@@ -61,6 +76,7 @@ public final class ConfigTables implements AutoCloseable {
                     .toList());
             if (!filter.isEmpty()) {
                 addFlows.accept(filter);
+                sources.addresses().forEach(source -> filter.add(Optional.of(source)));
             }
             settings.write(filter);
         }
@@ -68,6 +84,17 @@ public final class ConfigTables implements AutoCloseable {
 
     public SettingsTable settings() {
         return settings;
+    }
+
+    public SourceTable sources() {
+        return sources;
+    }
+
+    private Set<Integer> usedSources(Set<Integer> ofFlows) {
+        Set<Integer> used = new HashSet<>(ofFlows);
+        used.addAll(services.sourceNumbers());
+        used.addAll(targets.sourceNumbers());
+        return used;
     }
 
     public TargetTable targets() {
@@ -107,10 +134,7 @@ public final class ConfigTables implements AutoCloseable {
             case Write.PutSlots put -> slots.put(put.slice(), put.slots());
             case Write.PutGroup put -> slots.put(put.group(), put.slice());
             case Write.PutService put -> {
-                // The address of a removed listener stays in the filter, because its flows go on.
-                VipFilter filter = settings.vipFilter();
-                filter.add(put.key().address());
-                settings.write(filter);
+                settings.addToVipFilter(put.key().address());
                 services.put(put.key(), put.service());
             }
             case Write.RemoveService remove -> {

@@ -146,6 +146,22 @@ public final class Counters {
         return counts;
     }
 
+    /** The source ports that established connections have, by proxy and target. */
+    public Map<Place, Long> sourcePorts() {
+        Map<Place, Long> counts = new HashMap<>();
+        BpfMap map = maps.apply(MapShape.CONNECTIONS);
+        map.forEach((key, value) -> counts.put(
+                new Place(TargetAbi.ConnectionKey.PROXY.getInt(key), TargetAbi.ConnectionKey.TARGET.getInt(key)),
+                Math.max(0, sum(map, value, TargetAbi.ConnectionCounts.PORTS, 0))));
+        return counts;
+    }
+
+    public int sourcePortsPerAddress() {
+        try (SettingsTable settings = new SettingsTable(maps.apply(MapShape.SETTINGS))) {
+            return settings.ownSourcePorts();
+        }
+    }
+
     /**
      * How full the flow table is, in the numbers of the metric {@code lb_table_entries}: a confirmed flow is two entries there.
      * Half-open flows were counted when expiry last passed the table, some seconds ago.

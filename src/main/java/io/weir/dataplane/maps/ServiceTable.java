@@ -14,10 +14,15 @@ import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** The maps {@code services}, {@code ranges} and {@code routes}: listeners, and source prefixes of their proxies. */
 final class ServiceTable {
@@ -28,11 +33,23 @@ final class ServiceTable {
     /** Bits of a listener's key before the port. */
     private static final int RANGE_BITS = Byte.SIZE * ServiceAbi.ServiceKey.PORT.offset();
 
+    private static final int FAMILY_SOURCES = ServiceAbi.Service.SOURCES.count() / 2;
+
     private final BpfMap services;
     private final BpfMap ranges;
     private final BpfMap routes;
+    private final SourceTable sources;
+    private final Supplier<IntFunction<IpAddress>> addresses;
 
-    ServiceTable(BpfMap services, BpfMap ranges, BpfMap routes) {
+    /** @param addresses makes a reader of source addresses by their numbers */
+    ServiceTable(
+            BpfMap services,
+            BpfMap ranges,
+            BpfMap routes,
+            SourceTable sources,
+            Supplier<IntFunction<IpAddress>> addresses) {
+        this.sources = sources;
+        this.addresses = addresses;
         this.services = services;
         this.ranges = ranges;
         this.routes = routes;
@@ -46,6 +63,12 @@ final class ServiceTable {
             ServiceAbi.Service.FLAGS.set(value, bits(service.options().flags()));
             ServiceAbi.Service.HELLO_TIMEOUT_MS.set(
                     value, service.options().helloTimeout().toMillis());
+            for (IpAddress source : service.options().sources()) {
+                int half = source.family() == IpAddress.Family.V6 ? 1 : 0;
+                int count = (int) ServiceAbi.Service.SOURCE_COUNTS.get(value, half);
+                ServiceAbi.Service.SOURCES.set(value, half * FAMILY_SOURCES + count, sources.number(source));
+                ServiceAbi.Service.SOURCE_COUNTS.set(value, half, count + 1);
+            }
             if (key.portBits() == 0) {
                 services.update(key(key, arena), value);
             } else {
@@ -66,22 +89,42 @@ final class ServiceTable {
 
     Map<Image.ServiceKey, Image.Service> services() {
         Map<Image.ServiceKey, Image.Service> found = new HashMap<>();
-        services.forEach((key, value) -> found.put(key(key, 0), service(value)));
+        IntFunction<IpAddress> named = addresses.get();
+        services.forEach((key, value) -> found.put(key(key, 0), service(value, named)));
         ranges.forEach((key, value) -> found.put(
                 key(
                         ServiceAbi.RangeKey.LISTENER.slice(key, 0),
                         ServiceAbi.RangeKey.PREFIX_LENGTH.getInt(key) - RANGE_BITS),
-                service(value)));
+                service(value, named)));
         return found;
     }
 
-    private static Image.Service service(MemorySegment value) {
+    /** The numbers of the source addresses that listeners have. */
+    Set<Integer> sourceNumbers() {
+        Set<Integer> numbers = new HashSet<>();
+        List.of(services, ranges)
+                .forEach(map -> map.forEach((_, value) -> sourceNumbers(value).forEach(numbers::add)));
+        return numbers;
+    }
+
+    private static IntStream sourceNumbers(MemorySegment value) {
+        return IntStream.range(0, 2 * FAMILY_SOURCES)
+                .filter(i -> i % FAMILY_SOURCES < ServiceAbi.Service.SOURCE_COUNTS.get(value, i / FAMILY_SOURCES))
+                .map(i -> (int) ServiceAbi.Service.SOURCES.get(value, i));
+    }
+
+    private static Image.Service service(MemorySegment value, IntFunction<IpAddress> named) {
+        boolean hasSources =
+                ServiceAbi.Service.SOURCES.get(value, 0) + ServiceAbi.Service.SOURCES.get(value, FAMILY_SOURCES) != 0;
         return new Image.Service(
                 ServiceAbi.Service.PROXY.getInt(value),
                 ServiceAbi.Service.GROUP.getInt(value),
                 new ServiceOptions(
                         flags(ServiceAbi.Service.FLAGS.getInt(value)),
-                        Duration.ofMillis(ServiceAbi.Service.HELLO_TIMEOUT_MS.getInt(value))));
+                        Duration.ofMillis(ServiceAbi.Service.HELLO_TIMEOUT_MS.getInt(value)),
+                        hasSources
+                                ? sourceNumbers(value).mapToObj(named).sorted().toList()
+                                : List.of()));
     }
 
     /** Numbers of the proxies that have a listener. */
@@ -190,6 +233,10 @@ final class ServiceTable {
             case REJECT -> ServiceAbi.SERVICE_REJECT;
             case SNI -> ServiceAbi.SERVICE_SNI;
             case REJECT_UNNAMED -> ServiceAbi.SERVICE_REJECT_UNNAMED;
+            case FULL_NAT -> ServiceAbi.SERVICE_FULL_NAT;
+            case HAIRPIN -> ServiceAbi.SERVICE_HAIRPIN;
+            case PROXY_V1 -> ServiceAbi.SERVICE_PROXY_V1;
+            case PROXY_V2 -> ServiceAbi.SERVICE_PROXY_V2;
         };
     }
 }

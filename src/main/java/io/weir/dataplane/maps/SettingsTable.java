@@ -13,6 +13,7 @@ import io.weir.libbpf.NetworkNamespace;
 import io.weir.model.ControlPlane.Rate;
 import io.weir.model.ControlPlane.RateLimits;
 import io.weir.model.HashSeed.HashKey;
+import io.weir.model.IpAddress;
 import io.weir.model.Settings;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -189,6 +190,45 @@ public final class SettingsTable implements AutoCloseable {
                     0,
                     NodeAbi.Settings.LOCAL_MACS.offset() + (long) slot * NodeAbi.Settings.LOCAL_MACS.width(),
                     slots[slot]);
+        }
+    }
+
+    void writePortSets(int sets) {
+        write(NodeAbi.Settings.PORT_SETS, sets);
+    }
+
+    public boolean hasPortIndex() {
+        return read(NodeAbi.Settings.PORT_SETS) != 0;
+    }
+
+    /** Source ports are so many from the first one on, and 1024 follows 65535. */
+    public void writeSourcePorts(int first, int count) {
+        write(NodeAbi.Settings.PORTS_FIRST, first);
+        write(NodeAbi.Settings.PORTS_COUNT, count);
+    }
+
+    /** This node gives out the source ports that leave this remainder when they are divided by the number of shares. */
+    public void writePortShare(int share, int shares) {
+        write(NodeAbi.Settings.PORT_SHARE, share);
+        write(NodeAbi.Settings.PORT_SHARES, shares);
+    }
+
+    /** How many ports this node can give out for one source address and one target. */
+    int ownSourcePorts() {
+        return (int) (read(NodeAbi.Settings.PORTS_COUNT) / Math.max(1, read(NodeAbi.Settings.PORT_SHARES)));
+    }
+
+    public void writeRouteInterface(int interfaceIndex) {
+        write(NodeAbi.Settings.ROUTE_INTERFACE, interfaceIndex);
+    }
+
+    /** The address of a removed listener or source stays in the filter, because its flows go on. */
+    void addToVipFilter(Optional<IpAddress> address) {
+        synchronized (
+                SettingsTable.class) { // replication adds the source addresses of peers, through a table of its own
+            VipFilter filter = vipFilter();
+            filter.add(address);
+            write(filter);
         }
     }
 

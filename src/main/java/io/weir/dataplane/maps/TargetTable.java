@@ -12,8 +12,10 @@ import io.weir.model.IpAddress;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** The maps {@code targets} (endpoint by index) and {@code target_indices} (index by endpoint). */
 public final class TargetTable {
@@ -57,6 +59,32 @@ public final class TargetTable {
             }
             targets.update(arena.allocateFrom(JAVA_INT, index), TargetAbi.Target.LAYOUT.allocate(arena));
         }
+    }
+
+    /**
+     * Says how this host reaches a target, for flows whose source is translated.
+     *
+     * @param source the number of this host's address on the route
+     * @param networkBits the prefix length of the target's network; 0 if this host is not in it
+     */
+    public void putRoute(int index, int source, int networkBits) {
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment number = arena.allocateFrom(JAVA_INT, index);
+            MemorySegment value = TargetAbi.Target.LAYOUT.allocate(arena);
+            targets.lookup(number, value);
+            if (TargetAbi.Target.SOURCE.get(value) != source
+                    || TargetAbi.Target.NETWORK_BITS.get(value) != networkBits) {
+                TargetAbi.Target.SOURCE.set(value, source);
+                TargetAbi.Target.NETWORK_BITS.set(value, networkBits);
+                targets.update(number, value);
+            }
+        }
+    }
+
+    Set<Integer> sourceNumbers() {
+        Set<Integer> numbers = new HashSet<>();
+        targets.forEach((_, value) -> numbers.add(TargetAbi.Target.SOURCE.getInt(value)));
+        return numbers;
     }
 
     /** The endpoint with this index, if there is one. */

@@ -4,6 +4,7 @@ import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.OrderAbi;
+import io.weir.dataplane.abi.StoredFlow;
 import io.weir.dataplane.flows.OrderCodec;
 import io.weir.model.Flow;
 
@@ -34,7 +35,22 @@ public record EarlierFlow(
         int scales,
         long seen,
         long created,
-        Flow.Totals totals) {
+        Flow.Totals totals,
+        Translation translation) {
+
+    /** The fields of {@code struct flow} for modes other than NAT. The map of source addresses is copied, so numbers keep their meaning. */
+    public record Translation(int mode, int source, int sourcePort, long firstSequence) {
+
+        public static final Translation NONE = new Translation(FlowAbi.MODE_NAT, FlowAbi.SOURCE_NONE, 0, 0);
+
+        static Translation of(StoredFlow stored) {
+            return new Translation(
+                    stored.getInt(FlowAbi.Flow.MODE),
+                    stored.getInt(FlowAbi.Flow.SOURCE),
+                    stored.getInt(FlowAbi.Flow.SOURCE_PORT),
+                    stored.get(FlowAbi.Flow.RECENT_TOTALS) >>> Integer.SIZE);
+        }
+    }
 
     public static final Flow.Totals UNCOUNTED = new Flow.Totals(0, 0, 0, 0);
 
@@ -56,6 +72,10 @@ public record EarlierFlow(
         OrderAbi.FlowOrder.INDEX.set(order, index);
         OrderAbi.FlowOrder.ACKNOWLEDGMENT.set(order, acknowledgment);
         OrderAbi.FlowOrder.SCALES.set(order, scales);
+        OrderAbi.FlowOrder.MODE.set(order, translation.mode());
+        OrderAbi.FlowOrder.SOURCE.set(order, translation.source());
+        OrderAbi.FlowOrder.SOURCE_PORT.set(order, translation.sourcePort());
+        OrderAbi.FlowOrder.FIRST_SEQUENCE.set(order, translation.firstSequence());
         OrderAbi.FlowOrder.PACKETS.set(order, FlowAbi.DIRECTION_FORWARD, totals.packetsToTarget());
         OrderAbi.FlowOrder.PACKETS.set(order, FlowAbi.DIRECTION_REPLY, totals.packetsToClient());
         OrderAbi.FlowOrder.BYTES.set(order, FlowAbi.DIRECTION_FORWARD, totals.bytesToTarget());

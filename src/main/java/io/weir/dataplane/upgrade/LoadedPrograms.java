@@ -102,6 +102,7 @@ public record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffie
             // may begin or end in either.
             replaced.addAll(Set.of(
                     MapShape.TOTALS,
+                    MapShape.PORT_INDEX,
                     MapShape.SETTINGS,
                     MapShape.EXPIRY,
                     MapShape.HELLO_PROGRAM,

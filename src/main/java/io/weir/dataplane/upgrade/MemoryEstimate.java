@@ -1,6 +1,7 @@
 package io.weir.dataplane.upgrade;
 
 import io.weir.dataplane.maps.BpfObjects;
+import io.weir.dataplane.maps.PortIndex;
 import io.weir.libbpf.BpfMap;
 import io.weir.libbpf.MapInfo;
 
@@ -19,8 +20,8 @@ record MemoryEstimate(long now, long full) {
     private static final int LIST_BYTES = 8;
 
     static MemoryEstimate of(BpfObjects objects) {
-        long now = 0;
-        long full = 0;
+        long now = (long) PortIndex.SET_BYTES * PortIndex.sets(objects.maps());
+        long full = now;
         for (BpfMap map : objects.maps().values()) {
             long buckets =
                     isHash(map) ? (long) BUCKET_BYTES * powerOfTwo(map.info().maxEntries()) : 0;

@@ -35,13 +35,14 @@ import java.util.function.Predicate;
 final class Migration {
 
     /**
-     * The maps that are not copied. Flows are put one by one, with their totals. The kernel or the node fills some maps again,
+     * The maps that are not copied. Flows are put one by one, with their totals and source ports. The kernel or the node fills some maps again,
      * or they have no entries. Limits of new connections start with full buckets. The numbers of verdicts may mean other
      * reasons in another version. Peers send their flows again.
      */
     private static final Set<String> LEFT = Set.of(
             MapShape.FLOWS,
             MapShape.TOTALS,
+            MapShape.PORT_INDEX,
             MapShape.SCRATCH,
             MapShape.CLIENT_HOPS,
             MapShape.ANSWERS,
@@ -66,7 +67,7 @@ final class Migration {
             Set.of(MapShape.TARGET_COUNTERS, MapShape.CONNECTIONS, MapShape.HELLO_COUNTS, MapShape.EVENTS_LOST);
 
     /** Fields of counters that are not copied: the new data path counts the flows, and looks up the next hops again. */
-    private static final Set<String> ANEW = Set.of("active", "half_open", "hop", "hop_checked", "hop_arrival");
+    private static final Set<String> ANEW = Set.of("active", "ports", "half_open", "hop", "hop_checked", "hop_arrival");
 
     private static final int FINS = FlowAbi.FLOW_FIN_CLIENT | FlowAbi.FLOW_FIN_TARGET;
 
@@ -207,7 +208,7 @@ final class Migration {
                     && !isYounger(seen, switched)
                     && earlier.stream()
                             .noneMatch(other -> other.flows.has(stored.client(), stored.vip(), stored.protocol()))) {
-                batch.add(RecordedFlows.flow(stored, EarlierFlow.UNCOUNTED));
+                batch.add(RecordedFlows.flow(stored, EarlierFlow.UNCOUNTED, EarlierFlow.Translation.of(stored)));
             }
             return true;
         });

@@ -139,7 +139,8 @@ final class PairedFlows implements EarlierFlows {
                     0,
                     (int) (answered - seen) > 0 ? answered : seen,
                     values.field("created").get(entry),
-                    counts));
+                    counts,
+                    EarlierFlow.Translation.NONE));
         }
 
         /** A number that some versions keep in bytes, the low one first. */
@@ -219,6 +220,7 @@ final class PairedFlows implements EarlierFlows {
                 0,
                 seen,
                 layout.field("created").get(entry),
-                EarlierFlow.UNCOUNTED);
+                EarlierFlow.UNCOUNTED,
+                EarlierFlow.Translation.NONE);
     }
 }

@@ -33,11 +33,11 @@ final class RecordedFlows implements EarlierFlows {
                     + " created:4 acknowledgment:4 proxy:3 owner:1 hop:20 asked:2 answered:1 (scales|pad):1");
 
     private final Map<String, BpfMap> maps;
-    private final boolean hasRecentTotals;
+    private final boolean hasPresentLayout;
 
     private RecordedFlows(Map<String, BpfMap> maps, Layout record) {
         this.maps = maps;
-        this.hasRecentTotals = record.equals(FlowAbi.Flow.LAYOUT);
+        this.hasPresentLayout = record.equals(FlowAbi.Flow.LAYOUT);
     }
 
     /** @throws DataplaneException if the records have another form, which is new to this version */
@@ -71,15 +71,18 @@ final class RecordedFlows implements EarlierFlows {
             FlowTotals totals = new FlowTotals(map(MapShape.TOTALS), arena);
             FlowTable.walkRecords(map(MapShape.FLOWS), stored -> {
                 if (stored.state() != FlowState.SHADOWED && stored.state() != FlowState.NONE) {
-                    Optional<Flow.Totals> counted = hasRecentTotals ? totals.of(stored) : totals.of(stored, 0);
-                    consumer.accept(flow(stored, counted.orElse(EarlierFlow.UNCOUNTED)));
+                    Optional<Flow.Totals> counted = hasPresentLayout ? totals.of(stored) : totals.of(stored, 0);
+                    consumer.accept(flow(
+                            stored,
+                            counted.orElse(EarlierFlow.UNCOUNTED),
+                            hasPresentLayout ? EarlierFlow.Translation.of(stored) : EarlierFlow.Translation.NONE));
                 }
                 return true;
             });
         }
     }
 
-    static EarlierFlow flow(StoredFlow stored, Flow.Totals totals) {
+    static EarlierFlow flow(StoredFlow stored, Flow.Totals totals, EarlierFlow.Translation translation) {
         return new EarlierFlow(
                 stored.client(),
                 stored.vip(),
@@ -94,7 +97,8 @@ final class RecordedFlows implements EarlierFlows {
                 stored.getInt(FlowAbi.Flow.SCALES),
                 stored.get(FlowAbi.Flow.SEEN),
                 stored.get(FlowAbi.Flow.CREATED),
-                totals);
+                totals,
+                translation);
     }
 
     @Override

@@ -11,6 +11,7 @@ import io.weir.dataplane.maps.BpfObjects;
 import io.weir.dataplane.maps.Counters;
 import io.weir.dataplane.maps.DelayedBinding;
 import io.weir.dataplane.maps.HostTables;
+import io.weir.dataplane.maps.PortIndex;
 import io.weir.dataplane.maps.SettingsTable;
 import io.weir.engine.DataplaneException;
 import io.weir.libbpf.BpfMap;
@@ -199,6 +200,9 @@ public final class Takeover {
         if (isNew && !sources.isEmpty()) {
             Migration whole = new Migration(flowsAlone.removeLast(), objects, orders);
             whole.copyMaps();
+            if (PortIndex.sets(sources.getLast().maps()) > 0) {
+                PortIndex.create(objects.maps(), sizes);
+            }
             begin(jiffies); // the copied settings are the old ones
             pauseExpiry(sources, jiffies);
             whole.copyFlows();

@@ -1,12 +1,18 @@
 package io.weir.engine.image;
 
+import io.weir.model.IpAddress;
+import io.weir.model.Mode;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
+import io.weir.model.ProxyProtocol;
+import io.weir.model.Settings;
 import io.weir.model.WhenNoName;
 import io.weir.model.WhenNoTarget;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -16,8 +22,9 @@ import java.util.stream.Stream;
  * whole. It has only what the data path holds, so that what is read back from a map equals what was written.
  *
  * @param helloTimeout how long a client may say nothing; zero for a listener that reads no hello
+ * @param sources the source addresses that the configuration lists, sorted
  */
-public record ServiceOptions(Set<Flag> flags, Duration helloTimeout) {
+public record ServiceOptions(Set<Flag> flags, Duration helloTimeout, List<IpAddress> sources) {
 
     /** No option is set. */
     public static final ServiceOptions NONE = new ServiceOptions(Set.of(), Duration.ZERO);
@@ -36,22 +43,34 @@ public record ServiceOptions(Set<Flag> flags, Duration helloTimeout) {
         SAME_PORT,
         REJECT,
         SNI,
-        REJECT_UNNAMED
+        REJECT_UNNAMED,
+        FULL_NAT,
+        HAIRPIN,
+        PROXY_V1,
+        PROXY_V2
     }
 
     public ServiceOptions {
         flags = Set.copyOf(flags);
+        sources = List.copyOf(sources);
+    }
+
+    /** Without source addresses. */
+    public ServiceOptions(Set<Flag> flags, Duration helloTimeout) {
+        this(flags, helloTimeout, List.of());
     }
 
     /** The options of a proxy's listeners for one protocol. */
-    public static ServiceOptions of(Proxy proxy, Protocol protocol) {
+    public static ServiceOptions of(Proxy proxy, Protocol protocol, Settings settings) {
         Set<Flag> flags = Stream.of(Flag.values())
                 .filter(flag -> applies(flag, proxy, protocol))
                 .collect(Collectors.toSet());
         Duration helloTimeout = proxy.option(ProxyOption.HELLO_TIMEOUT)
                 .orElse(flags.contains(Flag.REJECT_UNNAMED) ? HELLO_TIMEOUT_BEFORE_REJECT : HELLO_TIMEOUT);
         return new ServiceOptions(
-                flags, flags.contains(Flag.SNI) ? helloTimeout.truncatedTo(ChronoUnit.MILLIS) : Duration.ZERO);
+                flags,
+                flags.contains(Flag.SNI) ? helloTimeout.truncatedTo(ChronoUnit.MILLIS) : Duration.ZERO,
+                proxy.sourceAddresses(settings));
     }
 
     public boolean has(Flag flag) {
@@ -68,6 +87,12 @@ public record ServiceOptions(Set<Flag> flags, Duration helloTimeout) {
             case SNI -> protocol == Protocol.TCP && !proxy.sniRoutes().isEmpty();
             case REJECT_UNNAMED ->
                 applies(Flag.SNI, proxy, protocol) && proxy.option(ProxyOption.WHEN_NO_NAME) == WhenNoName.REJECT;
+            case FULL_NAT -> proxy.option(ProxyOption.MODE) == Mode.FULL_NAT;
+            case HAIRPIN -> proxy.option(ProxyOption.MODE) == Mode.NAT && proxy.option(ProxyOption.HAIRPIN);
+            case PROXY_V1, PROXY_V2 ->
+                protocol == Protocol.TCP
+                        && proxy.option(ProxyOption.PROXY_PROTOCOL)
+                                .equals(Optional.of(flag == Flag.PROXY_V1 ? ProxyProtocol.V1 : ProxyProtocol.V2));
         };
     }
 }

@@ -219,7 +219,7 @@ public final class Derive {
                 edit.endpoints(state, changedTargets),
                 edit.slots(tables.touched()),
                 edit.slices(goneSlices),
-                edit.services(),
+                edit.services(desired.settings()),
                 edit.routes(parts),
                 edit.ports(allPorts),
                 Ids.frozen(Hooks.wanted(state, replies, installed.image())),

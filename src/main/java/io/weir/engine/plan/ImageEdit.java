@@ -15,8 +15,10 @@ import io.weir.engine.image.ServiceOptions;
 import io.weir.engine.image.SharedMap;
 import io.weir.engine.plan.Ids.GroupKind;
 import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
 import io.weir.model.PortRange;
 import io.weir.model.Protocol;
+import io.weir.model.Settings;
 import io.weir.model.SniRoute;
 import java.util.BitSet;
 import java.util.EnumMap;
@@ -25,6 +27,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Makes the next image: the previous one without removed entries and with added ones.
@@ -38,6 +41,9 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
     private static final int SERVICES = 65_536;
 
     private static final int ROUTES = 262_144;
+
+    /** Half of the map of source addresses. The rest is for those that Weir chooses, for peers', and for removed ones that flows still have. */
+    private static final int SOURCES = 128;
 
     Map<Integer, Endpoint> endpoints(State state, Set<Integer> changed) {
         SharedMap.Edit<Integer, Endpoint> edit =
@@ -78,7 +84,7 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
         return edit.done();
     }
 
-    Map<ServiceKey, Service> services() {
+    Map<ServiceKey, Service> services(Settings settings) {
         SharedMap.Edit<ServiceKey, Service> edit =
                 SharedMap.copyOf(base.services()).edit();
         Map<ServiceKey, Service> services = new HashMap<>();
@@ -90,8 +96,8 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
                         key,
                         byProtocol.computeIfAbsent(
                                 key.protocol(),
-                                protocol ->
-                                        new Service(part.number(), group, ServiceOptions.of(part.proxy(), protocol))));
+                                protocol -> new Service(
+                                        part.number(), group, ServiceOptions.of(part.proxy(), protocol, settings))));
             }
         }
         parts.proxies()
@@ -102,6 +108,11 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
         services.forEach(edit::put);
         Map<ServiceKey, Service> all = edit.done();
         requireRoom(all.size(), SERVICES, "listeners");
+        if (services.values().stream()
+                .anyMatch(service -> !service.options().sources().isEmpty())) {
+            Stream<IpAddress> sources = all.values().stream().flatMap(service -> service.options().sources().stream());
+            requireRoom((int) sources.distinct().count(), SOURCES, "source addresses");
+        }
         return all;
     }
 

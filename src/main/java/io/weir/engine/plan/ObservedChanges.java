@@ -25,15 +25,24 @@ import java.util.function.Predicate;
  * @param hosts host names with changed addresses
  * @param targets with changed weights
  * @param groups with a changed balance
+ * @param sources whether the settings have other source addresses
  */
-public record ObservedChanges(Set<String> links, Set<String> hosts, Set<ProxyTarget> targets, Set<GroupName> groups) {
+public record ObservedChanges(
+        Set<String> links, Set<String> hosts, Set<ProxyTarget> targets, Set<GroupName> groups, boolean sources) {
 
     public static ObservedChanges between(State before, State after) {
         return new ObservedChanges(
                 changed(before.links().orElse(Map.of()), after.links().orElse(Map.of())),
                 hosts(before.names(), after.names()),
                 changed(before.adjustments(), after.adjustments()),
-                changed(before.conditions().balances(), after.conditions().balances()));
+                changed(before.conditions().balances(), after.conditions().balances()),
+                !sources(before).equals(sources(after)));
+    }
+
+    private static List<IpAddress> sources(State state) {
+        return state.desired()
+                .map(desired -> desired.settings().sourceAddresses())
+                .orElse(List.of());
     }
 
     private static <K, V> Set<K> changed(Map<K, V> before, Map<K, V> after) {
@@ -58,7 +67,7 @@ public record ObservedChanges(Set<String> links, Set<String> hosts, Set<ProxyTar
 
     /** Whether nothing changed. */
     boolean isNone() {
-        return links.isEmpty() && hosts.isEmpty() && targets.isEmpty() && groups.isEmpty();
+        return links.isEmpty() && hosts.isEmpty() && targets.isEmpty() && groups.isEmpty() && !sources;
     }
 
     /** The proxies whose listeners, routes or weights may have changed. */
@@ -70,6 +79,7 @@ public record ObservedChanges(Set<String> links, Set<String> hosts, Set<ProxyTar
         targets.forEach(target -> proxies.add(target.proxy()));
         groups.forEach(group -> proxies.add(group.proxy()));
         return proxy -> proxies.contains(proxy.name())
+                || sources && proxy.translatesSource()
                 || concerns(proxy.listen())
                 || concerns(proxy.defaultGroup())
                 || proxy.sourceRoutes().stream().anyMatch(this::concerns)

@@ -13,6 +13,7 @@ import io.weir.cli.Json;
 import io.weir.cli.render.ConnectionPrinter;
 import io.weir.model.Flow;
 import io.weir.model.Protocol;
+import io.weir.model.TranslatedSource;
 import io.weir.stats.Events;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -23,7 +24,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Predicate;
+import java.util.function.BiPredicate;
 import org.junit.jupiter.api.Test;
 
 class ConnectionPrinterTest {
@@ -106,13 +107,13 @@ class ConnectionPrinterTest {
     }
 
     /** A table of a million flows. */
-    private void table(Predicate<Flow> visitor) {
+    private void table(BiPredicate<Flow, Optional<TranslatedSource>> visitor) {
         Flow.Peer end = Events.peer("192.0.2.9", 1);
         Flow flow = new Flow(
                 end, end, end, Protocol.TCP, Flow.State.CLOSING, Duration.ZERO, Duration.ZERO, Optional.empty());
         do {
             visited++;
-        } while (visitor.test(flow) && visited < 1_000_000);
+        } while (visitor.test(flow, Optional.empty()) && visited < 1_000_000);
     }
 
     @Test

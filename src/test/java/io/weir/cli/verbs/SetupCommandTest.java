@@ -8,6 +8,7 @@ import io.weir.cli.Finding;
 import io.weir.cli.setup.SetupFiles;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
+import io.weir.model.Mode;
 import io.weir.model.Protocol;
 import io.weir.setup.Setup;
 import io.weir.setup.Wish;
@@ -172,7 +173,9 @@ class SetupCommandTest {
                 Optional.empty(),
                 Optional.of(IpAddress.parse("10.0.0.252")),
                 List.of(IpAddress.parse("10.0.0.254")),
-                false);
+                false,
+                Mode.NAT,
+                List.of());
         new SetupFiles(etc, Setup.of(wish, services.network()), "daemon").write(services);
         assertThat(services.written).containsEntry(keyring, "key");
     }

@@ -54,7 +54,8 @@ class FirstVersionTest {
                 new PeerAddress("127.0.0.1", 7946),
                 Duration.ofSeconds(number),
                 false,
-                Optional.empty());
+                Optional.empty(),
+                false);
     }
 
     @Test

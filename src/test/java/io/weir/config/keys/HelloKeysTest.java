@@ -12,6 +12,7 @@ import io.weir.model.Desired;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
+import io.weir.model.Settings;
 import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -44,16 +45,16 @@ class HelloKeysTest {
         ":hello-timeout-ms 3000 :when-no-name :reject, 3000, true"
     })
     void the_data_path_gets_the_effective_values(String keys, int timeoutMs, boolean rejects) {
-        ServiceOptions options = ServiceOptions.of(proxy(ROUTES + keys), Protocol.TCP);
+        ServiceOptions options = ServiceOptions.of(proxy(ROUTES + keys), Protocol.TCP, Settings.DEFAULT);
         assertThat(options.helloTimeout()).hasMillis(timeoutMs);
         assertThat(options.has(ServiceOptions.Flag.REJECT_UNNAMED)).isEqualTo(rejects);
     }
 
     @Test
     void they_do_nothing_where_no_hello_is_read_and_a_warning_says_so() {
-        assertThat(ServiceOptions.of(proxy(ROUTES + BOTH), Protocol.UDP))
-                .isEqualTo(ServiceOptions.of(proxy(BOTH), Protocol.TCP))
-                .isEqualTo(ServiceOptions.of(proxy(""), Protocol.TCP));
+        assertThat(ServiceOptions.of(proxy(ROUTES + BOTH), Protocol.UDP, Settings.DEFAULT))
+                .isEqualTo(ServiceOptions.of(proxy(BOTH), Protocol.TCP, Settings.DEFAULT))
+                .isEqualTo(ServiceOptions.of(proxy(""), Protocol.TCP, Settings.DEFAULT));
         assertThat(file(ROUTES + BOTH).warnings()).isEmpty();
         assertThat(file(BOTH).warnings())
                 .containsExactly(

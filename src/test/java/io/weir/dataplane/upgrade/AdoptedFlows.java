@@ -37,7 +37,8 @@ public final class AdoptedFlows {
                 0,
                 -jiffies,
                 -jiffies,
-                EarlierFlow.UNCOUNTED);
+                EarlierFlow.UNCOUNTED,
+                EarlierFlow.Translation.NONE);
     }
 
     /** @param set the directory of the pinned maps */

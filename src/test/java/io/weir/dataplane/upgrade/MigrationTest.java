@@ -142,7 +142,8 @@ class MigrationTest {
                 0,
                 seen,
                 seen,
-                EarlierFlow.UNCOUNTED);
+                EarlierFlow.UNCOUNTED,
+                EarlierFlow.Translation.NONE);
         List<Integer> results = new ArrayList<>();
         long now = orders.now();
         FlowOrders.Batch<EarlierFlow> batch = orders.batch(

@@ -14,6 +14,7 @@ const OUTAGES = {
   vip_missing: 'A VIP is missing',
   forwarding_off: 'Forwarding is switched off',
   program_refused: 'The kernel refuses a program',
+  no_source_port: 'Source ports have run out',
   traffic_on_backup: 'This backup carries traffic',
   role_unknown: 'keepalived is not heard',
   health_disputed: 'Nodes disagree about a target',

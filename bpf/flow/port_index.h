@@ -1,0 +1,290 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * The index of source ports. It leads from a reply to its record if the reply does not carry the client's address.
+ *
+ * The hash of target, source address and source port names a set of slots, and a slot names a record. A slot is only a hint, and the
+ * record is the proof: a slot is held while its record has that port, and vacant from the moment that the flow ends. So nothing is
+ * written here when a flow ends, no slot can be lost apart from its record, and none can lead to another connection.
+ *
+ * Slots are taken without a lock. A CPU searches the set, reserves a slot, and then counts the reservation. It gives the slot back if
+ * the count shows that another CPU has reserved one since the search began, which may have been for the same port.
+ */
+#ifndef WEIR_FLOW_PORT_INDEX_H
+#define WEIR_FLOW_PORT_INDEX_H
+
+#include "flow/table.h"
+
+#define FIRST_PORT 1024
+#define PORTS (65536 - FIRST_PORT)
+
+#define SLOT_BITS 4
+#define NO_SLOT -1
+
+union slot_word {
+	struct port_slot slot;
+	__u64 word;
+};
+
+/* Whether a port in host order is one of those that the host leaves to translated flows. */
+static __always_inline bool is_source_port(__u32 port, const struct settings *settings)
+{
+	return port - FIRST_PORT < PORTS && (port + PORTS - settings->ports_first) % PORTS < settings->ports_count;
+}
+
+static __always_inline struct port_key port_key_of_reply(__u8 family, const struct flow_key *key)
+{
+	return (struct port_key){
+		.target = address_word(key->source),
+		.source = address_word(key->destination),
+		.target_port = key->source_port,
+		.source_port = key->destination_port,
+		.protocol = key->protocol,
+		.family = family,
+	};
+}
+
+static __always_inline __be32 source_word(const struct flow *flow)
+{
+	__u32 index = flow->source;
+	const struct own_address *source = index == SOURCE_VIP ? NULL : bpf_map_lookup_elem(&sources, &index);
+
+	return source ? address_word(source->address) : flow->vip;
+}
+
+static __always_inline struct port_key port_key_of(const struct flow *flow)
+{
+	return (struct port_key){
+		.target = flow->address,
+		.source = source_word(flow),
+		.target_port = flow->port,
+		.source_port = flow->source_port,
+		.protocol = flow->protocol,
+		.family = flow->family,
+	};
+}
+
+/* Whether a record has the key's target and source port. The source address is compared apart, because that takes a lookup. */
+static __always_inline bool has_ports(const struct flow *flow, const struct port_key *key)
+{
+	__u32 difference = (flow->address ^ key->target) | (flow->port ^ key->target_port) |
+			   (flow->source_port ^ key->source_port) | (flow->protocol ^ key->protocol) |
+			   (flow->family ^ key->family);
+
+	barrier_var(difference); /* one branch for the verifier, as in has_key() */
+	return !difference;
+}
+
+/* Whether a record's source is the destination of a packet. vip is the record's, and has so many words. */
+static __always_inline bool has_source(const struct flow *flow, const __be32 *vip, int words,
+				       const struct flow_key *key)
+{
+	__be32 source[4] = {};
+
+	source_address(source, flow, vip, words);
+	return same_address(source, key->destination);
+}
+
+/* The position of the slot that is tried first. A position is the set's index and the slot's, like a flow's id. */
+static __always_inline __u32 port_home(const struct settings *settings, const struct port_key *key)
+{
+	__u64 hash = hash_mix(settings->table_key, (__u64)key->target << 32 | key->source);
+
+	hash = (hash ^ ((__u64)key->target_port << 24 | (__u64)key->source_port << 8 | key->protocol)) *
+	       0x94d049bb133111ebULL;
+	return (hash >> 32) * settings->port_sets >> 32 << SLOT_BITS | (hash >> 16 & 0xffff) * PORT_SLOTS >> 16;
+}
+
+static __always_inline struct port_set *port_set_of(__u32 position)
+{
+	__u32 index = 0;
+	void *sets = bpf_map_lookup_elem(&port_index, &index);
+
+	index = position >> SLOT_BITS;
+	return sets ? bpf_map_lookup_elem(sets, &index) : NULL;
+}
+
+static __always_inline union slot_word *slot_in(struct port_set *set, __u32 position)
+{
+	return (void *)&set->slots[at_most(position & ((1 << SLOT_BITS) - 1), PORT_SLOTS - 1)];
+}
+
+static __always_inline union slot_word slot_read(struct port_set *set, __u32 position)
+{
+	return (union slot_word){ .word = READ_ONCE(slot_in(set, position)->word) };
+}
+
+/* The record that holds a slot; NULL if the slot is vacant or reserved. */
+static __always_inline struct flow *slot_holder(struct port_slot slot)
+{
+	struct flow *flow = slot.port ? flow_at(slot.flow) : NULL;
+
+	return flow && !is_in(STATE(FLOW_NONE) | REPLACED, flow->state) && flow->source_port == slot.port ? flow : NULL;
+}
+
+/* The lookup of the fast path: the id of the record that probably has this key, which the caller must check. */
+static __always_inline __u32 port_guess(const struct settings *settings, const struct port_key *key)
+{
+	__u32 home = port_home(settings, key), id = 0;
+	struct port_set *set = port_set_of(home);
+	union slot_word first;
+
+	if (!set)
+		return NO_FLOW;
+	first = slot_read(set, home);
+	if (first.slot.port == key->source_port)
+		return first.slot.flow;
+#pragma unroll
+	for (int i = 0; i < PORT_SLOTS; i++) {
+		__s32 is_same = ((__s32)(set->slots[i].port ^ key->source_port) - 1) >> 31;
+
+		barrier_var(is_same); /* or the compiler turns this into a branch */
+		id |= set->slots[i].flow & is_same;
+	}
+	return id;
+}
+
+/*
+ * The position of the slot whose record has this key, even if that flow has just ended. Without one, that of a slot with the key's
+ * port which is reserved, or else vacant. NO_SLOT if there is neither.
+ */
+__noinline int port_search(struct port_key *key)
+{
+	const struct settings *settings = settings_find();
+	__u32 first = key && settings ? port_home(settings, key) >> SLOT_BITS << SLOT_BITS : 0;
+	struct port_set *set = port_set_of(first);
+	int reserved = NO_SLOT, vacant = NO_SLOT;
+
+	if (!key || !set)
+		return NO_SLOT;
+#pragma clang loop unroll(disable)
+	for (int i = 0; i < PORT_SLOTS; i++) {
+		union slot_word read = { .word = READ_ONCE(((union slot_word *)set->slots)[i].word) };
+		const struct flow *flow;
+
+		if (read.slot.port != key->source_port)
+			continue;
+		flow = flow_at(read.slot.flow);
+		if (!flow && read.slot.flow == PORT_RESERVED)
+			reserved = first + i;
+		else if (!flow || flow->state == FLOW_NONE || flow->source_port != read.slot.port)
+			vacant = first + i;
+		else if (has_ports(flow, key) && source_word(flow) == key->source)
+			return first + i;
+	}
+	return reserved == NO_SLOT ? vacant : reserved;
+}
+
+#define REST_TIME_BITS 11
+#define REST_TICK_SECONDS 4
+#define REST_SECONDS 120 /* TIME-WAIT lasts 60 s on Linux and the BSDs, and 120 s on Windows */
+
+/* The time in the low bits of port_slot.rest. It comes round after two hours, and then a port rests needlessly. */
+static __always_inline __u32 rest_time(const struct settings *settings)
+{
+	return bpf_jiffies64() / (REST_TICK_SECONDS * settings->hz) & ((1 << REST_TIME_BITS) - 1);
+}
+
+/* Whether the target may still have the slot's last connection in TIME-WAIT. */
+static __always_inline bool is_resting(struct port_slot slot, const struct settings *settings)
+{
+	return slot.rest &&
+	       ((rest_time(settings) - slot.rest) & ((1 << REST_TIME_BITS) - 1)) <= REST_SECONDS / REST_TICK_SECONDS;
+}
+
+enum slot_use {
+	SLOT_VACANT,
+	SLOT_RESTING,
+	SLOT_TAKEN,
+};
+
+/* A global function, so that the verifier checks it once and not for each slot. */
+__noinline enum slot_use slot_use(__u64 word)
+{
+	const struct settings *settings = settings_find();
+	union slot_word read = { .word = word };
+
+	if (!settings || read.slot.flow == PORT_RESERVED || slot_holder(read.slot))
+		return SLOT_TAKEN;
+	return is_resting(read.slot, settings) ? SLOT_RESTING : SLOT_VACANT;
+}
+
+/* A slot for another port, from the home slot on. A resting port is forgotten only if the set has no other room. */
+static __always_inline int port_vacancy(struct port_set *set, __u32 home)
+{
+	__u32 first = home >> SLOT_BITS << SLOT_BITS;
+	int resting = NO_SLOT;
+
+#pragma clang loop unroll(disable)
+	for (__u32 i = 0; i < PORT_SLOTS; i++) {
+		__u32 position = first + (home - first + i) % PORT_SLOTS;
+		enum slot_use use = slot_use(slot_read(set, position).word);
+
+		if (use == SLOT_VACANT)
+			return position;
+		if (use == SLOT_RESTING)
+			resting = position;
+	}
+	return resting;
+}
+
+/*
+ * Reserves the slot for a key, and returns its position. NO_SLOT if a flow other than the one with this id has the key, if the set is
+ * full, or if another CPU was in the way. port_publish() must follow.
+ */
+__noinline int port_reserve(struct port_key *key, __u32 id)
+{
+	const struct settings *settings = settings_find();
+	__u32 home = key && settings ? port_home(settings, key) : 0, reservations;
+	struct port_set *set = port_set_of(home);
+	union slot_word before, reserved;
+	int position;
+
+	if (!key || !set)
+		return NO_SLOT;
+	/* An atomic read, because it must come before the search on every architecture. */
+	reservations = __sync_val_compare_and_swap(&set->reservations, 0, 0);
+	position = port_search(key);
+	if (position < 0)
+		position = port_vacancy(set, home);
+	if (position < 0)
+		return NO_SLOT;
+	before = slot_read(set, position);
+	if (before.slot.flow == PORT_RESERVED || (before.slot.flow != id && slot_use(before.word) == SLOT_TAKEN))
+		return NO_SLOT;
+	reserved.slot = (struct port_slot){
+		.flow = PORT_RESERVED,
+		.port = key->source_port,
+		.rest = before.slot.port == key->source_port ? before.slot.rest : 0,
+	};
+	if (__sync_val_compare_and_swap(&slot_in(set, position)->word, before.word, reserved.word) != before.word)
+		return NO_SLOT;
+	if (__sync_fetch_and_add(&set->reservations, 1) == reservations)
+		return position;
+	slot_in(set, position)->word = before.word;
+	return NO_SLOT;
+}
+
+/* Points a reserved slot at the record of its flow. With NO_FLOW the slot is vacant again. */
+static __always_inline void port_publish(__u32 position, int id)
+{
+	struct port_set *set = port_set_of(position);
+	union slot_word published;
+
+	if (!set)
+		return;
+	published = slot_read(set, position);
+	published.slot.flow = id < 0 ? PORT_RESERVED - 1 : (__u32)id; /* no table has that id */
+	if (id >= 0)
+		published.slot.rest = 0;
+	__sync_lock_test_and_set(&slot_in(set, position)->word, published.word);
+}
+
+/* The slot at a position that port_search() has returned; all zeros for NO_SLOT. */
+static __always_inline struct port_slot slot_at(int position)
+{
+	struct port_set *set = position < 0 ? NULL : port_set_of(position);
+
+	return set ? slot_read(set, position).slot : (struct port_slot){};
+}
+
+#endif

@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * Full NAT: destination NAT, and the client's address and port are replaced too. The target answers this host wherever it stands, so
+ * no route has to lead through here. A flow is confirmed and closed as in nat.h.
+ */
+#ifndef WEIR_MODE_FULL_NAT_H
+#define WEIR_MODE_FULL_NAT_H
+
+#include "mode/nat.h"
+#include "mode/source_port.h"
+
+static __always_inline bool is_full_nat(const struct flow *flow)
+{
+	return flow->mode & MODE_FULL_NAT;
+}
+
+/* Whether an address is in a target's network, as far as this host knows that. */
+static __always_inline bool is_in_network_of(const struct target *target, const __be32 *address)
+{
+	__u64 high = bpf_be64_to_cpu(word_at(target->address, 0) ^ ((__u64)address[1] << 32 | address[0]));
+	__u64 low = bpf_be64_to_cpu(word_at(target->address, 8) ^ ((__u64)address[3] << 32 | address[2]));
+	__u32 bits = target->network_bits;
+
+	return bits > 64 ? !high && !(low >> (128 - bits)) : bits && !(high >> (64 - bits));
+}
+
+/* The answers of a target on this host pass here anyway, and the kernel would refuse a request from one of its own addresses. */
+__noinline bool is_on_this_host(struct target *target)
+{
+	return target && (address_is_loopback(target->family, target->address) ||
+			  is_own_address(target->family, target->address));
+}
+
+/* Whether a listener with these flags translates the source of a client's packets to a target. */
+static __always_inline bool translates_source(__u32 flags, const struct target *target, const __be32 *client)
+{
+	if (!(flags & (SERVICE_FULL_NAT | SERVICE_HAIRPIN)) || is_on_this_host((struct target *)target))
+		return false;
+	return flags & SERVICE_FULL_NAT || !nat_can_answer(target, client) || is_in_network_of(target, client);
+}
+
+/* Gives a new flow this mode and its source address. A listener without an address also takes packets for other hosts' addresses. */
+static __always_inline enum reason full_nat_begin(struct flow_entry *entry, const struct service *service,
+						  const struct target *target)
+{
+	struct flow *flow = &entry->flow;
+
+	flow->mode |= MODE_FULL_NAT;
+	flow->source = listed_source(service, flow, 0);
+	if (flow->source)
+		return REASON_NONE;
+	if (is_in_network_of(target, entry->addresses.vip) &&
+	    (service->flags & SERVICE_PICK_UP || is_own_address(flow->family, entry->addresses.vip))) {
+		flow->source = SOURCE_VIP;
+		return REASON_NONE;
+	}
+	flow->mode |= MODE_HOST_SOURCE;
+	flow->source = target->source;
+	return flow->source ? REASON_NONE : REASON_UNROUTABLE;
+}
+
+/*
+ * Makes the key of a reply from the record that the index names, and returns false if it names none. The record is read without a lock
+ * and may just be changing, but then the lookup with this key finds nothing.
+ */
+__noinline bool full_nat_reply_key(struct flow_entry *entry, __u32 family, struct flow_key *key)
+{
+	const struct flow_addresses *addresses;
+	const struct flow_bucket *bucket;
+	const struct flow *flow;
+	struct port_key wanted;
+	struct port_slot slot;
+
+	if (!entry || !key)
+		return false;
+	wanted = port_key_of_reply(family, key);
+	slot = slot_at(port_search(&wanted));
+	bucket = slot.port ? bucket_of(slot.flow) : NULL;
+	if (!bucket)
+		return false;
+	flow = &bucket->flows[way_of(slot.flow)];
+	addresses = addresses_in(bucket, slot.flow);
+	if (flow->state == FLOW_NONE || !has_ports(flow, &wanted))
+		return false;
+	if (family == FAMILY_V6)
+		entry_set_client(entry, FAMILY_V6, key->protocol, addresses->client, flow->client_port);
+	else
+		entry_set_client(entry, FAMILY_V4, key->protocol, (__be32[4]){ flow->client }, flow->client_port);
+	entry_set_target(entry, key->source, key->source_port);
+	entry_set_vip(entry, key->destination, 0); /* it is compared only for SOURCE_VIP */
+	entry->flow.source = flow->source;
+	entry->flow.source_port = key->destination_port;
+	if (entry->flow.source != SOURCE_VIP)
+		return has_source(&entry->flow, entry->addresses.vip, 4, key);
+	return family == FAMILY_V6 ? same_address(addresses->vip, key->destination) : flow->vip == key->destination[0];
+}
+
+static __always_inline void full_nat_rewrite_words(struct rewrite *rewrite, const struct flow *flow, int words,
+						   const __be32 *client, const __be32 *vip, enum direction direction)
+{
+	__be32 source[4];
+
+	source_address(source, flow, vip, words);
+	if (direction == DIRECTION_FORWARD)
+		end_rewrite_set(&rewrite->source, words, client, flow->client_port, source, flow->source_port);
+	else
+		end_rewrite_set(&rewrite->destination, words, source, flow->source_port, client, flow->client_port);
+}
+
+/* Adds the client's end to the rewrite of nat_rewrite(). */
+static __always_inline void full_nat_rewrite(struct rewrite *rewrite, const struct flow *flow,
+					     const struct flow_addresses *addresses, __u8 family,
+					     enum direction direction)
+{
+	if (family == FAMILY_V6)
+		full_nat_rewrite_words(rewrite, flow, 4, addresses->client, addresses->vip, direction);
+	else
+		full_nat_rewrite_words(rewrite, flow, 1, &flow->client, &flow->vip, direction);
+}
+
+/* An ICMP error leaves with this host's address whoever has sent it, because networks drop packets with a foreign source. */
+static __always_inline void full_nat_icmp_rewrite(struct rewrite *rewrite, const struct packet *packet)
+{
+	rewrite->source.address_delta = checksum_address_delta(packet->key.source, rewrite->source.address, 4);
+}
+
+/*
+ * Keeps a half-open flow at its client's first RST, and returns whether it did. If the target still has a connection of the source
+ * port, as after a flood, it answers the SYN with an ACK, and the client resets that connection. Now the port is free there, and the
+ * client's next SYN should have it.
+ */
+static __always_inline bool full_nat_outlives_reset(const struct packet *packet, struct flow_entry *entry)
+{
+	if (!is_full_nat(&entry->flow) || !(packet->tcp_flags & TCP_RST) || entry->flow.state != FLOW_SYN_SENT ||
+	    entry->flow.answered & ANSWERED_RESET)
+		return false;
+	entry->flow.answered |= ANSWERED_RESET;
+	record_write(entry, HALF_OPEN);
+	return true;
+}
+
+/* Lets the source port rest if a FIN shows that the target closes first. acknowledges_fin is as for nat_closing(). */
+static __always_inline void full_nat_note_fin(hook_context *context, const struct packet *packet, struct flow *flow,
+					      enum direction direction, bool acknowledges_fin)
+{
+	const struct tcphdr *tcp = tcp_header(context, packet);
+
+	if (!tcp || !is_full_nat(flow) || !(packet->tcp_flags & TCP_FIN))
+		return;
+	if (direction == DIRECTION_REPLY ? !acknowledges_fin : (flow->flags & BOTH_FINS) == FLOW_FIN_TARGET)
+		port_rest(flow, bpf_ntohl(direction == DIRECTION_REPLY ? tcp->ack_seq : tcp->seq));
+}
+
+#endif

@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * The PROXY protocol (MODE_PROXY_V1, MODE_PROXY_V2), a layer on top of either kind of NAT. The target gets a header with the client's
+ * address before the client's first byte.
+ *
+ * The SYN's sequence number is lowered by the length of the header, so the header fills the gap up to the client's first byte. Only
+ * packets before the header need that shift. The flow stays half open until the target has acknowledged the header, and from then on
+ * it is like any other, for the fast path and for peers. proxy/handshake.h has the steps.
+ */
+#ifndef WEIR_MODE_PROXY_PROTOCOL_H
+#define WEIR_MODE_PROXY_PROTOCOL_H
+
+#include "mode/splice.h"
+#include "packet/proxy_format.h"
+
+#define MODE_PROXY (MODE_PROXY_V1 | MODE_PROXY_V2)
+
+/* Whether the target has not acknowledged the header yet. */
+static __always_inline bool owes_header(const struct flow *flow)
+{
+	return flow->mode & MODE_PROXY && is_in(IN_HANDSHAKE, flow->state);
+}
+
+/* The sequence number of the client's first byte. While the header is owed, it has the half of recent_totals that the times leave. */
+static __always_inline __u32 first_sequence(const struct flow *flow)
+{
+	return flow->recent_totals >> 32;
+}
+
+static __always_inline void set_first_sequence(struct flow *flow, __u32 sequence)
+{
+	flow->recent_totals = (__u64)sequence << 32 | flow->syn_time;
+}
+
+/* The length of the entry's header; 0 if it has none. */
+static __always_inline __u32 header_length(struct flow_entry *entry)
+{
+	return entry->flow.mode & MODE_PROXY ? proxy_header_write(entry, 0) : 0;
+}
+
+static __always_inline bool acknowledges_header(const struct flow *flow, __u32 acknowledgment)
+{
+	return !(flow->mode & MODE_PROXY) ||
+	       (flow->answered & ANSWERED_HEADER && (__s32)(acknowledgment - first_sequence(flow)) >= 0);
+}
+
+/* Shifts a packet from before the header. Returns the delta of the checksum. */
+static __always_inline __u32 header_shift_packet(hook_context *context, const struct packet *packet,
+						 const struct rewrite *rewrite)
+{
+	struct tcphdr *tcp = tcp_header(context, packet);
+
+	if (!tcp || !rewrite->header_shift)
+		return 0;
+	if (rewrite->direction == DIRECTION_FORWARD)
+		return sequence_add(&tcp->seq, -rewrite->header_shift);
+	return tcp->ack ? sequence_add(&tcp->ack_seq, rewrite->header_shift) : 0;
+}
+
+/* A client believes an ICMP error about its SYN only if that quotes its own sequence number. Returns the delta. */
+static __always_inline __u32 header_shift_quote(hook_context *context, const struct quote *quote,
+						const struct rewrite *rewrite)
+{
+	if (rewrite->direction != DIRECTION_REPLY || !rewrite->header_shift)
+		return 0;
+	return splice_edge(context, quote->transport + offsetof(struct tcphdr, seq), -rewrite->header_shift);
+}
+
+#endif

@@ -1,0 +1,269 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * Chooses the source port of a new flow. Random ports are tried (RFC 6056), and the one that costs least is taken.
+ *
+ * A target that closes a connection first keeps its port in TIME-WAIT. It accepts a SYN for that port only if the sequence number is
+ * higher than the old connection's last, and the timestamp is not older (RFC 6191). Another client's are unrelated. Resting each
+ * port would limit a target to a few hundred connections a second. So a port's slot remembers the high bits of that sequence number,
+ * the port goes only to a SYN with a higher one, and that SYN loses its timestamp. No later packet needs any change.
+ */
+#ifndef WEIR_MODE_SOURCE_PORT_H
+#define WEIR_MODE_SOURCE_PORT_H
+
+#include "flow/confirm.h"
+#include "flow/port_index.h"
+#include "select/listener.h"
+
+#define PORT_TRIES 64 /* fewer than half of the resting ports suit a SYN */
+#define FRESH_TRIES 8 /* after these, a port that was used recently will do */
+#define FLOOD_SAMPLE 16 /* so many half-open flows among the tries are a flood, and the oldest of them gives way */
+#define ADDRESS_TRIES (PORT_TRIES / FAMILY_SOURCES) /* in a row with one source address */
+#define RESERVE_TRIES 4
+
+#define REST_SEQUENCE_SHIFT (16 + REST_TIME_BITS)
+#define REST_SEQUENCES (1 << (16 - REST_TIME_BITS))
+
+/* What it costs to give a port to a new flow. */
+enum port_cost {
+	PORT_FRESH,
+	PORT_CLOSED, /* the record of a closed connection ends early */
+	PORT_RESTING, /* the connection has no timestamps */
+	PORT_MAY_COLLIDE, /* the client may have to repeat its SYN */
+	PORT_SILENT, /* a connection ends that is silent, or that its client has reset */
+	PORT_HALF_OPEN, /* a handshake fails, unless it is forged */
+	PORT_BUSY,
+};
+
+/* Notes that the target of a flow goes to TIME-WAIT, where it expects about this sequence number. */
+__noinline int port_rest(struct flow *flow, __u32 sequence)
+{
+	const struct settings *settings = settings_find();
+	struct port_set *set;
+	struct port_key key;
+	int position;
+
+	if (!flow || !settings)
+		return 0;
+	key = port_key_of(flow);
+	position = port_search(&key);
+	set = position < 0 ? NULL : port_set_of(position);
+	if (set)
+		slot_in(set, position)->slot.rest =
+			sequence >> REST_SEQUENCE_SHIFT << REST_TIME_BITS | rest_time(settings);
+	return 0;
+}
+
+/* One step of the remembered bits is left out, because the client may have sent more after they were noted. */
+static __always_inline enum port_cost rest_cost(struct port_slot slot, __u32 sequence, const struct settings *settings)
+{
+	__u32 ahead = ((sequence >> REST_SEQUENCE_SHIFT) - (slot.rest >> REST_TIME_BITS)) % REST_SEQUENCES;
+
+	if (!is_resting(slot, settings))
+		return PORT_FRESH;
+	return ahead >= 2 && ahead < REST_SEQUENCES / 2 ? PORT_RESTING : PORT_MAY_COLLIDE;
+}
+
+/* What it costs to end a flow that has been idle for so long. */
+static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const struct settings *settings)
+{
+	switch (state_of(word)) {
+	case FLOW_CLOSING:
+	case FLOW_GUEST_CLOSING:
+		return idle > settings->hz / 4 ? PORT_CLOSED : PORT_BUSY; /* the last ACK may be on its way */
+	case FLOW_SILENT:
+		return PORT_SILENT;
+	case FLOW_ESTABLISHED: /* traffic a second after a forged RST clears the flag */
+		return flags_of(word) & FLOW_RESET && idle > 2 * settings->hz ? PORT_SILENT : PORT_BUSY;
+	case FLOW_GUEST:
+		return idle > settings->closing_timeout ? PORT_SILENT : PORT_BUSY;
+	case FLOW_SHADOWED:
+		return PORT_BUSY;
+	default:
+		return PORT_HALF_OPEN;
+	}
+}
+
+/* Whether a reply to the entry's source would look like a request. A range of ports counts only on its own VIP. */
+__noinline bool is_listened_on(struct flow_entry *entry)
+{
+	__be32 source[4];
+
+	if (!entry || !may_be_in_range(entry->flow.source_port))
+		return true;
+	source_address(source, &entry->flow, entry->addresses.vip, 4);
+	return listener_at(source, entry->flow.source_port, entry->flow.protocol, entry->flow.family);
+}
+
+/* A random one of this node's source ports, in host order; 0 if the draw has missed them. */
+static __always_inline __u32 port_draw(const struct settings *settings)
+{
+	__u32 drawn = settings->ports_first + bpf_get_prandom_u32() % settings->ports_count;
+	__u32 port = FIRST_PORT + (drawn - FIRST_PORT) % PORTS, shares = settings->port_shares;
+
+	if (shares)
+		port += settings->port_share - port % shares;
+	return is_source_port(port, settings) ? port : 0;
+}
+
+/* The source address for a try, if the listener names any. A client keeps to one of them while that has ports. */
+static __always_inline __u8 listed_source(const struct service *service, const struct flow *flow, __u32 try)
+{
+	const bool v6 = flow->family == FAMILY_V6;
+	__u32 count = v6 ? service->source_counts[1] : service->source_counts[0];
+	__u32 index = (__u32)(hash_mix(0, flow->client) + try / ADDRESS_TRIES) % count + (v6 ? FAMILY_SOURCES : 0);
+
+	return count ? service->sources[at_most(index, 2 * FAMILY_SOURCES - 1)] : SOURCE_NONE;
+}
+
+/* Finds what the source in scratch->entry would cost. */
+static __always_inline struct port_offer port_examine(struct scratch *scratch, const struct settings *settings)
+{
+	struct flow *flow = &scratch->entry.flow;
+	struct port_offer offer = { .port = flow->source_port, .source = flow->source, .cost = PORT_BUSY };
+	struct port_key key = port_key_of(flow);
+	const struct flow *holder;
+	struct port_slot slot;
+	enum port_cost cost;
+
+	if (!offer.port || (is_listener_port(offer.port, flow->protocol) && is_listened_on(&scratch->entry)))
+		return offer;
+	slot = slot_at(port_search(&key));
+	if (slot.flow == PORT_RESERVED)
+		return offer;
+	offer.cost = rest_cost(slot, scratch->ports.sequence, settings);
+	holder = slot_holder(slot);
+	if (!holder)
+		return offer;
+	offer.idle = elapsed(holder->seen, jiffies());
+	cost = holder_cost(flow_word(holder), offer.idle, settings);
+	if (cost > offer.cost)
+		offer.cost = cost;
+	return offer;
+}
+
+/* Tries one more port, and returns whether the search may stop. */
+__noinline bool port_try(struct scratch *scratch, __u32 try)
+{
+	const struct settings *settings = settings_find();
+	struct port_choice *choice;
+	struct port_offer offer;
+	struct flow *flow;
+
+	if (!scratch || !settings)
+		return true;
+	flow = &scratch->entry.flow;
+	choice = &scratch->ports;
+	flow->source = listed_source(&scratch->service, flow, try) ?: flow->source;
+	flow->source_port = bpf_htons(port_draw(settings));
+	offer = port_examine(scratch, settings);
+	if (offer.cost < choice->cheapest.cost)
+		choice->cheapest = offer;
+	if (offer.cost == PORT_HALF_OPEN && (!choice->half_open++ || offer.idle > choice->oldest.idle))
+		choice->oldest = offer;
+	return offer.cost == PORT_FRESH || choice->half_open >= FLOOD_SAMPLE ||
+	       (choice->cheapest.cost <= PORT_RESTING && try >= FRESH_TRIES - 1);
+}
+
+/* A flood takes its own ports again and no silent connection's. Without one, a handshake that is under way is the last to give way. */
+static __always_inline const struct port_offer *best_offer(const struct port_choice *choice,
+							   const struct settings *settings)
+{
+	if (choice->cheapest.cost <= PORT_RESTING || !choice->half_open)
+		return &choice->cheapest;
+	return choice->half_open >= FLOOD_SAMPLE || choice->oldest.idle > settings->hz ||
+			       choice->cheapest.cost == PORT_HALF_OPEN ?
+		       &choice->oldest :
+		       &choice->cheapest;
+}
+
+/* Ends the flow that has a key, if that costs no more than this. A peer's report also ends an earlier shadow, but not the record with this id. */
+static __always_inline void port_release(struct port_key *key, enum port_cost most, int id,
+					 const struct settings *settings)
+{
+	struct port_slot slot = slot_at(port_search(key));
+	const struct flow *holder = slot_holder(slot);
+	__u64 word = holder ? flow_word(holder) : 0;
+
+	if (!holder || slot.flow == (__u32)id)
+		return;
+	if (holder_cost(word, elapsed(holder->seen, jiffies()), settings) <= most ||
+	    (id >= 0 && state_of(word) != FLOW_ESTABLISHED))
+		remove_obsolete(slot.flow, word);
+}
+
+/* Whether the entry's source address is its VIP. Peers store such a flow with SOURCE_VIP, and records are compared by that number. */
+static __always_inline bool is_own_vip(const struct flow_entry *entry)
+{
+	__be32 source[4];
+
+	source_address(source, &entry->flow, entry->addresses.vip, 4);
+	return same_address(source, entry->addresses.vip);
+}
+
+/* Gives the flow in scratch->entry the best source of one search, and reserves its slot. NO_SLOT if that fails. */
+__noinline int port_choose(struct scratch *scratch)
+{
+	const struct settings *settings = settings_find();
+	const struct port_offer *offer;
+	struct port_key key;
+	struct flow *flow;
+
+	if (!scratch || !settings)
+		return NO_SLOT;
+	scratch->ports.cheapest.cost = PORT_BUSY;
+	scratch->ports.half_open = 0;
+#pragma clang loop unroll(disable)
+	for (__u32 try = 0; try < PORT_TRIES; try++)
+		if (port_try(scratch, try))
+			break;
+	offer = best_offer(&scratch->ports, settings);
+	if (offer->cost == PORT_BUSY)
+		return NO_SLOT;
+	flow = &scratch->entry.flow;
+	flow->source = offer->source;
+	flow->source_port = offer->port;
+	if (is_own_vip(&scratch->entry))
+		flow->source = SOURCE_VIP;
+	key = port_key_of(flow);
+	if (offer->cost != PORT_FRESH)
+		port_release(&key, offer->cost, NO_FLOW, settings);
+	return port_reserve(&key, NO_FLOW);
+}
+
+/* Gives a new flow its source, and returns the position for port_publish(); NO_SLOT if there is no port. sequence is its SYN's. */
+static __always_inline int port_allocate(struct scratch *scratch, __u32 sequence, const struct settings *settings)
+{
+	int position = NO_SLOT;
+
+	scratch->ports.sequence = sequence;
+#pragma clang loop unroll(disable)
+	for (int i = 0; i < RESERVE_TRIES && position < 0; i++) {
+		position = port_choose(scratch);
+		if (scratch->ports.cheapest.cost == PORT_BUSY)
+			break;
+	}
+	if (is_resting(slot_at(position), settings))
+		scratch->entry.flow.mode |= MODE_NO_TIMESTAMPS;
+	return position;
+}
+
+/* Enters the source of a record that a peer or an earlier data path has chosen. False: an established flow of this node has it. */
+static __always_inline bool port_adopt(struct flow_entry *entry, const struct settings *settings)
+{
+	struct port_key key;
+	int position = NO_SLOT;
+
+	if (!entry->flow.source_port)
+		return true;
+	key = port_key_of(&entry->flow);
+	if (!is_in(HALF_OPEN, entry->flow.state))
+		port_release(&key, PORT_HALF_OPEN, entry->id, settings);
+#pragma clang loop unroll(disable)
+	for (int i = 0; i < RESERVE_TRIES && position < 0; i++)
+		position = port_reserve(&key, entry->id);
+	if (position >= 0)
+		port_publish(position, entry->id);
+	return position >= 0;
+}
+
+#endif

@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * Writes the header of the PROXY protocol, version 1 or 2, into the per-CPU buffer for answers. Each function takes the offset where it
+ * begins, and returns the offset where it has ended.
+ */
+#ifndef WEIR_PACKET_PROXY_FORMAT_H
+#define WEIR_PACKET_PROXY_FORMAT_H
+
+#include "packet/packet.h"
+
+#define PROXY_OFFSETS 256 /* more than the longest headers of IP, TCP and the PROXY protocol together */
+
+/* Appends a number of bytes that is a constant. */
+static __always_inline __u32 append(struct answer *answer, __u32 at, const void *bytes, __u32 length)
+{
+	__builtin_memcpy(answer->packet + at_most(at, PROXY_OFFSETS), bytes, length);
+	return at + length;
+}
+
+static __always_inline __u32 append_byte(struct answer *answer, __u32 at, __u8 byte)
+{
+	return append(answer, at, &byte, 1);
+}
+
+/* Appends a separator, unless that is 0, and a number below 65,536 in this base. */
+__noinline int append_number(__u32 at, __u32 separator, __u32 number, __u32 base)
+{
+	struct answer *answer = answer_find();
+	__u32 unit = base * base * base * base;
+
+	if (!answer)
+		return at;
+	if (separator)
+		at = append_byte(answer, at, separator);
+#pragma clang loop unroll(disable)
+	for (int i = 0; i < 5; i++, unit /= base) {
+		__u32 digit = number / unit % base;
+
+		if (number >= unit || unit == 1)
+			at = append_byte(answer, at, digit < 10 ? '0' + digit : 'a' + digit - 10);
+	}
+	return at;
+}
+
+/* Of the groups of an IPv6 address, a bit for each that "::" stands for: the first longest run of two or more zeros (RFC 5952). */
+static __always_inline __u32 elided_groups(const __be16 *groups)
+{
+	__u32 starts = 0, length = 1;
+
+#pragma unroll
+	for (int i = 0; i < 8; i++)
+		starts |= (__u32)(groups[i] - 1) >> 31 << i;
+#pragma clang loop unroll(disable)
+	for (; length < 8 && starts & starts >> 1; length++)
+		starts &= starts >> 1;
+	return length < 2 ? 0 : (starts & -starts) * ((1 << length) - 1);
+}
+
+/* Appends the group with this index. A run of elided groups leaves one colon, and the next group or the end of the address adds the other. */
+static __always_inline __u32 append_group(struct answer *answer, __u32 at, __u32 index, __u32 group, __u32 elided)
+{
+	if (!(elided >> index & 1))
+		return append_number(at, index ? ':' : 0, group, 16);
+	return index == 7 || !(elided << 1 >> index & 1) ? append_byte(answer, at, ':') : at;
+}
+
+/* Appends a space and the client's address, or the VIP. */
+__noinline int append_address(__u32 at, struct flow_entry *entry, bool is_vip)
+{
+	struct answer *answer = answer_find();
+	const __be32 *address;
+	__u32 elided;
+
+	if (!entry || !answer)
+		return at;
+	address = is_vip ? entry->addresses.vip : entry->addresses.client;
+	if (entry->flow.family == FAMILY_V4) {
+#pragma clang loop unroll(disable)
+		for (int i = 0; i < 4; i++)
+			at = append_number(at, i ? '.' : ' ', ((const __u8 *)address)[i], 10);
+		return at;
+	}
+	at = append_byte(answer, at, ' ');
+	elided = elided_groups((const __be16 *)address);
+#pragma clang loop unroll(disable)
+	for (int i = 0; i < 8; i++)
+		at = append_group(answer, at, i, bpf_ntohs(((const __be16 *)address)[i]), elided);
+	return at;
+}
+
+/* The texts are numbers, because a string would be one more map. */
+static __always_inline __u32 append_v1(struct answer *answer, __u32 at, struct flow_entry *entry)
+{
+	at = append(answer, at, &(__be64){ bpf_cpu_to_be64(0x50524f5859205443) }, 8); /* "PROXY TC" */
+	at = append_number(at, 'P', entry->flow.family, 10);
+	at = append_address(append_address(at, entry, false), entry, true);
+	at = append_number(at, ' ', bpf_ntohs(entry->flow.client_port), 10);
+	at = append_number(at, ' ', bpf_ntohs(entry->flow.vip_port), 10);
+	return append_byte(answer, append_byte(answer, at, '\r'), '\n');
+}
+
+static __always_inline __u32 append_v2(struct answer *answer, __u32 at, const struct flow_entry *entry)
+{
+	const bool v4 = entry->flow.family == FAMILY_V4;
+
+	/* The signature, version 2 with the command PROXY, TCP over this family, and the length of the rest. */
+	at = append(answer, at, &(__be64){ bpf_cpu_to_be64(0x0d0a0d0a000d0a51) }, 8);
+	at = append(answer, at, &(__be64){ bpf_cpu_to_be64(v4 ? 0x5549540a2111000c : 0x5549540a21210024) }, 8);
+	if (v4)
+		at = append(answer, append(answer, at, entry->addresses.client, 4), entry->addresses.vip, 4);
+	else
+		at = append(answer, append(answer, at, entry->addresses.client, 16), entry->addresses.vip, 16);
+	return append(answer, append(answer, at, &entry->flow.client_port, 2), &entry->flow.vip_port, 2);
+}
+
+/* Writes a flow's header at an offset, with zeros behind it for the checksum. Returns its length. */
+__noinline int proxy_header_write(struct flow_entry *entry, __u32 at)
+{
+	struct answer *answer = answer_find();
+	__u32 end;
+
+	if (!entry || !answer)
+		return 0;
+	end = entry->flow.mode & MODE_PROXY_V1 ? append_v1(answer, at, entry) : append_v2(answer, at, entry);
+	append(answer, end, &(__u32){ 0 }, sizeof(__u32));
+	return end - at;
+}
+
+#endif

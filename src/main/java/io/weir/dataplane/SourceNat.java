@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.dataplane;
+
+import io.weir.dataplane.abi.FlowAbi;
+import io.weir.dataplane.abi.Sizes;
+import io.weir.dataplane.host.HostRecord;
+import io.weir.dataplane.host.RoutesToTargets;
+import io.weir.dataplane.host.Sysctls;
+import io.weir.dataplane.host.WaitingInterfaces;
+import io.weir.dataplane.maps.BpfObjects;
+import io.weir.dataplane.maps.ConfigTables;
+import io.weir.dataplane.maps.PortIndex;
+import io.weir.model.Cidr;
+import io.weir.model.Endpoint;
+import io.weir.model.PortRange;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What the data path needs of this host to translate the source of flows. Nothing of it exists before the first listener asks for it,
+ * and from then on it stays until the data path is removed.
+ */
+final class SourceNat {
+
+    private static final Logger LOG = LoggerFactory.getLogger(SourceNat.class);
+
+    private static final int FIRST_PORT = 1024;
+    private static final int PORTS = 65_536 - FIRST_PORT;
+
+    /** If the host's own connections leave fewer ports than this, {@link #RESERVED} is taken from them. */
+    private static final int FEWEST_PORTS = 16_384;
+
+    private static final PortRange RESERVED = new PortRange(32_768, 65_535);
+
+    private final BpfObjects objects;
+    private final ConfigTables tables;
+    private final Sizes sizes;
+    private final HostRecord record;
+    private final Sysctls sysctls;
+
+    /** The targets of the data path by their indices, while this is started. */
+    private final Map<Integer, Endpoint> targets = new HashMap<>();
+
+    private boolean isStarted;
+
+    SourceNat(BpfObjects objects, ConfigTables tables, Sizes sizes, HostRecord record) {
+        this.objects = objects;
+        this.tables = tables;
+        this.sizes = sizes;
+        this.record = record;
+        this.sysctls = new Sysctls(record);
+    }
+
+    synchronized void start() {
+        if (!isStarted) {
+            targets.putAll(tables.targets().read());
+            followHost();
+            PortIndex.create(objects.maps(), sizes);
+            isStarted = true;
+        }
+    }
+
+    synchronized void added(int index, Endpoint target) {
+        if (isStarted) {
+            targets.put(index, target);
+            route(Map.of(index, target));
+        }
+    }
+
+    synchronized void removed(int index) {
+        targets.remove(index);
+    }
+
+    /** Interfaces, addresses or routes have changed. */
+    synchronized void networkChanged() {
+        if (isStarted) {
+            followHost();
+        }
+    }
+
+    /** The kernel reports no change of its range of ports, so this is called now and then. */
+    synchronized void reviewPorts() {
+        if (isStarted) {
+            choosePorts();
+        }
+    }
+
+    private void followHost() {
+        choosePorts();
+        route(targets);
+        tables.settings().writeRouteInterface(WaitingInterfaces.ROUTES.openForwarding(record));
+    }
+
+    /** Flows get the ports that the kernel never gives to this host's own connections, so the two cannot collide. */
+    private void choosePorts() {
+        PortRange local = Sysctls.localPorts();
+        int left = PORTS - (local.last() - Math.max(local.first(), FIRST_PORT) + 1);
+        if (left >= FEWEST_PORTS) {
+            tables.settings().writeSourcePorts(FIRST_PORT + (local.last() + 1 - FIRST_PORT) % PORTS, left);
+        } else {
+            sysctls.reservePorts(RESERVED).forEach(change -> LOG.info("{}", change));
+            tables.settings().writeSourcePorts(RESERVED.first(), RESERVED.last() - RESERVED.first() + 1);
+        }
+    }
+
+    private void route(Map<Integer, Endpoint> some) {
+        try (RoutesToTargets routes = new RoutesToTargets()) {
+            some.forEach((index, target) -> {
+                Optional<RoutesToTargets.Route> route = routes.to(target);
+                tables.targets()
+                        .putRoute(
+                                index,
+                                route.map(known -> tables.sources().number(known.source()))
+                                        .orElse(FlowAbi.SOURCE_NONE),
+                                route.flatMap(RoutesToTargets.Route::network)
+                                        .map(Cidr::prefixLength)
+                                        .orElse(0));
+            });
+        }
+    }
+}

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.dataplane.host;
+
+import io.weir.libbpf.Interfaces;
+import io.weir.libbpf.OwnAddresses;
+import io.weir.libbpf.RoutingTable;
+import io.weir.model.Cidr;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/** Finds how this host itself reaches targets, in the network namespace of the calling thread. */
+public final class RoutesToTargets implements AutoCloseable {
+
+    private final RoutingTable table = new RoutingTable();
+    private final List<Cidr> networks = OwnAddresses.held().stream()
+            .map(own -> new Cidr(IpAddress.ofBytes(own.address()), own.prefixLength()))
+            .filter(network ->
+                    network.prefixLength() < network.address().family().bits())
+            .sorted(Comparator.comparingInt(Cidr::prefixLength).reversed())
+            .toList();
+
+    /**
+     * @param source this host's address on the route
+     * @param network the target's, if this host has an address in it
+     */
+    public record Route(IpAddress source, Optional<Cidr> network) {
+
+        public boolean isInNetwork(IpAddress address) {
+            return network.filter(known -> known.contains(address)).isPresent();
+        }
+    }
+
+    /** Empty if there is no route, or if the target is on this host. */
+    public Optional<Route> to(Endpoint target) {
+        IpAddress address = target.address();
+        int zone = target.zone().map(name -> Interfaces.index(name).orElse(0)).orElse(0);
+        return table.sourceTo(address.bytes(), zone)
+                .map(source -> new Route(
+                        IpAddress.ofBytes(source),
+                        networks.stream()
+                                .filter(network -> network.contains(address))
+                                .findFirst()));
+    }
+
+    @Override
+    public void close() {
+        table.close();
+    }
+}

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.dataplane.maps;
+
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+
+import io.weir.dataplane.abi.Layout;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.Sizes;
+import io.weir.libbpf.BpfMap;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.util.Map;
+import java.util.Objects;
+
+/** The index of source ports, see {@code bpf/flow/port_index.h}. It is made when it is first needed, and stays with its flow table. */
+public final class PortIndex {
+
+    public static final int SET_BYTES = Layout.of("port_set").size();
+
+    private PortIndex() {}
+
+    /** The size of the index among these maps; 0 if there is none. */
+    public static int sets(Map<String, BpfMap> maps) {
+        BpfMap holder = maps.get(MapShape.PORT_INDEX);
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment id = arena.allocate(JAVA_INT);
+            if (holder == null || !holder.lookup(arena.allocate(JAVA_INT), id)) {
+                return 0;
+            }
+            try (BpfMap index = BpfMap.ofId(id.get(JAVA_INT, 0))) {
+                return index.info().maxEntries();
+            }
+        }
+    }
+
+    /** Makes the index unless there is one, and tells the data path of it. */
+    public static void create(Map<String, BpfMap> maps, Sizes sizes) {
+        if (sets(maps) == 0) {
+            try (Arena arena = Arena.ofConfined();
+                    BpfMap index = BpfMap.innerArray("port_sets", SET_BYTES, sizes.portSets())) {
+                Objects.requireNonNull(maps.get(MapShape.PORT_INDEX))
+                        .update(arena.allocate(JAVA_INT), arena.allocateFrom(JAVA_INT, index.descriptor()));
+            }
+        }
+        try (SettingsTable table = new SettingsTable(Objects.requireNonNull(maps.get(MapShape.SETTINGS)))) {
+            table.writePortSets(sets(maps));
+        }
+    }
+}

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.dataplane.maps;
+
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+
+import io.weir.dataplane.abi.Addresses;
+import io.weir.dataplane.abi.FlowAbi;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.NodeAbi;
+import io.weir.engine.DataplaneException;
+import io.weir.libbpf.BpfMap;
+import io.weir.model.IpAddress;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * The map {@code sources}. A record has room for one byte, so flows, listeners and targets name a source address by its number here.
+ * Numbers differ from node to node. For any thread.
+ */
+public final class SourceTable {
+
+    /** A number that was handed out may not stand in any map for so long. */
+    private static final long GRACE_NANOS = Duration.ofSeconds(10).toNanos();
+
+    private final BpfMap sources;
+    private final BpfMap settings;
+    private final Supplier<Set<Integer>> used;
+    private final Map<IpAddress, Integer> numbers = new HashMap<>();
+    private final long[] handedOut = new long[FlowAbi.SOURCE_VIP];
+
+    /**
+     * @param maps the maps by name; the caller closes them
+     * @param used the numbers that any flow, listener or target has; asked only when all are given out
+     */
+    public SourceTable(Function<String, BpfMap> maps, Supplier<Set<Integer>> used) {
+        this.sources = maps.apply(MapShape.SOURCES);
+        this.settings = maps.apply(MapShape.SETTINGS);
+        this.used = used;
+        Arrays.fill(handedOut, System.nanoTime() - GRACE_NANOS);
+        sources.forEach((key, value) ->
+                address(value).ifPresent(address -> numbers.put(address, key.get(JAVA_INT, 0))));
+    }
+
+    /** For those who hand out few numbers or none. */
+    public SourceTable(Function<String, BpfMap> maps) {
+        this(maps, () -> IntStream.range(0, FlowAbi.SOURCE_VIP).boxed().collect(Collectors.toSet()));
+    }
+
+    /** Reads the addresses by their numbers, each once. For one thread and one walk, because a number may change its meaning later. */
+    public static IntFunction<IpAddress> reader(Function<String, BpfMap> maps) {
+        Map<Integer, IpAddress> known = new HashMap<>();
+        Function<Integer, IpAddress> read = number -> {
+            try (Arena arena = Arena.ofConfined()) {
+                MemorySegment value = NodeAbi.OwnAddress.LAYOUT.allocate(arena);
+                maps.apply(MapShape.SOURCES).lookup(arena.allocateFrom(JAVA_INT, number), value);
+                return address(value).orElse(new IpAddress(IpAddress.Family.V4, 0, 0));
+            }
+        };
+        return number -> known.computeIfAbsent(number, read);
+    }
+
+    private static Optional<IpAddress> address(MemorySegment value) {
+        int family = NodeAbi.OwnAddress.FAMILY.getInt(value);
+        return family == 0
+                ? Optional.empty()
+                : Optional.of(Addresses.read(value, NodeAbi.OwnAddress.ADDRESS, Addresses.family(family)));
+    }
+
+    /** @throws DataplaneException if all numbers are in use */
+    public synchronized int number(IpAddress address) {
+        Integer number = numbers.get(address);
+        if (number == null) {
+            number = unused(address);
+            write(number, address);
+            numbers.put(address, number);
+        }
+        handedOut[number] = System.nanoTime();
+        return number;
+    }
+
+    private int unused(IpAddress address) {
+        if (numbers.size() == FlowAbi.SOURCE_VIP - 1) {
+            Set<Integer> kept = used.get();
+            numbers.values()
+                    .removeIf(number -> !kept.contains(number) && System.nanoTime() - handedOut[number] >= GRACE_NANOS);
+        }
+        Set<Integer> taken = Set.copyOf(numbers.values());
+        return IntStream.range(1, FlowAbi.SOURCE_VIP)
+                .filter(number -> !taken.contains(number))
+                .findFirst()
+                .orElseThrow(() -> new DataplaneException(
+                        "there is no room for the source address " + address + ": " + taken.size()
+                                + " others are in use; list fewer, or wait until their connections have ended",
+                        0));
+    }
+
+    private void write(int number, IpAddress address) {
+        try (Arena arena = Arena.ofConfined();
+                SettingsTable table = new SettingsTable(settings)) {
+            MemorySegment value = NodeAbi.OwnAddress.LAYOUT.allocate(arena);
+            Addresses.write(value, NodeAbi.OwnAddress.ADDRESS, address);
+            NodeAbi.OwnAddress.FAMILY.set(value, Addresses.number(address.family()));
+            sources.update(arena.allocateFrom(JAVA_INT, number), value);
+            table.addToVipFilter(Optional.of(address));
+        }
+    }
+
+    synchronized Set<IpAddress> addresses() {
+        return Set.copyOf(numbers.keySet());
+    }
+}

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.model;
+
+import java.util.Optional;
+
+/**
+ * A source address that some targets of a proxy see.
+ *
+ * @param address empty for targets without a route
+ * @param targets how many of them
+ */
+public record SourceUse(String proxy, Optional<IpAddress> address, Origin origin, int targets) {
+
+    /** Why they see this address. */
+    public enum Origin {
+        LISTED("it is in :source-addresses"),
+        VIP("the VIP lies in the targets' network"),
+        HOST("it is this host's address on the route to the targets"),
+        NO_ROUTE("this host has no route to the targets");
+
+        private final String text;
+
+        Origin(String text) {
+            this.text = text;
+        }
+
+        public String text() {
+            return text;
+        }
+    }
+}

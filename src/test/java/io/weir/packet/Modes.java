@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.packet;
+
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.NodeAbi;
+import io.weir.dataplane.abi.ServiceAbi;
+import io.weir.dataplane.abi.Sizes;
+import io.weir.dataplane.abi.TargetAbi;
+import io.weir.dataplane.maps.BpfObjects;
+import io.weir.dataplane.maps.PortIndex;
+import io.weir.dataplane.maps.SourceTable;
+import io.weir.libbpf.BpfMap;
+import io.weir.libbpf.MappedArray;
+import io.weir.model.IpAddress.Family;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The modes of all listeners, written over what {@link Installation} has installed.
+ *
+ * @param flags of {@code enum service_flag}
+ * @param sources the hosts whose addresses the listeners name as source addresses
+ * @param ports how many source ports there are, from {@link #FIRST_PORT} on
+ */
+public record Modes(int flags, List<Role> sources, int ports, int share, int shares) {
+
+    public static final Modes NONE = new Modes(0, List.of(), 0, 0, 0);
+    public static final int FIRST_PORT = 61_000;
+
+    /** This host's address on the routes to the targets. */
+    public static final Role HOST = Role.OWN_TARGET;
+
+    private static final int SETS = 2;
+
+    /** With one source port, so that a row knows it. */
+    public static Modes of(int flags) {
+        return new Modes(flags, List.of(), 1, 0, 1);
+    }
+
+    public Modes withPorts(int count) {
+        return new Modes(flags, sources, count, share, shares);
+    }
+
+    Modes withSources(Role... listed) {
+        return new Modes(flags, List.of(listed), ports, share, shares);
+    }
+
+    Modes withShare(int mine, int all) {
+        return new Modes(flags, sources, ports, mine, all);
+    }
+
+    void write(BpfObjects objects, Surroundings surroundings) {
+        PortIndex.create(objects.maps(), new Sizes(1));
+        SourceTable numbers = new SourceTable(objects::map);
+        try (Arena arena = Arena.ofConfined();
+                MappedArray settings = objects.map(MapShape.SETTINGS).map()) {
+            Map.of(
+                            NodeAbi.Settings.PORT_SETS,
+                            SETS,
+                            NodeAbi.Settings.PORTS_FIRST,
+                            FIRST_PORT,
+                            NodeAbi.Settings.PORTS_COUNT,
+                            ports,
+                            NodeAbi.Settings.PORT_SHARE,
+                            share,
+                            NodeAbi.Settings.PORT_SHARES,
+                            shares,
+                            NodeAbi.Settings.ROUTE_INTERFACE,
+                            surroundings.index(Side.NARROW))
+                    .forEach((field, value) -> settings.writeInt(0, field.offset(), value));
+            for (int word = 0;
+                    word < NodeAbi.Settings.NO_VIPS.count();
+                    word++) { // the installation knows no source address
+                settings.writeInt(0, NodeAbi.Settings.NO_VIPS.offset() + 4L * word, 0);
+            }
+            List.of(MapShape.SERVICES, MapShape.RANGES).forEach(name -> listeners(objects.map(name), numbers, arena));
+            targets(objects.map(MapShape.TARGETS), numbers, arena);
+        }
+    }
+
+    private void listeners(BpfMap map, SourceTable numbers, Arena arena) {
+        Map<MemorySegment, MemorySegment> all = new HashMap<>();
+        map.forEach((key, value) -> all.put(
+                arena.allocate(key.byteSize(), 8).copyFrom(key),
+                arena.allocate(value.byteSize(), 8).copyFrom(value)));
+        all.forEach((key, service) -> {
+            ServiceAbi.Service.FLAGS.set(service, ServiceAbi.Service.FLAGS.get(service) | flags);
+            for (Family family : Family.values()) {
+                ServiceAbi.Service.SOURCE_COUNTS.set(service, family.ordinal(), sources.size());
+                for (int i = 0; i < sources.size(); i++) {
+                    ServiceAbi.Service.SOURCES.set(
+                            service,
+                            family.ordinal() * ServiceAbi.Service.SOURCES.count() / 2 + i,
+                            numbers.number(sources.get(i).address(family)));
+                }
+            }
+            map.update(key, service);
+        });
+    }
+
+    private static void targets(BpfMap map, SourceTable numbers, Arena arena) {
+        MemorySegment target = TargetAbi.Target.LAYOUT.allocate(arena);
+        for (Role role : Role.values()) {
+            for (Family family : Family.values()) {
+                if (role.isTarget() && role != Role.UNROUTED_TARGET) {
+                    MemorySegment index = Installation.number(Setup.index(role, family), arena);
+                    map.lookup(index, target);
+                    TargetAbi.Target.SOURCE.set(target, numbers.number(HOST.address(family)));
+                    TargetAbi.Target.NETWORK_BITS.set(target, family == Family.V4 ? 24 : 64);
+                    map.update(index, target);
+                }
+            }
+        }
+    }
+
+    /** Empties the index, with what it remembers of TIME-WAIT. */
+    static void forgetPorts(BpfObjects objects) {
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment id = objects.map(MapShape.PORT_INDEX).element(arena);
+            try (BpfMap index = BpfMap.ofId(id.get(JAVA_INT, 0))) {
+                for (int set = 0; set < SETS; set++) {
+                    index.update(Installation.number(set, arena), arena.allocate(PortIndex.SET_BYTES, 8));
+                }
+            }
+        }
+    }
+}

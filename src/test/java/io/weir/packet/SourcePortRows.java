@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.packet;
+
+import static io.weir.packet.Role.CLIENT;
+import static io.weir.packet.Role.FAR_CLIENT;
+import static io.weir.packet.Role.OTHER_CLIENT;
+import static io.weir.packet.Role.OTHER_TARGET;
+import static io.weir.packet.Role.TARGET;
+import static io.weir.packet.Role.VIP;
+import static io.weir.packet.Story.CLIENT_ISN;
+import static io.weir.packet.Story.TARGET_ISN;
+import static io.weir.packet.Transport.ACK;
+import static io.weir.packet.Transport.FIN;
+import static io.weir.packet.Transport.RST;
+import static io.weir.packet.Transport.SYN;
+import static io.weir.packet.Transport.TCP;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.dataplane.abi.Reason;
+import io.weir.packet.Counters.Count;
+import io.weir.packet.Transport.Tcp;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Which source port a new connection gets, and which flow gives it up. */
+final class SourcePortRows {
+
+    /** An MSS, a NOP that puts the rest at an odd offset, a timestamp, and a NOP. */
+    private static final byte[] OPTIONS = HexFormat.of().parseHex("020405b401080a112233440000000001");
+
+    private static final byte[] WITHOUT_TIMESTAMP = HexFormat.of().parseHex("020405b4" + "01".repeat(12));
+
+    private SourcePortRows() {}
+
+    private static Translated withPorts(Story story, int ports) {
+        story.forwardBy(FullNatRows.FULL_NAT.withPorts(ports));
+        return Translated.usual(story);
+    }
+
+    static List<Row> all() {
+        return Stream.of(exhaustion(), timeWait()).flatMap(List::stream).toList();
+    }
+
+    private static List<Row> exhaustion() {
+        return List.of(
+                Row.of("an established connection keeps its port, and a further target has all ports again", story -> {
+                            Translated first = withPorts(story, 1).connects();
+                            story.later(200);
+                            story.client(first.of(OTHER_CLIENT).syn()).dropped(Reason.NO_SOURCE_PORT);
+                            story.weights(OTHER_TARGET);
+                            first.of(OTHER_CLIENT).to(OTHER_TARGET).connects().exchanges();
+                            first.exchanges();
+                        })
+                        .counting(Reason.NO_SOURCE_PORT),
+                Row.of("a repeated SYN keeps its port", story -> {
+                    Translated connection = begin(withPorts(story, 20), CLIENT_ISN);
+                    connection.asks(connection.syn());
+                    connection.completes();
+                }),
+                Row.of("a half-open flow gives its port up, and the answers go to the new client alone", story -> {
+                    Translated forged = withPorts(story, 1);
+                    forged.begins();
+                    forged.of(OTHER_CLIENT).connects().exchanges();
+                    assertThat(story.halfOpen(CLIENT, VIP, TCP)).isEmpty();
+                }),
+                Row.of(
+                        "a flood takes the ports of its older flows, and leaves a handshake that is under way",
+                        story -> {
+                            Translated any = withPorts(story, 8);
+                            for (int port = 1; port <= 7; port++) {
+                                begin(any.fromPort(port), CLIENT_ISN);
+                            }
+                            story.later(0.2);
+                            Translated real = begin(any.of(OTHER_CLIENT), CLIENT_ISN);
+                            story.later(0.1);
+                            for (int port = 8; port <= 9; port++) {
+                                assertThat(begin(any.fromPort(port), CLIENT_ISN).port())
+                                        .isNotEqualTo(real.port());
+                            }
+                            real.completes();
+                        }),
+                Row.of("a connection that its client has reset gives way, but not at once", story -> {
+                            Translated reset = withPorts(story, 1).connects();
+                            reset.asks(reset.request(RST));
+                            Translated next = reset.of(OTHER_CLIENT);
+                            story.client(next.syn()).dropped(Reason.NO_SOURCE_PORT);
+                            story.later(3);
+                            story.client(next.syn())
+                                    .ending(TARGET)
+                                    .counting(Count.SYNS)
+                                    .sent(next.forwarded(next.syn()));
+                            next.completes().exchanges();
+                        })
+                        .counting(Reason.NO_SOURCE_PORT),
+                Row.of(
+                        "a client that resets the port's earlier connection at the target keeps the port once",
+                        story -> {
+                            Translated connection = begin(withPorts(story, 20), CLIENT_ISN);
+                            connection.asks(connection.request(RST));
+                            connection.asks(connection.syn());
+                            connection.asks(connection.request(RST));
+                            assertThat(story.halfOpen(CLIENT, VIP, TCP)).isEmpty();
+                        }),
+                Row.of("a node gives out only its share of the ports, and no listener's", story -> {
+                            story.node(setup -> setup.with(new Setup.Listener(
+                                    Optional.empty(),
+                                    Side.CLIENTS,
+                                    Modes.FIRST_PORT + 3,
+                                    Setup.both(),
+                                    Setup.PROXY,
+                                    Setup.GROUP,
+                                    false,
+                                    false)));
+                            story.forwardBy(FullNatRows.FULL_NAT.withPorts(6).withShare(1, 2));
+                            Translated any = Translated.usual(story);
+                            assertThat(Stream.of(1, 2)
+                                            .map(port -> begin(any.fromPort(port), CLIENT_ISN)
+                                                    .completes()
+                                                    .port()))
+                                    .containsExactlyInAnyOrder(Modes.FIRST_PORT + 1, Modes.FIRST_PORT + 5);
+                            story.client(any.syn()).dropped(Reason.NO_SOURCE_PORT);
+                        })
+                        .counting(Reason.NO_SOURCE_PORT));
+    }
+
+    private static List<Row> timeWait() {
+        return List.of(
+                Row.of(
+                                "a port in TIME-WAIT goes to a SYN with a higher sequence number, which loses its timestamp",
+                                story -> {
+                                    Translated any = withPorts(story, 2);
+                                    Translated low = begin(any, CLIENT_ISN).completes();
+                                    Translated high = begin(any.of(OTHER_CLIENT), CLIENT_ISN)
+                                            .completes();
+                                    closedByTarget(low, 0x1000_0000);
+                                    closedByTarget(high, 0x9000_0000);
+                                    story.client(any.of(FAR_CLIENT).syn())
+                                            .dropped(Reason.NO_SOURCE_PORT); // a last ACK may be on its way
+                                    story.later(1);
+                                    for (Translated resting : List.of(high, low)) {
+                                        Translated next = resting.of(FAR_CLIENT).fromPort(resting.port());
+                                        int sequence = resting == low ? 0x5000_0000 : 0xd000_0000;
+                                        story.client(syn(next, sequence, OPTIONS))
+                                                .ending(TARGET)
+                                                .counting(Count.SYNS)
+                                                .sent(next.forwarded(syn(next, sequence, WITHOUT_TIMESTAMP)));
+                                        story.client(syn(next, sequence, OPTIONS))
+                                                .sent(next.forwarded(syn(next, sequence, WITHOUT_TIMESTAMP)));
+                                    }
+                                })
+                        .counting(Reason.NO_SOURCE_PORT),
+                Row.of(
+                        "after a client has closed first, the target has no TIME-WAIT and the next SYN keeps its timestamp",
+                        story -> {
+                            Translated first = withPorts(story, 1).connects();
+                            first.asks(first.request(FIN | ACK));
+                            first.answers(
+                                    first.reply(story.tcp(TARGET, CLIENT, FIN | ACK, TARGET_ISN + 1, CLIENT_ISN + 5)));
+                            story.later(1);
+                            Translated next = first.of(OTHER_CLIENT);
+                            story.client(syn(next, 7, OPTIONS))
+                                    .ending(TARGET)
+                                    .counting(Count.SYNS)
+                                    .sent(next.forwarded(syn(next, 7, OPTIONS)));
+                        }));
+    }
+
+    /** Sends the SYN, and returns the connection with the port that it got. */
+    private static Translated begin(Translated connection, int sequence) {
+        Packet syn = syn(connection, sequence, new byte[0]);
+        Step step = connection.story().client(syn).counting(Count.SYNS);
+        Translated begun = connection.as(Modes.HOST, step.sourcePort());
+        step.sent(begun.forwarded(syn));
+        return begun;
+    }
+
+    private static Packet syn(Translated connection, int sequence, byte[] options) {
+        return connection
+                .syn()
+                .with(new Tcp(connection.clientPort(), VIP.port(), SYN, sequence, 0, options, new byte[0]));
+    }
+
+    private static void closedByTarget(Translated connection, int clientSequence) {
+        Story story = connection.story();
+        connection.answers(
+                connection.reply(story.tcp(TARGET, connection.client(), FIN | ACK, TARGET_ISN + 1, clientSequence)));
+        connection.asks(
+                connection.request(story.tcp(connection.client(), VIP, FIN | ACK, clientSequence, TARGET_ISN + 2)));
+    }
+}

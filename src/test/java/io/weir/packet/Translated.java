@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.packet;
+
+import static io.weir.packet.Role.CLIENT;
+import static io.weir.packet.Role.TARGET;
+import static io.weir.packet.Role.VIP;
+import static io.weir.packet.Transport.ACK;
+import static io.weir.packet.Transport.RST;
+import static io.weir.packet.Transport.TCP;
+
+import io.weir.flow.FlowRecord;
+import io.weir.model.Flow;
+import io.weir.model.IpAddress.Family;
+import io.weir.model.TranslatedSource;
+import io.weir.packet.Counters.Count;
+import io.weir.packet.Transport.Tcp;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A connection of a row whose source is translated.
+ *
+ * @param source the host whose address the target sees
+ */
+record Translated(Story story, Role client, int clientPort, Role vip, Role target, Role source, int port) {
+
+    static Translated usual(Story story) {
+        return new Translated(story, CLIENT, CLIENT.port(), VIP, TARGET, Modes.HOST, Modes.FIRST_PORT);
+    }
+
+    Translated of(Role other) {
+        return new Translated(story, other, other.port(), vip, target, source, port);
+    }
+
+    Translated fromPort(int other) {
+        return new Translated(story, client, other, vip, target, source, port);
+    }
+
+    Translated to(Role other) {
+        return new Translated(story, client, clientPort, vip, other, source, port);
+    }
+
+    Translated as(Role otherSource, int otherPort) {
+        return new Translated(story, client, clientPort, vip, target, otherSource, otherPort);
+    }
+
+    Packet request(Packet packet) {
+        return packet.outOf(client.address(story.family()), clientPort);
+    }
+
+    Packet request(int flags) {
+        return request(story.tcp(client, vip, flags));
+    }
+
+    Packet syn() {
+        return request(story.syn(client, vip));
+    }
+
+    /** The target's packet for the source address and port. */
+    Packet reply(Packet packet) {
+        return packet.toward(source.address(story.family()), port);
+    }
+
+    Packet reply(int flags) {
+        return reply(story.tcp(target, client, flags));
+    }
+
+    /** A request as the target gets it, but not routed. */
+    Packet translated(Packet request) {
+        return request.toward(target).outOf(source.address(story.family()), port);
+    }
+
+    Packet forwarded(Packet request) {
+        return translated(request).routed(target.side(), target);
+    }
+
+    Packet returned(Packet reply) {
+        return reply.outOf(vip)
+                .toward(client.address(story.family()), clientPort)
+                .routed(client.side(), client);
+    }
+
+    void asks(Packet request) {
+        story.client(request).sent(forwarded(request));
+    }
+
+    void answers(Packet reply) {
+        story.target(reply).sent(returned(reply));
+    }
+
+    void begins() {
+        story.client(syn()).counting(target, Count.SYNS).sent(forwarded(syn()));
+    }
+
+    /** The rest of the handshake. */
+    Translated completes() {
+        answers(reply(story.synAck(target, client)));
+        story.client(request(ACK))
+                .counting(target, Count.HANDSHAKES)
+                .confirming(target)
+                .sent(forwarded(request(ACK)));
+        return this;
+    }
+
+    Translated connects() {
+        begins();
+        return completes();
+    }
+
+    void exchanges() {
+        asks(request(ACK));
+        answers(reply(ACK));
+    }
+
+    FlowRecord asPeerHasIt() {
+        Family family = story.family();
+        return PeerFlows.flow(family, client, clientPort, vip, target.address(family), target.port(), TCP)
+                .withSource(Optional.of(new TranslatedSource(new Flow.Peer(source.address(family), port), false)));
+    }
+
+    /** What this host sends back to the sender of a packet. */
+    static Packet answer(Packet to, Transport answer) {
+        return new Packet(
+                to.from(),
+                to.to(),
+                List.of(),
+                to.destination(),
+                to.source(),
+                64,
+                0,
+                new byte[0],
+                List.of(),
+                Optional.empty(),
+                answer);
+    }
+
+    static byte[] reset(Packet packet) {
+        Tcp tcp = (Tcp) packet.transport();
+        return answer(
+                        packet,
+                        new Tcp(
+                                tcp.destinationPort(),
+                                tcp.sourcePort(),
+                                RST,
+                                tcp.acknowledgment(),
+                                0,
+                                0,
+                                new byte[0],
+                                new byte[0]))
+                .frame();
+    }
+}
