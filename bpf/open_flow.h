@@ -323,7 +323,7 @@ __noinline enum step take_port(hook_context *context, struct scratch *scratch)
 		return STEP_DEFER;
 	position = mode_reserve_source(context, scratch, settings);
 	if (position < 0)
-		return refuse(scratch, REASON_NO_SOURCE_PORT);
+		return refuse(scratch, position == NEEDS_PROOF ? REASON_SYN_CHALLENGED : REASON_NO_SOURCE_PORT);
 	result = half_open_insert(&scratch->entry);
 	port_publish(position, result == INSERT_DONE ? scratch->entry.id : NO_FLOW);
 	return result == INSERT_DONE || result == INSERT_EXISTS ? STEP_TRACK_UNCONFIRMED_REQUEST :

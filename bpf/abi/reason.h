@@ -76,7 +76,9 @@ enum reason {
 	REASON_TTL_EXPIRED = 56,	/* dropped: its source is translated, and its TTL has run out; the sender is told */
 	REASON_HEADER_PENDING = 57,	/* dropped: it could reach the target before the PROXY header, or in its place */
 	REASON_FLOW_PENDING = 58,	/* dropped: its flow may just be on its way from another CPU or an earlier data path */
-	REASON_COUNT = 59,
+	REASON_SYN_CHALLENGED = 59,	/* dropped: a SYN during a flood that is asked to prove its address, or the RST that does so */
+	REASON_BEFORE_HANDSHAKE = 60,	/* dropped: a client's packet before the SYN-ACK, which could reach an earlier connection of its source port */
+	REASON_COUNT = 61,
 };
 
 /* clang-format on */

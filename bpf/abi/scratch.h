@@ -101,7 +101,7 @@ struct scratch {
 	struct quote quote;
 	struct port_choice ports;
 };
-WEIR_ASSERT_SIZE(struct scratch, 600);
+WEIR_ASSERT_SIZE(struct scratch, 664);
 
 /* clang-format on */
 

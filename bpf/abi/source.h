@@ -28,7 +28,7 @@ WEIR_ASSERT_SIZE(struct port_slot, 8);
 struct port_set {
 	struct port_slot slots[PORT_SLOTS];
 	__u32 reservations; /* counts the slots that were reserved here */
-	__u32 pad;
+	__u32 proof;	    /* of the last client address with this set's hash that has answered a challenge, see flow/syn_challenge.h */
 };
 WEIR_ASSERT_SIZE(struct port_set, 128);
 
@@ -53,14 +53,17 @@ struct port_offer {
 };
 WEIR_ASSERT_SIZE(struct port_offer, 8);
 
+#define FLOODED_TARGETS 16
+
 /* What the search for a source port has found so far. */
 struct port_choice {
 	struct port_offer cheapest;
 	struct port_offer oldest; /* among those of half-open flows */
 	__u32 half_open;	  /* how many of those were seen */
 	__u32 sequence;		  /* of the new flow's SYN */
+	__u32 flooded[FLOODED_TARGETS]; /* outlives the packet: when this CPU last found a target's ports flooded */
 };
-WEIR_ASSERT_SIZE(struct port_choice, 24);
+WEIR_ASSERT_SIZE(struct port_choice, 88);
 
 /* clang-format on */
 

@@ -139,6 +139,16 @@ static __always_inline bool full_nat_outlives_reset(const struct packet *packet,
 	return true;
 }
 
+/*
+ * Whether a client's packet may reach another client's connection, which the target still has on this source port. The target's
+ * SYN-ACK shows that it has none. Data of such a connection is not translated either, see is_direct_reply().
+ */
+static __always_inline bool full_nat_may_cross(const struct packet *packet, const struct flow *flow)
+{
+	return is_full_nat(flow) && flow->state == FLOW_SYN_SENT && !(flow->answered & ANSWERED_UNPROVEN) &&
+	       !(packet->flags & PACKET_LATER_FRAGMENT) && !(packet->tcp_flags & (TCP_SYN | TCP_RST));
+}
+
 /* Lets the source port rest if a FIN shows that the target closes first. acknowledges_fin is as for nat_closing(). */
 static __always_inline void full_nat_note_fin(hook_context *context, const struct packet *packet, struct flow *flow,
 					      enum direction direction, bool acknowledges_fin)

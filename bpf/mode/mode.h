@@ -135,6 +135,8 @@ __noinline enum reason mode_choose(hook_context *context, struct scratch *scratc
 		flow->mode |= flags & SERVICE_PROXY_V1 ? MODE_PROXY_V1 : MODE_PROXY_V2;
 		set_first_sequence(flow, bpf_ntohl(tcp->seq) + 1);
 	}
+	if (tcp && tcp->rst && is_full_nat(flow) && challenge_accept(&scratch->packet.key, bpf_ntohl(tcp->seq)))
+		return REASON_SYN_CHALLENGED;
 	/* Nobody can guess the source port of a connection that began elsewhere, or know that its target has the header. */
 	if (is_in(PICKED_UP, flow->state) && (is_full_nat(flow) || flags & (SERVICE_PROXY_V1 | SERVICE_PROXY_V2)))
 		return is_expiry_paused(settings, jiffies()) ? REASON_FLOW_PENDING : REASON_CONNECTION_UNKNOWN;
@@ -147,7 +149,7 @@ static __always_inline bool mode_translates_source(const struct flow *flow)
 	return is_full_nat(flow);
 }
 
-/* Chooses them for the new flow in scratch->entry. Returns the position for port_publish(), or NO_SLOT if there is no port. */
+/* Chooses them for the new flow in scratch->entry. Returns the position for port_publish(), which is negative if there is none. */
 static __always_inline int mode_reserve_source(hook_context *context, struct scratch *scratch,
 					       const struct settings *settings)
 {
@@ -182,6 +184,12 @@ static __always_inline bool mode_repeats(const struct flow *opened, const struct
 		return true;
 	return is_in(IN_HANDSHAKE, opened->state) && !((opened->mode ^ flow->mode) & MODE_PROXY) &&
 	       (!(flow->mode & MODE_PROXY) || first_sequence(opened) == first_sequence(flow));
+}
+
+/* Whether a client's packet must not pass its half-open flow, because it may reach an earlier connection of another client. */
+static __always_inline bool mode_may_cross(const struct packet *packet, const struct flow *flow)
+{
+	return !mode_proxies_handshake(flow) && full_nat_may_cross(packet, flow);
 }
 
 /* Applies a client's packet to its half-open flow, and returns whether it confirms the flow. */

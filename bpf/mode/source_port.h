@@ -11,7 +11,7 @@
 #define WEIR_MODE_SOURCE_PORT_H
 
 #include "flow/confirm.h"
-#include "flow/port_index.h"
+#include "flow/syn_challenge.h"
 #include "select/listener.h"
 
 #define PORT_TRIES 64 /* fewer than half of the resting ports suit a SYN */
@@ -19,6 +19,9 @@
 #define FLOOD_SAMPLE 16 /* so many half-open flows among the tries are a flood, and the oldest of them gives way */
 #define ADDRESS_TRIES (PORT_TRIES / FAMILY_SOURCES) /* in a row with one source address */
 #define RESERVE_TRIES 4
+#define HANDSHAKE_SECONDS 2 /* for so long, a half-open flow keeps its port against SYNs that may be forged */
+
+#define NEEDS_PROOF -2 /* in place of a position: the SYN gets a challenge */
 
 #define REST_SEQUENCE_SHIFT (16 + REST_TIME_BITS)
 #define REST_SEQUENCES (1 << (16 - REST_TIME_BITS))
@@ -170,7 +173,7 @@ static __always_inline const struct port_offer *best_offer(const struct port_cho
 {
 	if (choice->cheapest.cost <= PORT_RESTING || !choice->half_open)
 		return &choice->cheapest;
-	return choice->half_open >= FLOOD_SAMPLE || choice->oldest.idle > settings->hz ||
+	return choice->half_open >= FLOOD_SAMPLE || choice->oldest.idle > HANDSHAKE_SECONDS * settings->hz ||
 			       choice->cheapest.cost == PORT_HALF_OPEN ?
 		       &choice->oldest :
 		       &choice->cheapest;
@@ -200,16 +203,34 @@ static __always_inline bool is_own_vip(const struct flow_entry *entry)
 	return same_address(source, entry->addresses.vip);
 }
 
-/* Gives the flow in scratch->entry the best source of one search, and reserves its slot. NO_SLOT if that fails. */
+/* Whether the new flow's first packet may be a forged SYN. Datagrams cannot be challenged, and delayed binding has its own proof. */
+static __always_inline bool lacks_proof(struct scratch *scratch)
+{
+	return !is_udp(&scratch->packet) && !(scratch->entry.flow.mode & MODE_SPLICED) &&
+	       !is_proven(&scratch->packet.key);
+}
+
+/* Stands for a flow's target in this jiffy. After one search has found a flood, the other SYNs of that jiffy are spared theirs. */
+static __always_inline __u32 flood_mark(const struct flow *flow)
+{
+	return jiffies() << 15 | (flow->target + 1);
+}
+
+/* Gives the flow in scratch->entry the best source of one search, and reserves its slot. NO_SLOT or NEEDS_PROOF if that fails. */
 __noinline int port_choose(struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
 	const struct port_offer *offer;
 	struct port_key key;
 	struct flow *flow;
+	__u32 *flooded;
 
 	if (!scratch || !settings)
 		return NO_SLOT;
+	flow = &scratch->entry.flow;
+	flooded = &scratch->ports.flooded[flow->target % FLOODED_TARGETS];
+	if (*flooded == flood_mark(flow) && lacks_proof(scratch))
+		return NEEDS_PROOF;
 	scratch->ports.cheapest.cost = PORT_BUSY;
 	scratch->ports.half_open = 0;
 #pragma clang loop unroll(disable)
@@ -219,7 +240,11 @@ __noinline int port_choose(struct scratch *scratch)
 	offer = best_offer(&scratch->ports, settings);
 	if (offer->cost == PORT_BUSY)
 		return NO_SLOT;
-	flow = &scratch->entry.flow;
+	if (offer->cost == PORT_HALF_OPEN && offer->idle <= HANDSHAKE_SECONDS * settings->hz && lacks_proof(scratch)) {
+		*flooded = scratch->ports.half_open >= FLOOD_SAMPLE ? flood_mark(flow) : 0;
+		return NEEDS_PROOF;
+	}
+	*flooded = 0;
 	flow->source = offer->source;
 	flow->source_port = offer->port;
 	if (is_own_vip(&scratch->entry))
@@ -230,7 +255,7 @@ __noinline int port_choose(struct scratch *scratch)
 	return port_reserve(&key, NO_FLOW);
 }
 
-/* Gives a new flow its source, and returns the position for port_publish(); NO_SLOT if there is no port. sequence is its SYN's. */
+/* Gives a new flow its source, and returns the position for port_publish(); negative as for port_choose(). sequence is its SYN's. */
 static __always_inline int port_allocate(struct scratch *scratch, __u32 sequence, const struct settings *settings)
 {
 	int position = NO_SLOT;
@@ -239,7 +264,7 @@ static __always_inline int port_allocate(struct scratch *scratch, __u32 sequence
 #pragma clang loop unroll(disable)
 	for (int i = 0; i < RESERVE_TRIES && position < 0; i++) {
 		position = port_choose(scratch);
-		if (scratch->ports.cheapest.cost == PORT_BUSY)
+		if (position == NEEDS_PROOF || scratch->ports.cheapest.cost == PORT_BUSY)
 			break;
 	}
 	if (is_resting(slot_at(position), settings))

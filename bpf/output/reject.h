@@ -8,6 +8,7 @@
 #ifndef WEIR_OUTPUT_REJECT_H
 #define WEIR_OUTPUT_REJECT_H
 
+#include "flow/syn_challenge.h"
 #include "output/send.h"
 #include "packet/icmp.h"
 #include "select/limit.h"
@@ -120,8 +121,8 @@ __noinline int answer_checksum(struct packet *packet, __u32 protocol, __u32 leng
 	return (__u16)~checksum_fold(sum);
 }
 
-/* Builds the RST for a packet (RFC 9293 section 3.10.7.1). Returns its length, or 0 if there is none. */
-__noinline int answer_tcp(hook_context *context, struct packet *packet)
+/* Builds the RST for a packet (RFC 9293 section 3.10.7.1), or the challenge for a SYN. Returns its length, or 0 if there is none. */
+__noinline int answer_tcp(hook_context *context, struct packet *packet, enum reason reason)
 {
 	struct answer *answer = answer_find();
 	const struct tcphdr *request;
@@ -143,8 +144,11 @@ __noinline int answer_tcp(hook_context *context, struct packet *packet)
 	reset->source = request->dest;
 	reset->dest = request->source;
 	reset->doff = sizeof(*reset) / 4;
-	reset->rst = 1;
-	if (request->ack) {
+	reset->rst = reason != REASON_SYN_CHALLENGED;
+	if (!reset->rst) {
+		reset->ack = 1;
+		reset->ack_seq = bpf_htonl(challenge_number(&packet->key));
+	} else if (request->ack) {
 		reset->seq = request->ack_seq;
 	} else {
 		reset->ack = 1;
@@ -276,7 +280,7 @@ __noinline int reject(hook_context *context, struct scratch *scratch)
 	if (is_udp(packet) || reason == REASON_TOO_BIG || reason == REASON_TTL_EXPIRED)
 		length = answer_icmp(context, packet, reason, scratch->rewrite.hop.mtu);
 	else
-		length = answer_tcp(context, packet);
+		length = answer_tcp(context, packet, reason);
 	if (length <= 0)
 		return drop(reason);
 	verdict = answer_send(context, length);

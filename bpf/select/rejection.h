@@ -8,7 +8,7 @@
 static __always_inline bool is_always_answered(enum reason reason)
 {
 	return reason == REASON_ENDED || reason == REASON_CONNECTION_UNKNOWN || reason == REASON_TOO_BIG ||
-	       reason == REASON_TTL_EXPIRED;
+	       reason == REASON_TTL_EXPIRED || reason == REASON_SYN_CHALLENGED;
 }
 
 /*

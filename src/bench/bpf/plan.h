@@ -12,7 +12,7 @@
 
 /* A flow's number becomes 14 bits of client port and the rest of client address. */
 #define PORT_BITS 14
-#define FIRST_PORT 1024
+#define FIRST_CLIENT_PORT 1024
 
 enum pick {
 	PICK_SAME = 0,    /* always flow 0 */
@@ -86,7 +86,7 @@ static __always_inline int plan_fill(struct plan *plan, const struct xdp_md *con
 		return 0;
 	*client = bpf_htonl(plan->client + (flow >> PORT_BITS));
 	*address = *client;
-	*port = bpf_htons(FIRST_PORT + (flow & ((1 << PORT_BITS) - 1)));
+	*port = bpf_htons(FIRST_CLIENT_PORT + (flow & ((1 << PORT_BITS) - 1)));
 	return 1;
 }
 

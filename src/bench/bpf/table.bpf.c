@@ -6,6 +6,7 @@
 /* This program calls nothing that needs a hook. */
 #pragma clang diagnostic ignored "-Wundefined-internal"
 #include <stdbool.h>
+#include "flow/port_index.h"
 #include "flow/record.h"
 #include "output/next_hop.h"
 #include "plan.h"
@@ -71,7 +72,7 @@ static __always_inline void aim(struct walk *walk, __u32 number)
 	entry->addresses.client[entry->flow.family == FAMILY_V6 ? 3 : 0] =
 		bpf_htonl(walk->client + (number >> PORT_BITS));
 	entry->flow.client = address_word(entry->addresses.client);
-	entry->flow.client_port = bpf_htons(FIRST_PORT + (number & ((1 << PORT_BITS) - 1)));
+	entry->flow.client_port = bpf_htons(FIRST_CLIENT_PORT + (number & ((1 << PORT_BITS) - 1)));
 }
 
 static __always_inline void begin(struct walk *walk)
@@ -81,6 +82,22 @@ static __always_inline void begin(struct walk *walk)
 	*entry = walk->first;
 	entry->flow.vip = address_word(entry->addresses.vip);
 	entry->flow.address = address_word(entry->addresses.target);
+}
+
+/* The source of a flow is numbered like its client, so that a plan can make its replies. Source addresses count from 1. */
+static __always_inline bool add_translated(struct flow_entry *entry, __u32 number)
+{
+	struct port_key key;
+	int position;
+
+	entry->flow.source = 1 + (number >> PORT_BITS);
+	entry->flow.source_port = entry->flow.client_port;
+	key = port_key_of(&entry->flow);
+	position = port_reserve(&key, NO_FLOW);
+	if (position < 0 || record_insert(entry) != INSERT_DONE)
+		return false;
+	port_publish(position, entry->id);
+	return true;
 }
 
 __noinline int add(void)
@@ -96,6 +113,8 @@ __noinline int add(void)
 	walk->next++;
 	entry_locate(&walk->entry, settings);
 	client_hop_store(&walk->entry.flow, flow_word(&walk->entry.flow), (union hop_words *)&walk->hop, settings);
+	if (walk->entry.flow.mode & MODE_FULL_NAT)
+		return add_translated(&walk->entry, walk->next - 1);
 	return record_insert(&walk->entry) == INSERT_DONE;
 }
 

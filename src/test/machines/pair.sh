@@ -2,9 +2,13 @@
 # SPDX-License-Identifier: Apache-2.0
 # From two bare hosts to a VIP that survives the death of one, by the scripts of vagrant/.
 #
-#   pair.sh PACKAGE [SUITE]     a package of ./weir package; bookworm or trixie
+#   pair.sh [--one-card] PACKAGE [SUITE]     a package of ./weir package; bookworm or trixie
+#
+# With --one-card all machines are on one switch, the backends have no route through the pair, and it runs in full NAT.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
+one_card=
+[[ $1 != --one-card ]] || { one_card=yes && shift; }
 PACKAGE=$(readlink -f "$1") SUITE=${2:-bookworm}
 ROOT_OF_MACHINES=${ROOT_OF_MACHINES:-$PWD/target/machines/$SUITE} SHARED=$(mktemp -d)
 # shellcheck source=src/test/machines/machines.sh
@@ -26,17 +30,23 @@ cp vagrant/*.sh "$SHARED/"
 network
 ip netns add "$PREFIX-client"
 plug client eth0 clients 192.0.2.9/24 2001:db8::9/64
-boot web-1 1 backends
-boot web-2 2 backends
-boot lb-1 251
-boot lb-2 252
+own=10.0.0 backends=backends balancers=both
+if [[ $one_card ]]; then
+    own=192.0.2 backends=clients balancers=clients
+    sed -i '/^ip /d' "$SHARED/web.sh"
+    sed -i 's/--gateway .* /--mode full-nat /; s/10\.0\.0/192.0.2/g; s/db8:1:/db8:/g' "$SHARED/balancer.sh"
+fi
+boot web-1 1 "$backends"
+boot web-2 2 "$backends"
+boot lb-1 251 "$balancers"
+boot lb-2 252 "$balancers"
 for web in web-1 web-2; do
     in_machine "$web" /shared/web.sh >/dev/null
 done
 began=$SECONDS
 say "two bare hosts"
-in_machine lb-1 /shared/balancer.sh 10.0.0.252 /shared >"$SHARED/lb-1.log" 2>&1 || { tail -n 20 "$SHARED/lb-1.log"; exit 1; }
-in_machine lb-2 /shared/balancer.sh 10.0.0.251 /shared >"$SHARED/lb-2.log" 2>&1 || { tail -n 20 "$SHARED/lb-2.log"; exit 1; }
+in_machine lb-1 /shared/balancer.sh "$own.252" /shared >"$SHARED/lb-1.log" 2>&1 || { tail -n 20 "$SHARED/lb-1.log"; exit 1; }
+in_machine lb-2 /shared/balancer.sh "$own.251" /shared >"$SHARED/lb-2.log" 2>&1 || { tail -n 20 "$SHARED/lb-2.log"; exit 1; }
 await "the VIPs answer" serves
 say "served over IPv4 and IPv6: $(serves)"
 both_ready() { in_machine lb-1 weir-ready && in_machine lb-2 weir-ready && in_machine lb-2 weir cluster sync; }
@@ -63,9 +73,8 @@ downloaded "$active died"
 
 # The dead host comes back as the backup, which has no VIP and so may remove the package.
 role_is() { in_machine "$active" journalctl -q -u keepalived -o cat | grep '(clients) Entering' | tail -n 1 | grep -q "$1"; }
-for port in clients backends; do
-    ip -n "$SWITCH" link set "$active-$port" up
-done
+ip -n "$SWITCH" link set "$active-clients" up
+[[ $one_card ]] || ip -n "$SWITCH" link set "$active-backends" up
 await "$active is the backup" role_is BACKUP
 in_machine "$active" dpkg --remove weir >"$SHARED/remove.log" 2>&1 || fail "the backup keeps the package: $(<"$SHARED/remove.log")"
 await "keepalived finds that the host without Weir is not ready" role_is FAULT

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Lets a node of an earlier revision and one of this share connections: together.sh REVISION. The packets of established connections move
 # from the one to the other and back. Fails if a connection is lost. Needs root, git, openssl and python3.
+# The earlier revision must not know full NAT: it must not be told of such connections, and they must count as unprotected.
 set -euo pipefail
 
 revision=${1:?"say which revision the other node has, such as a tag"}
@@ -92,6 +93,9 @@ for host in old new; do
 	peer=10.77.2.1
 done
 sed -i 's/:bind-address "[^"]*"/:bind-address "10.77.2.2"/' "$work/new.edn"
+sed -i 's/^{:proxies \[/&{:name "full" :mode :full-nat :source-addresses ["10.77.2.2"] :listen {:interfaces ["front"] :address "192.0.2.81" :port 80}\
+    :default-target {:ip "10.77.2.9" :port 8080}}/' "$work/new.edn"
+ip -n weirmix-client route add 192.0.2.81 via 192.0.2.2
 
 # Not by in_host: a function in the background is a shell, whose child would outlive the clean-up.
 nsenter --net=/run/netns/weirmix-server python3 "$here/echo.py" 10.77.2.9 8080 &
@@ -113,8 +117,20 @@ lead new
 await "the earlier node holds them now" held old
 lead old
 await "they are back" held new
+nsenter --net=/run/netns/weirmix-client python3 "$here/talk.py" 192.0.2.81 80 1 >"$work/full.log" 2>&1 &
+full=$!
+processes+=("$full")
+# shellcheck disable=SC2317 # await calls it
+unprotected() { in_host new curl -s http://127.0.0.1:9090/metrics | awk '$1 == "lb_unprotected_connections" && $2 >= 20 { found = 1 } END { exit !found }'; }
+await "connections in full NAT count as unprotected" unprotected
 kill -USR1 "$talk" || true # if it has failed, its log says why
 status=0
 wait "$talk" || status=$?
 cat "$work/talk.log"
+await "they still do, beside the earlier node" unprotected
+await "the nodes are still together" together
+in_host new curl -s http://127.0.0.1:9090/metrics | grep '^lb_unprotected_connections'
+kill -USR1 "$full" || true
+wait "$full" || status=$?
+echo "in full NAT: $(<"$work/full.log")"
 exit "$status"

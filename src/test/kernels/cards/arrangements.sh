@@ -14,6 +14,7 @@
 #   address=any                      the listener has no :address
 #   target=link-local                IPv6 only
 #   forward=drop                     the load balancer's firewall forwards nothing
+#   mode=full-nat                    the proxies' :mode
 #   name=NAME                        the listeners have an SNI route, and clients begin with a hello for it
 #   expect=silence                   the clients' frames are for another host, and flooded to a promiscuous card: no answer is right
 #         =routing                   the clients ask the backend itself, on the listener's port: weir must leave them alone
@@ -43,6 +44,9 @@ arrangement e1000e 'two e1000e cards' clients=e1000e1 backends=e1000e2
 arrangement vmxnet3 'two vmxnet3 cards' clients=vmxnet1 backends=vmxnet2
 arrangement e1000 'an e1000 and an rtl8139 card' clients=e1000 backends=rtl8139
 arrangement one-card 'clients and backends by one card' clients=e1000e1 backends=e1000e1
+arrangement full-nat '... in full NAT, on a host that forwards nothing' clients=e1000e1 backends=e1000e1 mode=full-nat forward=drop
+arrangement full-nat-virtio '... by a card with native XDP' clients=virtio1 backends=virtio1 mode=full-nat forward=drop
+arrangement full-nat-merged '... whose host merges segments' clients=virtio1 backends=virtio1 mode=full-nat forward=drop wire=merged
 
 arrangement clients-vlan 'clients behind a VLAN device' clients=vlan:virtio1 backends=virtio2
 arrangement untagged-vlan '... whose card takes tags off' clients=vlan:vmxnet1 backends=vmxnet2

@@ -94,7 +94,7 @@ arrange() {
     fi
     [[ -z ${O[return]} ]] || return_by "${O[return]}"
     [[ ${O[expect]} != silence ]] || ip link set "$DEVICE" promisc on
-    SERVER_NAME=${O[name]} list_proxies "${O[address]}" "${O[expect]}" >"$PROXIES"
+    SERVER_NAME=${O[name]} MODE=${O[mode]} list_proxies "${O[address]}" "${O[expect]}" >"$PROXIES"
 }
 
 # Clients get their answers by another card than the one they come by.
@@ -139,7 +139,7 @@ proxy() { # NAME ADDRESS PORT TARGET...
     for target in "${@:4}"; do
         targets+="{:ip \"$target\" :port 8080 :weight $((100 / ($# - 3)))} "
     done
-    echo "{:name \"$1\" :listen {:interfaces [$listeners] ${2:+:address \"$2\"} :port $3} :default-target [$targets]"
+    echo "{:name \"$1\" :mode :${MODE:-nat} :listen {:interfaces [$listeners] ${2:+:address \"$2\"} :port $3} :default-target [$targets]"
     [[ -z ${SERVER_NAME:-} ]] || echo ":sni-routes [{:sni-hostname \"$SERVER_NAME\" :targets [$targets]}]"
     echo "}"
 }

@@ -90,7 +90,7 @@ in_guest() { # WORD...
 read_options() {
     local option side
     O=([listen]='' [beside]='' [return]='' [wire]=finished [clients-mtu]=1500 [backends-mtu]=1500 [address]=vip [target]=global
-        [forward]=accept [expect]=answers [name]='')
+        [forward]=accept [expect]=answers [name]='' [mode]=nat)
     for option in ${OPTIONS[$1]}; do
         O[${option%%=*}]=${option#*=}
     done

@@ -1,5 +1,6 @@
 package io.weir.bench;
 
+import java.nio.ByteBuffer;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 
@@ -25,6 +26,16 @@ record Addresses(int family, byte[] client, byte[] vip, byte[] target) {
 
     boolean v4() {
         return family == 4;
+    }
+
+    /** The same flows as their target sees them in full NAT, with source addresses in place of the clients'. */
+    Addresses translated() {
+        return new Addresses(family, bytes(v4() ? "172.17.0.0" : "fd21::"), vip, target);
+    }
+
+    /** The client's address of a flow. */
+    byte[] clientOf(int flow) {
+        return ByteBuffer.wrap(client.clone()).putInt(client.length - 4, clientWord(clientWord(), flow)).array();
     }
 
     /** The last word of the client's address of flow 0. */

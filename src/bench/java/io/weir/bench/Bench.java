@@ -37,6 +37,7 @@ public final class Bench {
                 new PeerFlows(),
                 new Forwarding(),
                 new Http(),
+                new FullNat(),
                 new Sni(),
                 new Scale(),
                 new Changes(),

@@ -89,6 +89,8 @@ final class Failover implements Part {
         Map<String, Node.Maker> contenders = new LinkedHashMap<>();
         contenders.put(CONNTRACKD, NatBalancer::new);
         contenders.put(WEIR, WeirBalancer::new);
+        contenders.put(FailoverOptions.FULL_NAT, WeirBalancer::inFullNat);
+        contenders.put(FailoverOptions.BY_NAME, WeirBalancer::byName);
         contenders.keySet().retainAll(options.balancers());
         return contenders;
     }
@@ -103,7 +105,7 @@ final class Failover implements Part {
                 fill(drill);
                 told.note(name, Scene.nothing("nothing happens"), drill.watch(WATCH, () -> {}));
                 if (drill.node(drill.master()).balancer() instanceof WeirBalancer weir) {
-                    rows.accept(Row.of("lag of the peer, 99 of 100 connections", "ms", WEIR, weir.lag99()));
+                    rows.accept(Row.of("lag of the peer, 99 of 100 connections", "ms", name, weir.lag99()));
                 }
             }
             BLOWS.forEach((scenario, blow) -> {

@@ -20,6 +20,8 @@ record FailoverOptions(
             "--connections N, --rate N, --blows NAME,…, --balancers NAME,…, or --soak MINUTES [--nice N]";
 
     static final String WEIR = "weir";
+    static final String FULL_NAT = "weir-full-nat";
+    static final String BY_NAME = "weir-full-nat-sni";
     static final String CONNTRACKD = "nft+conntrackd";
 
     /** The events by their names on the command line, in the order in which they run. */
@@ -46,7 +48,7 @@ record FailoverOptions(
                 options.choice(
                         "--blows",
                         Arrays.stream(Scenario.values()).map(Scenario::word).toList()),
-                options.choice("--balancers", List.of(CONNTRACKD, WEIR)),
+                options.choice("--balancers", List.of(CONNTRACKD, WEIR, FULL_NAT, BY_NAME)),
                 options.number("--soak", 0),
                 options.number("--nice", 0));
     }

@@ -1,5 +1,6 @@
 package io.weir.bench;
 
+import java.util.function.Function;
 import static io.weir.bench.FailoverOptions.WEIR;
 
 import io.weir.failover.Drill.Result;
@@ -101,13 +102,17 @@ final class FailoverRows {
     }
 
     private static Row atMost(double limit, Row row) {
-        return Double.isNaN(limit) || !row.values().containsKey(WEIR)
-                ? row
-                : row.with(Goal.atMost(WEIR, row.median(WEIR), limit));
+        return Double.isNaN(limit) ? row : withGoals(row, name -> Goal.atMost(name, row.median(name), limit));
     }
 
     private static Row atLeast(double limit, Row row) {
-        return row.values().containsKey(WEIR) ? row.with(Goal.atLeast(WEIR, row.median(WEIR), limit)) : row;
+        return withGoals(row, name -> Goal.atLeast(name, row.median(name), limit));
+    }
+
+    /** Weir has the same goal in each mode. */
+    private static Row withGoals(Row row, Function<String, Goal> goal) {
+        List<Goal> goals = row.values().keySet().stream().filter(name -> name.startsWith(WEIR)).map(goal).toList();
+        return new Row(row.name(), row.unit(), row.values(), goals, row.note());
     }
 
     private static ToDoubleFunction<Result> held(Group group, ToDoubleFunction<Held> figure) {

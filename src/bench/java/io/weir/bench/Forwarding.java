@@ -1,5 +1,7 @@
 package io.weir.bench;
 
+import io.weir.libbpf.BpfProgram;
+import io.weir.dataplane.abi.Reason;
 import io.weir.libbpf.BpfLink;
 import io.weir.libbpf.Xdp;
 import io.weir.traffic.FrameSource;
@@ -57,10 +59,20 @@ final class Forwarding implements Part {
                         Prototype prototype = new Prototype(2 * CONNECTIONS, router.wire(clock), WeirTables.UDP)) {
                     prototype.installFlows(CONNECTIONS);
                     weir.installFlows(Addresses.V4, CONNECTIONS, clock.jiffies());
-                    new Measurement(router, generator, prototype, weir, Core.of(0), effort, rows).all();
+                    new Measurement(router, generator, Map.of(PROTOTYPE, prototype.xdp(), WEIR, weir.xdp()), Core.of(0), effort, rows).all();
                 }
                 return true;
             });
+        }
+    }
+
+    /** Measures flows in full NAT beside nftables. Call it inside the load balancer's namespace. */
+    static void masquerade(Router router, Driver clock, Effort effort, Consumer<Row> rows) throws Exception {
+        try (Generator generator = new Generator();
+                WeirTables weir = new WeirTables(CONNECTIONS, router.wire(clock), WeirTables.UDP)) {
+            weir.installTranslatedFlows(Addresses.V4, CONNECTIONS, clock.jiffies());
+            new Measurement(router, generator, Map.of(WEIR, weir.xdp()), Core.of(0), effort, rows).masquerade();
+            weir.requireOnly(Reason.NONE, Reason.NOT_SERVICE);
         }
     }
 
@@ -71,7 +83,7 @@ final class Forwarding implements Part {
 
     /** One measurement. All calls come from a thread in the load balancer's namespace. */
     private record Measurement(
-            Router router, Generator generator, Prototype prototype, WeirTables weir, Core core, Effort effort, Consumer<Row> rows) {
+            Router router, Generator generator, Map<String, BpfProgram> programs, Core core, Effort effort, Consumer<Row> rows) {
 
         void all() throws Exception {
             router.in(Router.BALANCER, """
@@ -102,6 +114,33 @@ final class Forwarding implements Part {
             }
         }
 
+        /** One address has too few ports for all flows to one target, so nftables spreads them over four of its ports. */
+        void masquerade() throws Exception {
+            router.in(Router.BALANCER, """
+                    nft -f - <<RULES
+                    table ip weirbench {
+                        chain before { type nat hook prerouting priority dstnat;
+                            ip daddr 192.0.2.1 udp dport 80 dnat to 172.16.2.2 : numgen inc mod 4 map { 0 : 8080, 1 : 8081, 2 : 8082, 3 : 8083 }
+                        }
+                        chain after { type nat hook postrouting priority srcnat; ip daddr 172.16.2.2 masquerade; }
+                    }
+                    RULES
+                    """);
+            try (BpfLink _ = attach(Router.BACKEND, "sink", Router.BACKEND_END)) {
+                from(Router.CLIENT, source -> {
+                    for (int flows : List.of(1 << 10, 1 << 17)) {
+                        Row row = turns(source, "to the backend, " + flows + " flows", List.of(DROP, WEIR, NFTABLES), flows, request(), true);
+                        rows.accept(row.with(Goal.atLeast("weir / nftables", row.ratio(WEIR, NFTABLES), flows == 1 << 10 ? 1.8 : 1.4)));
+                    }
+                });
+            }
+        }
+
+        private Frame request() {
+            return Frame.udp(Addresses.V4, true, Addresses.V4.vip(), Addresses.VIP_PORT, Generator.FRAME_BYTES)
+                    .withMacs(router.mac(Router.CLIENT_SIDE), Router.bytes(Router.CLIENT_MAC));
+        }
+
         /**
          * Creates and removes the source in the namespace where it sends, and runs the measurements in the load balancer's
          * namespace.
@@ -118,16 +157,13 @@ final class Forwarding implements Part {
         }
 
         private Row toBackend(FrameSource source, int flows) throws Exception {
-            Frame frame = Frame.udp(
-                            Addresses.V4, true, Addresses.V4.vip(), Addresses.VIP_PORT, Generator.FRAME_BYTES)
-                    .withMacs(router.mac(Router.CLIENT_SIDE), Router.bytes(Router.CLIENT_MAC));
             int conntrack = Integer.parseInt(
                     router.in(Router.BALANCER, "cat /proc/sys/net/netfilter/nf_conntrack_max").strip());
             List<String> contenders = new ArrayList<>(List.of(DROP, REDIRECT, PROTOTYPE, WEIR));
             if (flows <= conntrack) {
                 contenders.add(NFTABLES);
             }
-            Row row = turns(source, "to the backend, " + flows + (flows == 1 ? " flow" : " flows"), contenders, flows, frame, true);
+            Row row = turns(source, "to the backend, " + flows + (flows == 1 ? " flow" : " flows"), contenders, flows, request(), true);
             if (flows > conntrack) {
                 row = row.noting("nftables left out: conntrack here ends at " + conntrack);
             }
@@ -167,8 +203,7 @@ final class Forwarding implements Part {
             switch (contender) {
                 case DROP -> links.add(generator.attach("sink", in));
                 case REDIRECT -> links.add(generator.attach("redirect", in));
-                case PROTOTYPE -> links.add(BpfLink.xdp(prototype.xdp(), Router.index(in), Xdp.Mode.NATIVE));
-                case WEIR -> links.add(BpfLink.xdp(weir.xdp(), Router.index(in), Xdp.Mode.NATIVE));
+                case PROTOTYPE, WEIR -> links.add(BpfLink.xdp(programs.get(contender), Router.index(in), Xdp.Mode.NATIVE));
                 default -> {}
             }
             try {

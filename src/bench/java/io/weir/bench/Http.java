@@ -25,7 +25,10 @@ final class Http implements Part {
     private static final String WEIR_TC = "weir TC";
     private static final String HAPROXY = "HAProxy";
 
-    private static final int HTTP = 8080;
+    /** The ports at which nginx expects plain HTTP, and a PROXY header before it. */
+    static final int HTTP = 8080;
+
+    static final int WITH_HEADER = 8081;
     private static final int BULK = 5201;
 
     @Override
@@ -72,7 +75,7 @@ final class Http implements Part {
         BackgroundProcess nginx = daemon(site, Site.BACKEND, nginx(files), open);
         BackgroundProcess haproxy = haproxy(site, contenders, files, open);
         daemon(site, Site.BACKEND, List.of("iperf3", "-s", "-p", "" + BULK), open);
-        awaitService(site, contenders);
+        contenders.values().forEach(contender -> awaitService(site, contender.address(), contender.port()));
         Load load = new Load(site, List.of(nginx, haproxy));
         keepAlive(load, contenders, effort, rows);
         newConnections(load, contenders, effort, rows);
@@ -130,7 +133,7 @@ final class Http implements Part {
         contenders.put(name, new Contender(lane, lane.vip(), 80, lane.vip(), 81));
     }
 
-    private static List<String> nginx(Path files) throws IOException {
+    static List<String> nginx(Path files) throws IOException {
         Path configuration = files.resolve("nginx.conf");
         Files.writeString(configuration, """
                 daemon off;
@@ -141,15 +144,27 @@ final class Http implements Part {
                 http {
                     access_log off;
                     keepalive_requests 100000000;
-                    server { listen %2$d backlog=4096; location / { return 200 "hello\\n"; } }
+                    server { listen %2$d backlog=4096; listen %3$d backlog=4096 proxy_protocol; location / { return 200 "hello\\n"; } }
                 }
-                """.formatted(files, HTTP));
+                """.formatted(files, HTTP, WITH_HEADER));
         return List.of("nginx", "-c", configuration.toString(), "-p", files.toString());
     }
 
     private static BackgroundProcess haproxy(
             Site site, Map<String, Contender> contenders, Path files, List<AutoCloseable> open) throws IOException {
         Lane lane = site.lane("haproxy");
+        contenders.put(HAPROXY, new Contender(lane, lane.gateway(), 80, lane.gateway(), 81));
+        return daemon(site, lane.role(), haproxy(files, """
+                listen web
+                    bind %1$s:80
+                    server one %2$s:%3$d
+                listen bulk
+                    bind %1$s:81
+                    server one %2$s:%4$d
+                """.formatted(lane.gateway(), lane.backend(), HTTP, BULK)), open);
+    }
+
+    static List<String> haproxy(Path files, String listeners) throws IOException {
         Path configuration = files.resolve("haproxy.cfg");
         Files.writeString(configuration, """
                 global
@@ -160,15 +175,8 @@ final class Http implements Part {
                     timeout connect 5s
                     timeout client 60s
                     timeout server 60s
-                listen web
-                    bind %1$s:80
-                    server one %2$s:%3$d
-                listen bulk
-                    bind %1$s:81
-                    server one %2$s:%4$d
-                """.formatted(lane.gateway(), lane.backend(), HTTP, BULK));
-        contenders.put(HAPROXY, new Contender(lane, lane.gateway(), 80, lane.gateway(), 81));
-        return daemon(site, lane.role(), List.of("haproxy", "-db", "-f", configuration.toString()), open);
+                """ + listeners);
+        return List.of("haproxy", "-db", "-f", configuration.toString());
     }
 
     private static BackgroundProcess daemon(Site site, String role, List<String> words, List<AutoCloseable> open) {
@@ -177,13 +185,8 @@ final class Http implements Part {
         return daemon;
     }
 
-    private static void awaitService(Site site, Map<String, Contender> contenders) {
-        contenders
-                .values()
-                .forEach(contender -> site.in(
-                        Site.CLIENT,
-                        "curl -s -o /dev/null --retry 30 --retry-delay 1 --retry-connrefused --max-time 40 http://"
-                                + contender.address() + ":" + contender.port() + "/"));
+    static void awaitService(Site site, String address, int port) {
+        site.in(Site.CLIENT, "curl -s -o /dev/null --retry 30 --retry-delay 1 --retry-connrefused --max-time 40 http://" + address + ":" + port + "/");
     }
 
     private static void keepAlive(Load load, Map<String, Contender> contenders, Effort effort, Consumer<Row> rows) {
@@ -228,7 +231,7 @@ final class Http implements Part {
         return results;
     }
 
-    private static Row row(
+    static Row row(
             String name,
             String unit,
             Map<String, List<Load.Result>> results,

@@ -23,7 +23,7 @@ final class Packets implements Part {
     private static final Flow.Splice SPLICE = new Flow.Splice(0x5eed_1e55, 8);
 
     private static final int XDP_PASS = 2;
-    private static final int XDP_REDIRECT = 4;
+    static final int XDP_REDIRECT = 4;
 
     private static final int OTHER_PORT = 9;
     private static final byte[] OTHER_V4 = Addresses.bytes("192.0.2.99");
@@ -150,13 +150,13 @@ final class Packets implements Part {
     }
 
     /** Which way the packets of an established connection go. */
-    private enum Way {
+    enum Way {
         TO_TARGET("to the target"),
         TO_CLIENT("to the client"),
         /** A packet and its answer, as most connections have them. */
         BOTH("both in turn");
 
-        private final String text;
+        final String text;
 
         Way(String text) {
             this.text = text;
@@ -246,7 +246,7 @@ final class Packets implements Part {
         }
     }
 
-    private static Turns.Turn segment(Addresses net, int program, Way way, int flows, Runnable age) {
+    static Turns.Turn segment(Addresses net, int program, Way way, int flows, Runnable age) {
         // With few flows, hardly any packet is the first of its flow within a second.
         return new Turns.Turn(Driver.Plan.of(net, way.step(net), flows), program, flows > 1 << 10 ? age : () -> {}, 0);
     }

@@ -1,5 +1,9 @@
 package io.weir.bench;
 
+import java.io.IOException;
+import io.weir.dataplane.maps.SettingsTable;
+import io.weir.dataplane.maps.PortIndex;
+import io.weir.dataplane.maps.SourceTable;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
@@ -145,6 +149,32 @@ final class WeirTables implements AutoCloseable {
                     FlowAbi.Flow.MODE.set(flow, FlowAbi.MODE_SPLICED);
                 });
             });
+        }
+    }
+
+    /** Adds established flows whose sources are those of {@link Addresses#translated}. */
+    void installTranslatedFlows(Addresses net, int count, long jiffies) {
+        PortIndex.create(objects.maps(), sizes);
+        try (SettingsTable settings = new SettingsTable(map(MapShape.SETTINGS));
+                FlowTable table = new FlowTable(this::map, Optional.empty())) {
+            settings.writeSourcePorts(Addresses.FIRST_CLIENT_PORT, 1 << Addresses.PORT_BITS);
+            SourceTable sources = new SourceTable(this::map);
+            for (int flow = 0; flow < count; flow += 1 << Addresses.PORT_BITS) {
+                sources.number(IpAddress.ofBytes(net.translated().clientOf(flow)));
+            }
+            writeHop(table.clientHop());
+            table.add(net, protocol, count, net.v4() ? 0 : 1, 0, jiffies, flow -> FlowAbi.Flow.MODE.set(flow, FlowAbi.MODE_FULL_NAT));
+        }
+    }
+
+    /** The kernel's memory for the index of source ports, in megabytes. */
+    double portIndexMegabytes() throws IOException {
+        MemorySegment id = number(0);
+        if (!map(MapShape.PORT_INDEX).lookup(number(0), id)) {
+            return 0;
+        }
+        try (BpfMap index = BpfMap.ofId(id.get(JAVA_INT, 0))) {
+            return KernelMemory.of(index);
         }
     }
 

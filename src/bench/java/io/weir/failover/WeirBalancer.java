@@ -1,5 +1,6 @@
 package io.weir.failover;
 
+import java.util.function.UnaryOperator;
 import io.weir.failover.Rack.Place;
 import io.weir.testing.BuiltProgram;
 import io.weir.testing.BackgroundProcess;
@@ -41,6 +42,27 @@ public final class WeirBalancer implements Balancer {
 
     /** @param files a directory of this host */
     public WeirBalancer(Rack rack, Place place, Path files) {
+        this(rack, place, files, UnaryOperator.identity());
+    }
+
+    /** In full NAT. The source addresses are those that move with the VIPs on the backends' side. */
+    public static WeirBalancer inFullNat(Rack rack, Place place, Path files) {
+        return new WeirBalancer(rack, place, files, WeirBalancer::fullNat);
+    }
+
+    /** The same, and every connection takes an SNI route to the backends' other port. */
+    public static WeirBalancer byName(Rack rack, Place place, Path files) {
+        return new WeirBalancer(rack, place, files, text -> fullNat(text).replaceAll(
+                ":default-target \\[\\{:ip (\"[^\"]*\")",
+                ":sni-routes [{:sni-hostname \"" + Wire.NAME + "\" :target {:ip $1 :port " + Rack.PORT + "}}] $0"));
+    }
+
+    private static String fullNat(String text) {
+        return text.replace(":listen", ":mode :full-nat :listen")
+                .replace(":max-connections", ":source-addresses [\"" + Rack.GATEWAY + "\" \"" + Rack.GATEWAY6 + "\"] :max-connections");
+    }
+
+    private WeirBalancer(Rack rack, Place place, Path files, UnaryOperator<String> change) {
         this.rack = rack;
         this.place = place;
         this.pins = BPFFS.resolve(Leftovers.ownName(rack.prefix()) + "-" + place.role());
@@ -52,7 +74,7 @@ public final class WeirBalancer implements Balancer {
                         keyring, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
                 Files.writeString(keyring, HexFormat.of().formatHex(new SecureRandom().generateSeed(32)) + "\n");
             }
-            Files.writeString(file, configuration());
+            Files.writeString(file, change.apply(configuration()));
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }

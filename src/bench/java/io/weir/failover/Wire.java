@@ -1,5 +1,6 @@
 package io.weir.failover;
 
+import java.nio.charset.StandardCharsets;
 import java.nio.ByteBuffer;
 
 /** The protocol between the drill's client and server. */
@@ -12,30 +13,37 @@ final class Wire {
     /** The interval between requests of a busy connection, and between messages that the server sends by itself. */
     static final int BEAT_MILLIS = 200;
 
-    /** The length of the first message of a connection: its kind and its number. */
-    static final int HELLO = 16;
+    /** The server name in the first message of a connection. */
+    static final String NAME = "drill.test";
 
+    /** The length of that message. It is a ClientHello, whose random bytes hold the connection's kind and number. */
+    static final int HELLO = 61 + NAME.length();
+
+    private static final int RANDOM = 11;
     private static final int MAGIC = 0x77656972;
 
     private Wire() {}
 
     static ByteBuffer hello(boolean push, long stream) {
-        return ByteBuffer.allocate(HELLO)
-                .putInt(MAGIC)
-                .putInt(push ? 1 : 0)
-                .putLong(stream)
-                .flip();
+        ByteBuffer out = ByteBuffer.allocate(HELLO);
+        out.put(new byte[] {22, 3, 1}).putShort((short) (out.remaining() - 2));
+        out.putInt(1 << 24 | out.remaining() - 4).putShort((short) 0x0303);
+        out.putInt(MAGIC).putInt(push ? 1 : 0).putLong(stream).put(new byte[16]);
+        out.put(new byte[] {0, 0, 2, 0x13, 1, 1, 0}).putShort((short) (out.remaining() - 2));
+        out.putInt(NAME.length() + 5).putShort((short) (NAME.length() + 3));
+        out.put((byte) 0).putShort((short) NAME.length());
+        return out.put(NAME.getBytes(StandardCharsets.US_ASCII)).flip();
     }
 
     static boolean isHello(ByteBuffer hello) {
-        return hello.getInt(0) == MAGIC;
+        return hello.getInt(RANDOM) == MAGIC;
     }
 
     static boolean isPush(ByteBuffer hello) {
-        return hello.getInt(4) == 1;
+        return hello.getInt(RANDOM + 4) == 1;
     }
 
     static long stream(ByteBuffer hello) {
-        return hello.getLong(8);
+        return hello.getLong(RANDOM + 8);
     }
 }

@@ -50,6 +50,6 @@ public record HealthCheck(
             false);
 
     public HealthCheck {
-        expectedCodes = List.copyOf(expectedCodes);
+        expectedCodes = AnnotatedList.copyOf(expectedCodes);
     }
 }

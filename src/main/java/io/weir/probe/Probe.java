@@ -1,5 +1,6 @@
 package io.weir.probe;
 
+import io.weir.model.AnnotatedList;
 import io.weir.model.Destination;
 import io.weir.model.Endpoint;
 import io.weir.model.HealthCheck;
@@ -8,6 +9,7 @@ import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
 import io.weir.model.ProxyProtocol;
 import io.weir.model.Target;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -18,17 +20,11 @@ import java.util.regex.Pattern;
  * @param target the address that the data path sends to
  * @param name of a target that is configured by name: virtual hosts that share an address need it
  * @param check its settings, with all defaults filled in
- * @param header what the connection begins with
  */
-public record Probe(Endpoint target, Optional<String> name, HealthCheck check, Optional<ProxyProtocol> header) {
+public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
 
     /** A Host header: the host, an IPv6 address in brackets, and perhaps a port. */
     private static final Pattern HOST = Pattern.compile("\\[?(.*?)]?(:[0-9]+)?");
-
-    /** A check without a header. */
-    public Probe(Endpoint target, Optional<String> name, HealthCheck check) {
-        this(target, name, check, Optional.empty());
-    }
 
     /** The check of a target that is configured by its address. */
     public Probe(Endpoint target, HealthCheck check) {
@@ -52,8 +48,43 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check, O
         boolean isServed = target.hasPort()
                 ? port == target.port()
                 : proxy.listen().ports().stream().anyMatch(ports -> ports.contains(port));
+        return withHeader(proxy.option(ProxyOption.PROXY_PROTOCOL).filter(_ -> isServed));
+    }
+
+    /** What the connection begins with. It is kept in an {@link AnnotatedList}, because this record is released. */
+    public Optional<ProxyProtocol> header() {
+        return AnnotatedList.note(check.expectedCodes(), Optional.empty());
+    }
+
+    private Probe withHeader(Optional<ProxyProtocol> header) {
         return new Probe(
-                target, name, check, proxy.option(ProxyOption.PROXY_PROTOCOL).filter(_ -> isServed));
+                target,
+                name,
+                new HealthCheck(
+                        check.type(),
+                        check.path(),
+                        check.interval(),
+                        check.timeout(),
+                        check.healthyThreshold(),
+                        check.unhealthyThreshold(),
+                        AnnotatedList.of(check.expectedCodes(), header, Optional.empty()),
+                        check.host(),
+                        check.port(),
+                        check.verifyTls()));
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof Probe probe
+                && target.equals(probe.target)
+                && name.equals(probe.name)
+                && check.equals(probe.check)
+                && header().equals(probe.header());
+    }
+
+    @Override
+    public int hashCode() {
+        return Objects.hash(target, name, check);
     }
 
     /** The address and port that the check connects to. */

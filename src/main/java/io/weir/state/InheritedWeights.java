@@ -111,12 +111,13 @@ final class InheritedWeights {
                                         out.putIfAbsent(
                                                 key,
                                                 Probe.of(
-                                                        target,
-                                                        endpoint,
-                                                        desired.settings()
-                                                                .control()
-                                                                .health()
-                                                                .defaults()));
+                                                                target,
+                                                                endpoint,
+                                                                desired.settings()
+                                                                        .control()
+                                                                        .health()
+                                                                        .defaults())
+                                                        .behind(proxy));
                                     }
                                 }
                             }));

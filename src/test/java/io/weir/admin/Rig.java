@@ -44,6 +44,7 @@ import io.weir.stats.FlowEvent;
 import io.weir.stats.HelloOutcome;
 import io.weir.stats.IndexLookup;
 import io.weir.stats.Latencies.TargetLatencies;
+import io.weir.stats.Sourced;
 import io.weir.stats.TrackedFlows;
 import io.weir.testing.CannedCluster;
 import io.weir.testing.FakeCounts;
@@ -90,6 +91,7 @@ public final class Rig implements AutoCloseable {
     public final FakeCounts counted = new FakeCounts();
     public final Map<Endpoint, TargetLatencies> latencies = new ConcurrentHashMap<>();
     public final Feed<FlowEvent> events = new Feed<>();
+    public final Feed<Sourced<FlowEvent>> sourced = new Feed<>();
     /** Finished lookups of host names. */
     public final Feed<NameStatus> lookups = new Feed<>();
     /** The active connections of each target in the data path's counters. */
@@ -189,6 +191,11 @@ public final class Rig implements AutoCloseable {
         @Override
         public Subscription<FlowEvent> subscribe(int capacity) {
             return events.subscribe(capacity);
+        }
+
+        @Override
+        public Subscription<Sourced<FlowEvent>> subscribeWithSources(int capacity) {
+            return sourced.subscribe(capacity);
         }
 
         @Override

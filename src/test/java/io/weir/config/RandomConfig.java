@@ -14,10 +14,12 @@ import io.weir.model.HashSeed;
 import io.weir.model.HealthCheck;
 import io.weir.model.IpAddress;
 import io.weir.model.Listen;
+import io.weir.model.Mode;
 import io.weir.model.PortRange;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
+import io.weir.model.ProxyProtocol;
 import io.weir.model.Settings;
 import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
@@ -53,7 +55,7 @@ final class RandomConfig {
     }
 
     Desired desired() {
-        return new Desired(several(0, 4, this::proxy), settings());
+        return new Desired(several(0, 4, this::proxy), settings().withSourceAddresses(sources()));
     }
 
     private Proxy proxy() {
@@ -76,7 +78,15 @@ final class RandomConfig {
                         maybe(this::breaker),
                         pick(WhenNoTarget.values()))
                 .with(ProxyOption.HELLO_TIMEOUT, maybe(() -> Duration.ofMillis(random.nextInt(100, 300_001))))
-                .with(ProxyOption.WHEN_NO_NAME, pick(WhenNoName.values()));
+                .with(ProxyOption.WHEN_NO_NAME, pick(WhenNoName.values()))
+                .with(ProxyOption.MODE, pick(Mode.values()))
+                .with(ProxyOption.HAIRPIN, random.nextBoolean())
+                .with(ProxyOption.SOURCE_ADDRESSES, maybe(this::sources))
+                .with(ProxyOption.PROXY_PROTOCOL, maybe(() -> pick(ProxyProtocol.values())));
+    }
+
+    private List<IpAddress> sources() {
+        return several(0, 3, this::v4).stream().distinct().toList();
     }
 
     private SourceRoute sourceRoute() {

@@ -4,6 +4,7 @@ import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.NodeId;
 import io.weir.model.Protocol;
+import io.weir.model.TranslatedSource;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -48,17 +49,17 @@ final class ModelTables implements OwnFlows, Shadows {
         }
     }
 
-    record Way(Endpoint target, String proxy, Optional<Flow.Splice> splice) {
+    record Way(Endpoint target, String proxy, Optional<Flow.Splice> splice, Optional<TranslatedSource> source) {
         Way(Endpoint target, String proxy) {
-            this(target, proxy, Optional.empty());
+            this(target, proxy, Optional.empty(), Optional.empty());
         }
 
         static Way of(FlowRecord flow) {
-            return new Way(flow.target(), flow.proxy(), flow.splice());
+            return new Way(flow.target(), flow.proxy(), flow.splice(), flow.source());
         }
 
         boolean isOf(FlowRecord flow) {
-            return target.equals(flow.target()) && splice.equals(flow.splice());
+            return target.equals(flow.target()) && splice.equals(flow.splice()) && source.equals(flow.source());
         }
     }
 
@@ -149,14 +150,15 @@ final class ModelTables implements OwnFlows, Shadows {
 
     private static FlowRecord record(Key key, Way way, long age, long idle) {
         return new FlowRecord(
-                key.protocol(),
-                key.client(),
-                key.vip(),
-                way.target(),
-                way.proxy(),
-                Duration.ofNanos(age),
-                Duration.ofNanos(idle).truncatedTo(ChronoUnit.SECONDS),
-                way.splice());
+                        key.protocol(),
+                        key.client(),
+                        key.vip(),
+                        way.target(),
+                        way.proxy(),
+                        Duration.ofNanos(age),
+                        Duration.ofNanos(idle).truncatedTo(ChronoUnit.SECONDS),
+                        way.splice())
+                .withSource(way.source());
     }
 
     @Override

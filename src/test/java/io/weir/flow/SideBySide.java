@@ -36,6 +36,9 @@ final class SideBySide {
     /** The nodes whose version knows no splices, when links to them come up. */
     final Set<NodeId> earlier = new TreeSet<>();
 
+    /** Nodes of the version that knows splices, and no translated sources. */
+    final Set<NodeId> withoutSources = new TreeSet<>();
+
     final class Node {
         final NodeId id;
         ModelTables tables;
@@ -94,7 +97,10 @@ final class SideBySide {
     }
 
     private PeerLink way(NodeId to, Consumer<byte[]> arrival) {
-        return new TestLink(to, !earlier.contains(to), frame -> {
+        FlowKind holds = earlier.contains(to)
+                ? FlowKind.PLAIN
+                : withoutSources.contains(to) ? FlowKind.SPLICED : FlowKind.NEWEST;
+        return new TestLink(to, holds, frame -> {
             if (underway.size() >= room) {
                 return false;
             }

@@ -220,7 +220,8 @@ final class Site {
         if (key.protocol() == Protocol.TCP
                 && !earlier.contains(node)
                 && world.random().nextBoolean()) {
-            return new Way(Endpoint.of("10.1.0.1", 8080), "web", Optional.of(Flows.splice(world.random())));
+            return new Way(
+                    Endpoint.of("10.1.0.1", 8080), "web", Optional.of(Flows.splice(world.random())), Optional.empty());
         }
         return new Way(Endpoint.of("10.1.0." + (1 + lives++ % 250), 8080), "web");
     }

@@ -17,7 +17,7 @@ record TestLink(NodeId peer, FlowKind holds, Predicate<byte[]> road) implements 
     @Override
     public boolean offer(byte[] frame) {
         if (frame[0] > 2 + holds.ordinal()) {
-            throw new AssertionError(peer + " reads only version 2, and got " + frame[0]);
+            throw new AssertionError(peer + " holds " + holds + ", and got a frame of version " + frame[0]);
         }
         return road.test(frame);
     }

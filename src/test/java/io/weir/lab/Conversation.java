@@ -1,5 +1,6 @@
 package io.weir.lab;
 
+import io.weir.model.IpAddress;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -62,21 +63,42 @@ abstract sealed class Conversation implements AutoCloseable {
 
     /** Sends a new question, and returns the name of the server. */
     String ask() throws IOException {
-        return ask(Long.toString(ThreadLocalRandom.current().nextLong() >>> 1, 36));
+        return ask(newQuestion());
     }
 
     /** @return the name of the server */
     String ask(String question) throws IOException {
+        Seen seen = seen(question);
+        if (!seen.client().equals(local())) {
+            throw new AssertionError("the client is " + local() + ", but the answer was for " + seen);
+        }
+        return seen.server();
+    }
+
+    /** The server's name, and whom it takes for its client. */
+    record Seen(String server, InetSocketAddress client) {
+
+        String address() {
+            return IpAddress.of(client.getAddress()).toString();
+        }
+    }
+
+    /** Sends a new question to a server that may see another address than the client's. */
+    Seen seen() throws IOException {
+        return seen(newQuestion());
+    }
+
+    Seen seen(String question) throws IOException {
         String[] answer = exchange(question).split(" ", 4);
-        InetSocketAddress local = local();
-        String me = Backend.literal(local.getAddress()) + " " + local.getPort();
-        if (answer.length != 4 || !me.equals(answer[1] + " " + answer[2])) {
-            throw new AssertionError("the client is " + me + ", but the answer was for " + String.join(" ", answer));
+        if (answer.length != 4 || !answer[3].equals(question)) {
+            throw new AssertionError("asked " + question + ", answered " + String.join(" ", answer));
         }
-        if (!answer[3].equals(question)) {
-            throw new AssertionError("asked " + question + ", answered " + answer[3]);
-        }
-        return answer[0];
+        return new Seen(
+                answer[0], new InetSocketAddress(InetAddress.ofLiteral(answer[1]), Integer.parseInt(answer[2])));
+    }
+
+    private static String newQuestion() {
+        return Long.toString(ThreadLocalRandom.current().nextLong() >>> 1, 36);
     }
 
     abstract InetSocketAddress local() throws IOException;

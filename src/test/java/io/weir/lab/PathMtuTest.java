@@ -7,8 +7,10 @@ import io.weir.model.Endpoint;
 import io.weir.model.Group;
 import io.weir.model.IpAddress;
 import io.weir.model.Listen;
+import io.weir.model.Mode;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
 import io.weir.model.Settings;
 import io.weir.model.Settings.XdpMode;
 import io.weir.model.SniRoute;
@@ -71,6 +73,12 @@ class PathMtuTest {
     private static final Subnet CLIENTS = SUBNETS.getFirst();
     private static final Subnet SERVERS = SUBNETS.getLast();
 
+    /** The VIPs in full NAT, and the load balancer's addresses that the server sees then. */
+    private static final Office.At FULL_NAT = Office.SPARE;
+
+    private static final Office.At SOURCE =
+            new Office.At(SUBNETS.get(3).v4(1), SUBNETS.get(3).v6(1));
+
     /** The place of the link with the small MTU. */
     private enum Place {
         CLIENT_SIDE,
@@ -101,7 +109,8 @@ class PathMtuTest {
                 .mapToObj(i -> cable(hosts.get(i), hosts.get(i + 1), SUBNETS.get(i), mode))
                 .toList();
         Host balancer = hosts.get(3);
-        balancer.address("left", Site.VIP_V4 + "/32", Site.VIP_V6 + "/128");
+        balancer.address(
+                "left", Site.VIP_V4 + "/32", Site.VIP_V6 + "/128", FULL_NAT.v4() + "/32", FULL_NAT.v6() + "/128");
         for (int i = 0; i < hosts.size(); i++) {
             route(hosts, i);
         }
@@ -136,6 +145,8 @@ class PathMtuTest {
                 List.of(
                         echo("echo", Site.VIP_V4, SERVERS.v4(2)),
                         echo("echo6", Site.VIP_V6, SERVERS.v6(2)),
+                        echo("full", FULL_NAT.v4(), SERVERS.v4(2)).with(ProxyOption.MODE, Mode.FULL_NAT),
+                        echo("full6", FULL_NAT.v6(), SERVERS.v6(2)).with(ProxyOption.MODE, Mode.FULL_NAT),
                         byName("https", Site.VIP_V4, SERVERS.v4(2)),
                         byName("https6", Site.VIP_V6, SERVERS.v6(2))),
                 Settings.DEFAULT.withXdpMode(mode));
@@ -198,6 +209,18 @@ class PathMtuTest {
             }
             assertThat(pathMtu(server, vip.contains(":") ? CLIENTS.v6(1) : CLIENTS.v4(1)))
                     .isEqualTo(NARROW);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void so_do_the_ends_of_a_connection_in_full_nat(Place place) {
+        links.get(1 + place.ordinal()).mtu(NARROW);
+
+        for (String vip : FULL_NAT.both()) {
+            echo.returnsTo(client, vip);
+            assertThat(pathMtu(client, vip)).isEqualTo(NARROW);
+            assertThat(pathMtu(server, SOURCE.like(vip))).isEqualTo(NARROW);
         }
     }
 

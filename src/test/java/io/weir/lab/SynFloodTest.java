@@ -3,6 +3,9 @@ package io.weir.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.lab.Site.Frames;
+import io.weir.model.Desired;
+import io.weir.model.Mode;
+import io.weir.model.ProxyOption;
 import io.weir.model.Settings;
 import io.weir.model.Settings.XdpMode;
 import io.weir.testing.LabTest;
@@ -17,6 +20,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** A SYN flood at the generator's full rate on a VIP that clients use. */
 @LabTest
@@ -30,31 +35,37 @@ class SynFloodTest {
     /** The time for three SYNs: at once, after one second and after three. */
     private static final int PATIENCE_MS = 5_000;
 
-    @Test
-    void under_a_syn_flood_established_flows_live_and_new_connections_succeed() throws Exception {
-        flood(Settings.DEFAULT);
+    @ParameterizedTest
+    @EnumSource
+    void under_a_syn_flood_established_flows_live_and_new_connections_succeed(Mode mode) throws Exception {
+        flood(Settings.DEFAULT, mode);
     }
 
     @Test
     @Tag("slow")
     void under_a_syn_flood_against_tables_for_a_million_established_flows_live_and_new_connections_succeed()
             throws Exception {
-        flood(Settings.DEFAULT.withMaxConnections(1_000_000));
+        flood(Settings.DEFAULT.withMaxConnections(1_000_000), Mode.NAT);
     }
 
-    private static void flood(Settings settings) throws Exception {
+    private static void flood(Settings settings, Mode mode) throws Exception {
         try (Site site = Site.twoArm(2, Frames.WHOLE);
                 // Busy clients on virtual threads would keep the servers' virtual threads from taking new connections.
                 ExecutorService clients =
                         Executors.newThreadPerTaskExecutor(Thread.ofPlatform().factory())) {
             site.balancer().route("10.64.0.0/10", Site.CLIENT_V4);
             Weir weir = new Weir(site.balancer(), "weir");
-            weir.run(site.desired(settings.withXdpMode(XdpMode.NATIVE), 50, 50));
+            Desired desired = site.desired(settings.withXdpMode(XdpMode.NATIVE), 50, 50);
+            weir.run(new Desired(
+                    desired.proxies().stream()
+                            .map(proxy -> proxy.with(ProxyOption.MODE, mode))
+                            .toList(),
+                    desired.settings()));
             List<Conversation> idle = open(site, IDLE);
             List<Conversation> busy = open(site, BUSY);
-            List<String> servers = new ArrayList<>();
+            List<Conversation.Seen> servers = new ArrayList<>();
             for (Conversation conversation : idle) {
-                servers.add(conversation.ask());
+                servers.add(conversation.seen());
             }
 
             AtomicBoolean over = new AtomicBoolean();
@@ -82,11 +93,12 @@ class SynFloodTest {
             }
 
             for (int i = 0; i < IDLE; i++) {
-                assertThat(idle.get(i).ask()).as("idle flow %d", i).isEqualTo(servers.get(i));
+                assertThat(idle.get(i).seen()).as("idle flow %d", i).isEqualTo(servers.get(i));
             }
             Proof.say(
-                    "tables for %,d connections: %.0f SYNs a second for %d s, %s; %d idle and %d busy flows live (%d questions answered); %d of %d new"
+                    "%s, tables for %,d connections: %.0f SYNs a second for %d s, %s; %d idle and %d busy flows live (%d questions answered); %d of %d new"
                             + " connections succeeded",
+                    mode,
                     settings.maxConnections(),
                     sent.syns() / (double) FLOOD.toSeconds(),
                     FLOOD.toSeconds(),
@@ -108,9 +120,9 @@ class SynFloodTest {
     }
 
     private static Void talk(Conversation conversation, AtomicBoolean over, AtomicLong questions) throws IOException {
-        String server = conversation.ask();
+        Conversation.Seen server = conversation.seen();
         while (!over.get()) {
-            assertThat(conversation.ask()).isEqualTo(server);
+            assertThat(conversation.seen()).isEqualTo(server);
             questions.incrementAndGet();
         }
         return null;
@@ -125,7 +137,7 @@ class SynFloodTest {
                     Site.VIP_V4,
                     Site.PORT,
                     PATIENCE_MS)) {
-                conversation.ask();
+                conversation.seen();
                 succeeded.incrementAndGet();
             } catch (IOException failed) {
                 // a failed connection is missing in the count of successes

@@ -82,7 +82,7 @@ class SourcePortModelTest {
                     IntStream.range(0, STEPS).forEach(history::step);
                     assertThat(history.seen)
                             .as("seed " + seed)
-                            .contains("refused", "took SYN_SENT", "took CLOSED", "promoted", "unknown");
+                            .contains("refused", "took SYN_SENT", "took CLOSED", "promoted", "unknown", "challenged");
                 }
                 return null;
             });
@@ -171,6 +171,13 @@ class SourcePortModelTest {
                 seen.add("refused");
                 return;
             }
+            if (passage.verdict() == Hook.Verdict.SENT
+                    && Tcp.in(passage.frame()).flags() == ACK) {
+                assertThat(holders).as(where).hasSize(PORTS);
+                seen.add("challenged");
+                pass(Side.CLIENTS, packets(client, 0).proof(passage.frame()));
+                passage = pass(Side.CLIENTS, packets(client, 0).syn());
+            }
             int port = Tcp.in(passage.frame()).sourcePort();
             expect(
                     passage,
@@ -187,6 +194,10 @@ class SourcePortModelTest {
             Translated packets =
                     packets(client, known.map(connection -> connection.port).orElse(0));
             DataPath.Passage passage = pass(Side.CLIENTS, packets.request(ACK));
+            if (known.filter(connection -> connection.stage == Stage.SYN_SENT).isPresent()) {
+                assertThat(passage.verdict()).as(where).isEqualTo(Hook.Verdict.DROPPED);
+                return;
+            }
             expect(
                     passage,
                     known.isPresent()

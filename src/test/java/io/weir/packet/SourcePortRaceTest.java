@@ -57,15 +57,26 @@ class SourcePortRaceTest {
     private long connect(Translated any) {
         long established = 0;
         for (int round = 0; round < ROUNDS; round++) {
-            pass(any, Side.CLIENTS, any.fromPort(1 + round).syn());
-            Optional<Translated> begun = pass(any, Side.CLIENTS, any.syn())
-                    .map(syn -> any.as(Modes.HOST, Tcp.in(syn).sourcePort()));
+            open(any.fromPort(1 + round));
+            Optional<Translated> begun =
+                    open(any).map(syn -> any.as(Modes.HOST, Tcp.in(syn).sourcePort()));
             if (begun.isPresent() && completes(begun.get())) {
                 use(begun.get());
                 established++;
             }
         }
         return established;
+    }
+
+    /** Sends a SYN, and again after a challenge. Returns it as the target gets it. */
+    private static Optional<byte[]> open(Translated connection) {
+        Optional<byte[]> sent = pass(connection, Side.CLIENTS, connection.syn());
+        if (sent.filter(frame -> Tcp.in(frame).flags() == ACK).isEmpty()) {
+            return sent;
+        }
+        pass(connection, Side.CLIENTS, connection.proof(sent.get()));
+        return pass(connection, Side.CLIENTS, connection.syn())
+                .filter(frame -> Tcp.in(frame).flags() != ACK);
     }
 
     /** Until the last packet here has passed, the other processor may have taken the port. */

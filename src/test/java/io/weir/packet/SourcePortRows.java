@@ -62,9 +62,37 @@ final class SourcePortRows {
                 Row.of("a half-open flow gives its port up, and the answers go to the new client alone", story -> {
                     Translated forged = withPorts(story, 1);
                     forged.begins();
+                    story.later(3);
                     forged.of(OTHER_CLIENT).connects().exchanges();
                     assertThat(story.halfOpen(CLIENT, VIP, TCP)).isEmpty();
                 }),
+                Row.of(
+                                "a young one gives it only to a client that has proven its address, which a guess does not",
+                                story -> {
+                                    Translated forged = withPorts(story, 1);
+                                    forged.begins();
+                                    Translated real = forged.of(OTHER_CLIENT);
+                                    Packet proof = real.challenged();
+                                    story.client(proof.outOf(FAR_CLIENT.address(story.family()), real.clientPort()))
+                                            .dropped(Reason.CONNECTION_UNKNOWN);
+                                    story.client(real.request(RST)).dropped(Reason.CONNECTION_UNKNOWN);
+                                    real.proves();
+                                    forged.of(FAR_CLIENT).challenged();
+                                    real.fromPort(7).begins();
+                                    forged.challenged();
+                                    real.fromPort(7).completes().exchanges();
+                                })
+                        .counting(Reason.SYN_CHALLENGED, Reason.CONNECTION_UNKNOWN),
+                Row.of(
+                                "a new client can neither read from the port's earlier connection at the target nor send into it",
+                                story -> {
+                                    Translated next = withPorts(story, 1);
+                                    next.begins();
+                                    story.target(next.reply(ACK)).passed(Reason.NOT_SERVICE);
+                                    story.client(next.request(ACK)).dropped(Reason.BEFORE_HANDSHAKE);
+                                    next.completes().exchanges();
+                                })
+                        .counting(Reason.BEFORE_HANDSHAKE, Reason.NOT_SERVICE),
                 Row.of(
                         "a flood takes the ports of its older flows, and leaves a handshake that is under way",
                         story -> {
@@ -72,7 +100,7 @@ final class SourcePortRows {
                             for (int port = 1; port <= 7; port++) {
                                 begin(any.fromPort(port), CLIENT_ISN);
                             }
-                            story.later(0.2);
+                            story.later(3);
                             Translated real = begin(any.of(OTHER_CLIENT), CLIENT_ISN);
                             story.later(0.1);
                             for (int port = 8; port <= 9; port++) {

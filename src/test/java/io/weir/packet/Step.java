@@ -219,4 +219,8 @@ public final class Step {
     int sourcePort() {
         return ByteBuffer.wrap(outcome.frame()).getChar(family == Family.V4 ? 34 : 54);
     }
+
+    int acknowledgment() {
+        return ByteBuffer.wrap(outcome.frame()).getInt(family == Family.V4 ? 42 : 62);
+    }
 }

@@ -8,6 +8,7 @@ import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.TCP;
 
+import io.weir.dataplane.abi.Reason;
 import io.weir.flow.FlowRecord;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress.Family;
@@ -90,6 +91,26 @@ record Translated(Story story, Role client, int clientPort, Role vip, Role targe
 
     void begins() {
         story.client(syn()).counting(target, Count.SYNS).sent(forwarded(syn()));
+    }
+
+    /** The RST with which a client answers the challenge in this frame. */
+    Packet proof(byte[] challenge) {
+        return syn().with(new Tcp(
+                clientPort, vip.port(), RST, Tcp.in(challenge).acknowledgment(), 0, new byte[0], new byte[0]));
+    }
+
+    /** Sends a SYN that must get a challenge, and returns the RST that answers it. */
+    Packet challenged() {
+        Step step = story.client(syn());
+        Tcp challenge = new Tcp(vip.port(), clientPort, ACK, 0, step.acknowledgment(), 0, new byte[0], new byte[0]);
+        byte[] frame = answer(syn(), challenge).frame();
+        step.answered(Reason.SYN_CHALLENGED, frame);
+        return proof(frame);
+    }
+
+    Translated proves() {
+        story.client(challenged()).dropped(Reason.SYN_CHALLENGED);
+        return this;
     }
 
     /** The rest of the handshake. */

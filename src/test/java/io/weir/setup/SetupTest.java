@@ -11,6 +11,7 @@ import io.weir.model.IpAddress;
 import io.weir.model.Mode;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
 import io.weir.model.Target;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -98,6 +99,54 @@ class SetupTest {
     private Desired read(Setup setup) throws IOException {
         return ConfigFile.read(Files.writeString(directory.resolve("weir.edn"), setup.configuration()))
                 .runnable();
+    }
+
+    private static Wish fullNatPair(String target, String... sources) {
+        return new Wish(
+                "web",
+                List.of(IpAddress.parse("192.0.2.10")),
+                List.of("443"),
+                Protocol.TCP,
+                List.of(Endpoint.parse(target)),
+                Optional.empty(),
+                Optional.of(IpAddress.parse("192.0.2.252")),
+                List.of(),
+                false,
+                Mode.FULL_NAT,
+                Stream.of(sources).map(IpAddress::parse).toList());
+    }
+
+    @Test
+    void a_pair_in_full_nat_needs_no_gateway_and_takes_its_VIP_as_the_source() throws IOException {
+        Setup setup = Setup.of(fullNatPair("192.0.2.21:8443"), new FirstHost());
+
+        assertThat(read(setup).proxies().getFirst().option(ProxyOption.MODE)).isEqualTo(Mode.FULL_NAT);
+        assertThat(setup.configuration()).contains(":source-addresses [\"192.0.2.10\"]");
+        assertThat(setup.keepalived().orElseThrow())
+                .containsOnlyOnce("vrrp_instance ")
+                .containsOnlyOnce("track_script")
+                .doesNotContain("vrrp_sync_group");
+        assertThat(setup.optionsOfPeer().orElseThrow()).contains("--mode full-nat");
+    }
+
+    @Test
+    void with_backends_behind_another_interface_it_needs_a_source_address_which_keepalived_moves() {
+        assertThatThrownBy(() -> Setup.of(fullNatPair("10.0.0.1:8443"), new FirstHost()))
+                .hasMessageEndingWith("with --source-address");
+
+        Setup setup = Setup.of(fullNatPair("10.0.0.1:8443", "10.0.0.81"), new FirstHost());
+        assertThat(setup.configuration()).contains(":source-addresses [\"10.0.0.81\"]");
+        assertThat(setup.keepalived().orElseThrow()).contains("10.0.0.81/32 dev eth1");
+    }
+
+    @Test
+    void hairpin_is_written_where_backends_are_on_the_clients_link() {
+        assertThat(Setup.of(single(Protocol.TCP, List.of("80"), "192.0.2.10", "192.0.2.21:80"), new FirstHost())
+                        .configuration())
+                .contains(":hairpin true");
+        assertThat(Setup.of(single(Protocol.TCP, List.of("80"), "192.0.2.10", "10.0.0.1:80"), new FirstHost())
+                        .configuration())
+                .doesNotContain(":hairpin");
     }
 
     @Test

@@ -49,9 +49,9 @@ final class CheckRoutes {
         Map<Object, Object> keys = new HashMap<>(map);
         Endpoint target = TargetRoutes.target(text(keys, "target")
                 .orElseThrow(() -> Refusal.invalid("target", "is missing; write " + TargetRoutes.TARGET)));
-        Probe base = text(keys, "proxy")
-                .map(proxy -> configured(proxy, target))
-                .orElseGet(() -> new Probe(target, HealthCheck.DEFAULT));
+        Optional<String> proxy = text(keys, "proxy");
+        Probe base =
+                proxy.map(name -> configured(name, target)).orElseGet(() -> new Probe(target, HealthCheck.DEFAULT));
         keys.putIfAbsent(INTERVAL, LONGEST_TIMEOUT_MS);
         HealthCheck check = node.config().healthCheck(keys, base.check());
         if (check.type() == Type.NONE) {
@@ -60,7 +60,10 @@ final class CheckRoutes {
         if (!target.hasPort() && check.port().isEmpty()) {
             throw Refusal.invalid("port", "is missing: the target '" + target + "' has none to check");
         }
-        return new Probe(target, base.name(), check);
+        Probe probe = new Probe(target, base.name(), check);
+        return proxy.flatMap(node.operations().status()::proxy)
+                .map(status -> probe.behind(status.proxy()))
+                .orElse(probe);
     }
 
     private static Optional<String> text(Map<Object, Object> keys, String name) {

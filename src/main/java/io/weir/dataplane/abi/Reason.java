@@ -62,7 +62,9 @@ public enum Reason {
     TOO_BIG(Verdict.DROPPED),
     TTL_EXPIRED(Verdict.DROPPED),
     HEADER_PENDING(Verdict.DROPPED),
-    FLOW_PENDING(Verdict.DROPPED);
+    FLOW_PENDING(Verdict.DROPPED),
+    SYN_CHALLENGED(Verdict.DROPPED),
+    BEFORE_HANDSHAKE(Verdict.DROPPED);
 
     /** What happened to the packet. */
     public enum Verdict {

@@ -57,9 +57,9 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
         return Math.toIntExact(Math.max(MIN_BUCKETS, groups * NEIGHBOURS));
     }
 
-    /** Sets of the index of source ports: 48 bytes for each connection, and enough to remember the TIME-WAIT of one busy target. */
+    /** Sets of the index of source ports: 43 bytes for each connection, and enough to remember the TIME-WAIT of one busy target. */
     public int portSets() {
-        return Math.max(MIN_PORT_SETS, (int) (3L * maxConnections / 8));
+        return Math.max(MIN_PORT_SETS, maxConnections / 3);
     }
 
     /** The number of confirmed flows above which only proven ones are added: three quarters of the connections. */

@@ -17,6 +17,7 @@ import io.weir.model.Protocol;
 import io.weir.policy.VipRole;
 import io.weir.probe.NameStatus;
 import io.weir.stats.FlowEvent;
+import io.weir.stats.Sourced;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -196,7 +197,7 @@ class EventsTest {
     @Test
     void connections_come_when_they_are_asked_for() throws IOException {
         try (Reader reader = new Reader("?kinds=connections")) {
-            rig.events.tell(opened());
+            rig.sourced.tell(new Sourced<>(opened(), Optional.empty()));
             JsonNode event = reader.event();
             assertThat(event.path("type").asText()).isEqualTo("connection-opened");
             assertThat(event.path("detail").asText()).isEqualTo("tcp 198.51.100.1:4711 to 192.0.2.80:80");
@@ -226,7 +227,7 @@ class EventsTest {
             long deadline = System.nanoTime() + Duration.ofSeconds(120).toNanos();
             while (dropped() == 0 && System.nanoTime() < deadline) {
                 for (int i = 0; i < 20_000; i++) {
-                    rig.events.tell(opened());
+                    rig.sourced.tell(new Sourced<>(opened(), Optional.empty()));
                 }
                 // Reading what the sockets' buffers hold lets the writer continue. It then notices that it lost events.
                 reader.socket.getInputStream().skip(1 << 16);

@@ -102,7 +102,7 @@ class ReachTest {
             Stats traffic tables lostEvents                    GET traffic
             Stats verdicts hellos                              GET status
             Stats latencies                                    GET latencies
-            Stats subscribe                                    GET events
+            Stats subscribe subscribeWithSources               GET events
             Cluster status isRunning behind                    GET cluster/status
             Cluster present isAlive isSuspected isDead nameOf  GET cluster/nodes
             Cluster synchronise                                POST cluster/sync

@@ -59,16 +59,22 @@ class FirstVersionTest {
     }
 
     @Test
-    void that_a_node_holds_splices_is_said_after_all_that_the_first_version_reads() throws IOException {
+    void that_a_node_holds_splices_and_sources_is_said_after_all_that_the_first_version_reads() throws IOException {
         Identity first = identity("caller", 3);
         Identity present = new Identity(first.node(), first.boot(), first.address(), first.age());
 
         assertThat(present.bytes())
                 .startsWith(first.bytes())
                 .hasSize(first.bytes().length + 1)
-                .endsWith(1);
+                .endsWith(0b101);
         assertThat(Identity.of(present.bytes()).holdsSplices()).isTrue();
         assertThat(Identity.of(first.bytes()).holdsSplices()).isFalse();
+        assertThat(Identity.of(present.bytes()).holdsSources()).isTrue();
+        byte[] second = present.bytes();
+        second[second.length - 1] = 1;
+        assertThat(Identity.of(second))
+                .extracting(Identity::holdsSplices, Identity::holdsSources)
+                .containsExactly(true, false);
     }
 
     private static FirstVersion first(Identity self, int random, InputStream in, OutputStream out) {

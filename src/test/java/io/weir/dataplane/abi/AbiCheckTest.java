@@ -174,6 +174,6 @@ class AbiCheckTest {
      */
     @Test
     void the_hash_is_that_of_the_layouts_in_force() {
-        assertThat(AbiCheck.hash()).isEqualTo("a7c1ffb7aafc");
+        assertThat(AbiCheck.hash()).isEqualTo("476c74898371");
     }
 }

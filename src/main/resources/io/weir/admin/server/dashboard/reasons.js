@@ -53,6 +53,14 @@ export const REASONS = {
   hello_rejected: [null, 'Clients sent no readable hello in time, and were reset as :when-no-name :reject says.'],
   connection_unknown: ['warn', 'Packets to a proxy with SNI routes, of connections that this node does not know. Their clients were told.'],
   target_silent: ['bad', 'Hellos were read, but no target answered in time: see the health of the routes’ targets.'],
+  no_source_port: ['bad', 'All source ports to a target are in use: add an address to :source-addresses.'],
+  unroutable: ['bad', 'Packets in full NAT without a route to their target or client that the data path can use.'],
+  too_big: [null, 'Packets in full NAT that exceed the path’s MTU. Their senders were told.'],
+  ttl_expired: [null, 'Packets in full NAT whose TTL ran out here. Their senders were told.'],
+  header_pending: [null, 'Packets that would have reached the target before the PROXY header. They are sent again.'],
+  flow_pending: [null, 'Packets whose connection was just being stored or moved. They are sent again.'],
+  syn_challenged: ['warn', 'SYNs during a flood that had to prove their address before they got a source port. Real clients do so at once.'],
+  before_handshake: [null, 'Clients’ packets before the handshake, which could reach an earlier connection of their source port.'],
 };
 
 /** Of a reason that is newer than this page: what is dropped is trouble. */

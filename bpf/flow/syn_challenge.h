@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * Keeps a flood of forged SYNs from the source ports of real handshakes. A target has few ports, and a flood would take each of them
+ * again before a distant client can answer.
+ *
+ * So a SYN takes the port of a young half-open flow only if its address is proven. Any other gets a challenge: an ACK with a secret
+ * number, as from a socket in TIME-WAIT. A real client answers with an RST that has this number (RFC 9293 section 3.10.7.3), and sends
+ * its SYN again. Nothing is stored before that RST has come.
+ */
+#ifndef WEIR_FLOW_SYN_CHALLENGE_H
+#define WEIR_FLOW_SYN_CHALLENGE_H
+
+#include "flow/port_index.h"
+
+#define PROOF_SECONDS 64 /* an address stays proven for one or two such periods */
+
+/* The acknowledgment number of the challenge for a client's packet. */
+__noinline int challenge_number(struct flow_key *key)
+{
+	const struct settings *settings = settings_find();
+	struct siphash hash;
+
+	if (!key || !settings)
+		return 0;
+	hash = siphash_begin((__u64[2]){ settings->table_key, ~settings->table_key });
+	for (int i = 0; i < 4; i++)
+		siphash_add(&hash, (__u64)key->source[i] << 32 | key->destination[i]);
+	siphash_add(&hash, (__u32)key->source_port << 16 | key->destination_port);
+	return siphash_end(&hash);
+}
+
+/* Finds where an address's proof is kept, and the value that it has in this period. The next period's value is one more. */
+static __always_inline __u32 *proof_find(const __be32 *address, __u32 *present, const struct settings *settings)
+{
+	__u64 hash = hash_mix(hash_mix(settings->table_key, (__u64)address[0] << 32 | address[1]),
+			      (__u64)address[2] << 32 | address[3]);
+	struct port_set *set = port_set_of((hash >> 32) * settings->port_sets >> 32 << SLOT_BITS);
+
+	*present = hash + bpf_jiffies64() / (PROOF_SECONDS * settings->hz);
+	return set ? &set->proof : NULL;
+}
+
+__noinline bool is_proven(struct flow_key *key)
+{
+	const struct settings *settings = settings_find();
+	__u32 present = 0, *proof = key && settings ? proof_find(key->source, &present, settings) : NULL;
+
+	return proof && present - *proof <= 1;
+}
+
+/* Notes the address of a client if its RST with this sequence number answers a challenge, and returns whether it does. */
+__noinline bool challenge_accept(struct flow_key *key, __u32 sequence)
+{
+	const struct settings *settings = settings_find();
+	__u32 present, *proof;
+
+	if (!key || !settings || sequence != (__u32)challenge_number(key))
+		return false;
+	proof = proof_find(key->source, &present, settings);
+	if (proof)
+		*proof = present;
+	return true;
+}
+
+#endif

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.flow;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.flow.ModelTables.Way;
+import io.weir.model.Flow;
+import io.weir.model.NodeId;
+import io.weir.model.TranslatedSource;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** Flows with a translated source among two nodes that know them and one of each earlier version. */
+class TranslatedFlowsTest {
+
+    private static final Duration MOMENT = Duration.ofMillis(300);
+
+    private final SideBySide nodes = new SideBySide();
+    private final SideBySide.Node one = nodes.add("lb-1");
+    private final SideBySide.Node two = nodes.add("lb-2");
+    private final SideBySide.Node first;
+    private final SideBySide.Node second;
+
+    TranslatedFlowsTest() {
+        nodes.earlier.add(new NodeId("lb-3"));
+        nodes.withoutSources.add(new NodeId("lb-4"));
+        first = nodes.add("lb-3");
+        second = nodes.add("lb-4");
+        nodes.run(MOMENT);
+    }
+
+    private Way open(int number, FlowRecord flow, int port, boolean staysWithHost) {
+        Way way = Way.of(flow.withSource(
+                Optional.of(new TranslatedSource(new Flow.Peer(flow.vip().address(), port), staysWithHost))));
+        one.tables.open(SideBySide.key(number), way);
+        return way;
+    }
+
+    @Test
+    void each_node_gets_those_that_it_can_carry_on_and_nothing_needs_a_repair() {
+        one.open(1);
+        one.splice(2, 7);
+        Way plain = open(3, Flows.numbered(3), 2003, false);
+        Way spliced = open(4, Flows.spliced(4, -7), 2004, false);
+        nodes.run(SideBySide.DIGESTS.multipliedBy(2));
+
+        assertThat(two.tables.way(SideBySide.key(3))).contains(plain);
+        assertThat(two.tables.way(SideBySide.key(4))).contains(spliced);
+        assertThat(first.tables.shadows).hasSize(1);
+        assertThat(second.tables.shadows).hasSize(2);
+        for (SideBySide.Node node : List.of(one, two, first, second)) {
+            assertThat(nodes.status(node).peers().values()).allMatch(peer -> peer.repairs() == 0);
+        }
+
+        nodes.withoutSources.clear();
+        nodes.restart(second, true);
+        nodes.run(MOMENT);
+        assertThat(second.tables.way(SideBySide.key(4))).contains(spliced);
+    }
+
+    @Test
+    void they_are_unprotected_without_a_peer_that_holds_them_and_if_their_source_stays_with_the_host() {
+        open(1, Flows.numbered(1), 2001, false);
+        open(2, Flows.numbered(2), 2002, true);
+        nodes.run(MOMENT);
+        assertThat(two.tables.shadows).hasSize(1);
+        assertThat(nodes.status(one).unprotected()).isEqualTo(1);
+
+        nodes.kill(two);
+        assertThat(nodes.status(one).unprotected()).isEqualTo(2);
+    }
+
+    @Test
+    void digests_find_a_shadow_that_differs_in_nothing_but_its_source_port() {
+        open(1, Flows.numbered(1), 2001, false);
+        nodes.run(MOMENT);
+        one.tables.onEvent((_, _) -> {});
+        Way other = open(1, Flows.numbered(1), 2002, false);
+        nodes.relink(one, first); // the walk for this peer shows the owner what it has
+        nodes.run(SideBySide.DIGESTS.multipliedBy(2));
+
+        assertThat(two.tables.way(SideBySide.key(1))).contains(other);
+    }
+}

@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.lab.Conversation.Seen;
+import io.weir.model.Settings.XdpMode;
+import io.weir.testing.LabTest;
+import java.io.IOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetSocketAddress;
+import java.net.SocketTimeoutException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** What connections with a translated source go through: other modes, other processes, other tables, and a lack of ports. */
+@LabTest
+class FullNatChangeTest {
+
+    private static String proxies(String keys) {
+        return Office.proxies(Site.PORT, Office.NEAR, Site.SERVER_PORT, keys);
+    }
+
+    /** Opens TCP and UDP in both families, and notes what the server sees of each. */
+    private static void open(Host from, Map<Conversation, Seen> all, Office.At source) throws IOException {
+        for (String vip : Office.VIP.both()) {
+            for (Conversation one :
+                    List.of(Conversation.tcp(from, vip, Site.PORT), Conversation.udp(from, vip, Site.PORT))) {
+                all.put(from.lab().closes(one), one.seen());
+                assertThat(all.get(one).address()).isEqualTo(source.like(vip));
+            }
+        }
+    }
+
+    private static void assertUnchanged(Map<Conversation, Seen> all) throws IOException {
+        for (Conversation one : all.keySet()) {
+            assertThat(one.seen()).isEqualTo(all.get(one));
+        }
+    }
+
+    @Test
+    void connections_keep_their_source_through_changes_of_mode_a_killed_process_and_larger_tables() throws IOException {
+        try (Office office = new Office(XdpMode.TC)) {
+            Backend.start(office.near, "near", Site.SERVER_PORT);
+            office.near.route(Office.CLIENT.v4(), Office.BALANCER.v4());
+            office.near.route(Office.CLIENT.v6(), Office.BALANCER.v6());
+            office.balancer.forward();
+            Map<Conversation, Seen> all = new HashMap<>();
+            Program node = office.run(proxies(""), "");
+            open(office.client, all, Office.CLIENT);
+
+            String listed = ":mode :full-nat :source-addresses [\"192.0.2.81\" \"2001:db8::81\"]";
+            assertThat(office.weir
+                            .reload(office.configuration(proxies(listed), ""))
+                            .status())
+                    .isZero();
+            open(office.client, all, Office.SPARE);
+            assertUnchanged(all);
+
+            assertThat(office.weir
+                            .reload(office.configuration(proxies(":hairpin true"), ""))
+                            .status())
+                    .isZero();
+            open(office.client, all, Office.CLIENT);
+            open(office.neighbour, all, Office.VIP);
+            open(office.near, all, Office.VIP);
+            assertUnchanged(all);
+
+            node.kill();
+            open(office.neighbour, all, Office.VIP);
+            assertUnchanged(all);
+
+            office.run(proxies(""), ":max-connections 200000");
+            open(office.client, all, Office.CLIENT);
+            assertUnchanged(all);
+        }
+    }
+
+    @Test
+    void a_host_that_uses_all_ports_leaves_half_to_translated_connections_until_the_data_path_is_removed()
+            throws IOException {
+        try (Office office = new Office(XdpMode.TC)) {
+            Backend.start(office.near, "near", Site.SERVER_PORT);
+            office.balancer.run(
+                    "sysctl -qw net.ipv4.ip_local_port_range='1024 65535' net.ipv4.ip_local_reserved_ports=2000");
+            Program node = office.run(proxies(":mode :full-nat"), "");
+
+            assertThat(reserved(office)).isEqualTo("2000,32768-65535");
+            try (Conversation open = Conversation.tcp(office.client, Site.VIP_V4, Site.PORT)) {
+                assertThat(open.seen().client().getPort()).isGreaterThanOrEqualTo(32_768);
+            }
+            node.stop();
+            office.weir.detach();
+            assertThat(reserved(office)).isEqualTo("2000");
+            assertThat(office.balancer.run("ip -o link")).doesNotContain("weir-");
+        }
+    }
+
+    private static String reserved(Office office) {
+        return office.balancer.run("sysctl -n net.ipv4.ip_local_reserved_ports").strip();
+    }
+
+    @Test
+    void a_connection_that_the_data_path_does_not_know_is_reset_at_once() throws IOException {
+        try (Office office = new Office(XdpMode.TC)) {
+            Backend.start(office.near, "near", Site.SERVER_PORT);
+            Program node = office.run(proxies(":mode :full-nat"), "");
+            try (Conversation open = Conversation.tcp(office.client, Site.VIP_V4, Site.PORT)) {
+                open.seen();
+                node.stop();
+                office.weir.detach();
+                office.run(proxies(":mode :full-nat"), "");
+
+                assertThatThrownBy(open::seen).hasMessage("Connection reset");
+                assertThat(SniSite.counted(office.client, "TcpExtTCPTimeouts")).isZero();
+            }
+        }
+    }
+
+    @Test
+    void when_the_ports_run_out_the_node_says_to_add_an_address_and_that_helps() throws IOException {
+        try (Office office = new Office(XdpMode.TC)) {
+            Backend.start(office.near, "near", Site.SERVER_PORT);
+            office.balancer.run("sysctl -qw net.ipv4.ip_local_port_range='1024 49151'");
+            Program node = office.run(proxies(":mode :full-nat"), "");
+            fillPorts(office, 20_000);
+
+            assertThat(node.await(line -> line.contains("lack of source ports")))
+                    .contains("add an address to :source-addresses; each gives a target 16384 ports");
+            assertThat(office.weir.verdict("no_source_port")).isPositive();
+
+            String two = ":mode :full-nat :source-addresses [\"192.0.2.80\" \"192.0.2.81\" \"2001:db8::80\"]";
+            assertThat(office.weir
+                            .reload(office.configuration(proxies(two), ""))
+                            .status())
+                    .isZero();
+            try (Conversation open = Conversation.udp(office.neighbour, Site.VIP_V4, Site.PORT)) {
+                assertThat(open.seen().server()).isEqualTo("near");
+            }
+        }
+    }
+
+    /** Talks from one port after the other until one gets no answer, because no source port is left. */
+    private static void fillPorts(Office office, int most) {
+        int served = office.client.in(() -> {
+            for (int i = 0; i < most; i++) {
+                try (DatagramSocket socket = new DatagramSocket(10_000 + i)) {
+                    socket.connect(new InetSocketAddress(Site.VIP_V4, Site.PORT));
+                    socket.setSoTimeout(2000);
+                    for (int turn = 0; turn < 3; turn++) {
+                        socket.send(new DatagramPacket(new byte[1], 1));
+                        socket.receive(new DatagramPacket(new byte[1], 1));
+                    }
+                } catch (SocketTimeoutException refused) {
+                    return i;
+                }
+            }
+            return most;
+        });
+        Proof.say("%,d of 16,384 source ports were given out before the first refusal", served);
+        assertThat(served).isBetween(10_000, 16_384);
+    }
+}

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.failover.Blow;
+import io.weir.failover.Drill;
+import io.weir.failover.Drill.Result;
+import io.weir.failover.Node;
+import io.weir.failover.Rack;
+import io.weir.failover.WeirBalancer;
+import io.weir.testing.LabTest;
+import io.weir.testing.Leftovers;
+import java.time.Duration;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** A pair in full NAT under a real keepalived, which moves the source addresses with the VIPs. The backend has no gateway. */
+@LabTest
+class FullNatPairTest {
+
+    private static final String PREFIX = "weirfull";
+    private static final int CONNECTIONS = 100;
+
+    @Test
+    void connections_by_server_name_outlive_their_host() {
+        outlive(WeirBalancer::byName, Rack.PORT);
+    }
+
+    @Test
+    @Tag("slow")
+    void plain_connections_outlive_their_host() {
+        outlive(WeirBalancer::inFullNat, Rack.BACKEND_PORT);
+    }
+
+    private static void outlive(Node.Maker maker, int port) {
+        Leftovers.ofTheDead(PREFIX);
+        try (Drill drill = new Drill(PREFIX, 2, maker)) {
+            drill.rack().in(Rack.BACKEND, "ip -4 route del default; ip -6 route del default");
+            drill.client().hold(CONNECTIONS);
+            Set<Integer> first = sourcePorts(drill, port);
+
+            Result result = drill.strike(Blow.KILL, Duration.ofMillis(500));
+            assertThat(result.outcome().failures()).isEmpty();
+            assertThat(result.outcome().survivors()).isEqualTo(CONNECTIONS);
+
+            drill.client().hold(2 * CONNECTIONS);
+            Set<Integer> second = sourcePorts(drill, port);
+            second.removeAll(first);
+            assertThat(first)
+                    .as("the share of the first node")
+                    .hasSizeGreaterThan(CONNECTIONS / 2)
+                    .allMatch(one -> one % 2 == 0);
+            assertThat(second)
+                    .as("the share of the second")
+                    .hasSizeGreaterThan(CONNECTIONS / 2)
+                    .allMatch(one -> one % 2 == 1);
+            Proof.say(
+                    "full NAT: %d connections live, VIPs on the other node after %.0f ms",
+                    CONNECTIONS, result.movedMillis());
+        }
+    }
+
+    /** Of the backend's connections to a port from the source addresses. Health checks come from others. */
+    private static Set<Integer> sourcePorts(Drill drill, int port) {
+        return drill.rack()
+                .in(
+                        Rack.BACKEND,
+                        "ss -Htn state established sport = :%d and '( dst %s or dst [%s] )'"
+                                .formatted(port, Rack.GATEWAY, Rack.GATEWAY6))
+                .lines()
+                .map(line -> Integer.valueOf(line.replaceAll(".*:", "").strip()))
+                .collect(Collectors.toSet());
+    }
+}

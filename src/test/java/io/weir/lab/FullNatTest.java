@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.lab.Conversation.Seen;
+import io.weir.lab.Office.At;
+import io.weir.model.Settings.XdpMode;
+import io.weir.testing.LabTest;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.AfterParameterizedClassInvocation;
+import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Full NAT in an {@link Office}, where no server and no route was changed. */
+@LabTest
+@ParameterizedClass(name = "{0}")
+@EnumSource(names = {"TC", "NATIVE", "GENERIC"})
+class FullNatTest {
+
+    private static final String FULL = ":mode :full-nat ";
+    private static final int SERVED = Site.SERVER_PORT;
+    private static final int TO_NEAR = 80;
+    private static final int TO_FAR = 81;
+    private static final int TO_CONTAINER = 82;
+    private static final int TO_THIS_HOST = 83;
+    private static final int BY_SPARE = 84;
+
+    private static Office office;
+    private static Echo echo;
+
+    @Parameter
+    XdpMode mode;
+
+    @BeforeParameterizedClassInvocation
+    static void build(XdpMode mode) {
+        office = new Office(mode);
+        List.of(office.near, office.far, office.container, office.balancer)
+                .forEach(host -> Backend.start(host, host.role(), SERVED));
+        echo = Echo.serve(office.far, 16);
+        Tenant.start(office.far, "tenant", SniSite.EXACT_PORT);
+        office.run(
+                Office.proxies(TO_NEAR, Office.NEAR, SERVED, FULL)
+                        + Office.proxies(TO_FAR, Office.FAR, SERVED, FULL)
+                        + Office.proxies(TO_CONTAINER, Office.CONTAINER, SERVED, FULL)
+                        + Office.proxies(TO_THIS_HOST, Office.BALANCER, SERVED, FULL)
+                        + Office.proxies(
+                                BY_SPARE,
+                                Office.FAR,
+                                SERVED,
+                                FULL + ":source-addresses [\"192.0.2.81\" \"2001:db8::81\"]")
+                        + Office.proxies(Site.ECHO_PORT, Office.FAR, Site.ECHO_PORT, FULL)
+                        + Office.proxies(
+                                SniSite.PORT,
+                                Office.FAR,
+                                SERVED,
+                                FULL + ":sni-routes [{:sni-hostname \"a.test\" :target {:ip \"TARGET\" :port 7001}}]"),
+                ":health-check-enabled true :health-check-defaults {:type :tcp :interval-ms 1000 :timeout-ms 1000} :metrics {:enabled true}");
+    }
+
+    @AfterParameterizedClassInvocation
+    static void close() {
+        office.close();
+    }
+
+    /** Asks by TCP and UDP in both families. */
+    private static void assertSeen(Host from, int port, String server, At source) throws IOException {
+        for (String vip : Office.VIP.both()) {
+            for (Conversation open : List.of(Conversation.tcp(from, vip, port), Conversation.udp(from, vip, port))) {
+                try (open) {
+                    assertThat(open.seen())
+                            .extracting(Seen::server, Seen::address)
+                            .containsExactly(server, source.like(vip));
+                }
+            }
+        }
+    }
+
+    @Test
+    void a_target_on_the_switch_sees_the_VIP_whether_the_client_is_far_its_neighbour_or_itself() throws IOException {
+        for (Host from : List.of(office.client, office.neighbour, office.near)) {
+            assertSeen(from, TO_NEAR, "near", Office.VIP);
+        }
+    }
+
+    @Test
+    void a_target_behind_a_router_sees_the_host_or_the_listed_address() throws IOException {
+        assertSeen(office.client, TO_FAR, "far", Office.BALANCER);
+        assertSeen(office.client, BY_SPARE, "far", Office.SPARE);
+    }
+
+    @Test
+    void a_container_sees_its_gateway_and_a_target_on_this_host_sees_the_client() throws IOException {
+        assertSeen(office.client, TO_CONTAINER, "container", Office.CONTAINERS_GATEWAY);
+        assertSeen(office.client, TO_THIS_HOST, "lb", Office.CLIENT);
+    }
+
+    @Test
+    void the_host_does_not_become_a_router_to_its_targets() {
+        office.neighbour.route(Office.CONTAINER.v4(), Office.BALANCER.v4());
+        office.neighbour.route(Office.CONTAINER.v6(), Office.BALANCER.v6());
+        assertThat(office.balancer
+                        .run(
+                                "sysctl -n net.ipv4.conf.eth0.forwarding net.ipv4.conf.container.forwarding net.ipv6.conf.all.forwarding")
+                        .lines())
+                .containsOnly("0");
+        for (String target : Office.CONTAINER.both()) {
+            assertThatThrownBy(() -> Conversation.tcp(office.neighbour, new InetSocketAddress(0), target, SERVED, 200))
+                    .isInstanceOf(IOException.class);
+        }
+    }
+
+    @Test
+    void bulk_data_and_connections_by_server_name_arrive_whole() throws Exception {
+        for (String vip : Office.VIP.both()) {
+            echo.returnsTo(office.client, vip);
+            try (Visit visit = Visit.open(office.client, vip, SniSite.PORT)) {
+                assertThat(visit.greet(Visit.hello("a.test", 1700))).isEqualTo("tenant");
+                visit.exchange(2);
+            }
+        }
+    }
+
+    @Test
+    void datagrams_in_fragments_arrive_both_ways() throws IOException {
+        for (String vip : Office.VIP.both()) {
+            try (Conversation udp = Conversation.udp(office.client, vip, TO_FAR)) {
+                assertThat(udp.seen("x".repeat(5000)).address()).isEqualTo(Office.BALANCER.like(vip));
+            }
+        }
+    }
+
+    @Test
+    void the_source_that_a_server_logs_leads_back_to_its_client() throws IOException {
+        try (Conversation open = Conversation.tcp(office.client, Site.VIP_V4, BY_SPARE)) {
+            String source = Office.SPARE.v4() + ":" + open.seen().client().getPort() + " ";
+            assertThat(office.weir.ask("connections"))
+                    .filteredOn(line -> (line + " ").contains(source) && line.contains("tcp"))
+                    .singleElement()
+                    .asString()
+                    .contains(Office.CLIENT.v4() + ":" + open.local().getPort());
+            Await.until(
+                    "the port is counted",
+                    () -> office.balancer
+                            .run("curl -s http://127.0.0.1:9090/metrics")
+                            .lines()
+                            .anyMatch(line -> line.matches("lb_source_ports_used\\{.*p84-4.*} [1-9].*")));
+        }
+        assertThat(office.weir.status().at("/node/sources").toString())
+                .contains(Office.SPARE.v4(), Office.BALANCER.v6(), Office.VIP.v4());
+    }
+
+    @Test
+    void no_source_port_is_one_that_the_host_gives_to_its_own_connections() {
+        List<Integer> ports = Crowd.repeat(300, () -> {
+            try (Conversation open = Conversation.tcp(office.client, Site.VIP_V4, TO_FAR)) {
+                return open.seen().client().getPort();
+            }
+        });
+        assertThat(office.balancer.run("sysctl -n net.ipv4.ip_local_port_range"))
+                .containsPattern("32768\\s+60999");
+        assertThat(ports).allMatch(port -> port >= 1024 && (port < 32_768 || port > 60_999));
+    }
+}

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import io.weir.model.Settings.XdpMode;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+
+/**
+ * A network that was not made for a load balancer. Its host has one card and does not forward, and every route leads to the router.
+ *
+ * <pre>
+ *   client ── router ── far
+ *               │
+ *   ────────────┴───────┬─────────┬─────────┬──  one switch
+ *                   neighbour    near       lb ── container
+ * </pre>
+ */
+final class Office implements AutoCloseable {
+
+    /** The two addresses of a host. */
+    record At(String v4, String v6) {
+
+        String of(int family) {
+            return family == 4 ? v4 : v6;
+        }
+
+        /** The address of the same family as another. */
+        String like(String address) {
+            return address.contains(":") ? v6 : v4;
+        }
+
+        List<String> both() {
+            return List.of(v4, v6);
+        }
+    }
+
+    static final At VIP = new At(Site.VIP_V4, Site.VIP_V6);
+    static final At BALANCER = new At("192.0.2.1", "2001:db8::1");
+    static final At SPARE = new At("192.0.2.81", "2001:db8::81");
+    static final At NEIGHBOUR = new At("192.0.2.11", "2001:db8::11");
+    static final At NEAR = new At("192.0.2.21", "2001:db8::21");
+    static final At CLIENT = new At("198.51.100.2", "2001:db8:1::2");
+    static final At FAR = new At("10.80.1.2", "fd80:1::2");
+    static final At CONTAINER = new At("172.17.0.2", "fd17::2");
+    static final At CONTAINERS_GATEWAY = new At("172.17.0.1", "fd17::1");
+    private static final At ROUTER = new At("192.0.2.254", "2001:db8::fe");
+
+    final Lab lab = new Lab();
+    final Host balancer = lab.host("lb");
+    final Host client = lab.host("client");
+    final Host neighbour = lab.host("neighbour");
+    final Host near = lab.host("near");
+    final Host far = lab.host("far");
+    final Host container = lab.host("container");
+    final Host router = lab.host("router");
+    final Weir weir = new Weir(balancer, "weir");
+
+    private final Host fabric = lab.host("switch");
+    private final XdpMode mode;
+
+    Office(XdpMode mode) {
+        this.mode = mode;
+        fabric.run("ip link add fabric type bridge && ip link set fabric up");
+        router.forward();
+        plug(router, ROUTER);
+        Link card = plug(balancer, BALANCER);
+        if (mode == XdpMode.NATIVE) {
+            card.takesFramesOfXdpTx();
+        }
+        plug(neighbour, NEIGHBOUR);
+        plug(near, NEAR);
+        List.of(balancer, neighbour, near).forEach(host -> host.defaultRoute(ROUTER.v4(), ROUTER.v6()));
+        behind(router, new At("198.51.100.1", "2001:db8:1::1"), client, CLIENT);
+        behind(router, new At("10.80.1.1", "fd80:1::1"), far, FAR);
+        behind(balancer, CONTAINERS_GATEWAY, container, CONTAINER);
+        balancer.run("sysctl -qw net.ipv4.ip_forward=0 net.ipv4.conf.all.rp_filter=1");
+        // A deprecated address is not chosen for the host's own connections.
+        for (At more : List.of(VIP, SPARE)) {
+            balancer.run("ip addr add %s/32 dev eth0; ip addr add %s/128 dev eth0 nodad preferred_lft 0"
+                    .formatted(more.v4(), more.v6()));
+        }
+    }
+
+    private Link plug(Host host, At at) {
+        Link link = cable(fabric, "p-" + host.role(), host);
+        fabric.run("ip link set p-" + host.role() + " master fabric");
+        host.address("eth0", at.v4() + "/24", at.v6() + "/64");
+        return link;
+    }
+
+    private void behind(Host gateway, At its, Host host, At at) {
+        cable(gateway, host.role(), host);
+        gateway.address(host.role(), its.v4() + "/24", its.v6() + "/64");
+        host.address("eth0", at.v4() + "/24", at.v6() + "/64");
+        host.defaultRoute(its.v4(), its.v6());
+    }
+
+    private Link cable(Host from, String device, Host to) {
+        Link link = lab.link(from, device, to, "eth0");
+        return mode == XdpMode.TC ? link : link.withoutOffloads();
+    }
+
+    /** A proxy for each VIP. In the further keys, {@code TARGET} stands for the target's address. */
+    static String proxies(int port, At target, int targetPort, String keys) {
+        return VIP.both().stream()
+                .map(vip -> """
+                        {:name "p%d-%d" :listen {:interfaces ["eth0"] :address "%s" :port %d}
+                         :default-target {:ip "TARGET" :port %d} %s}
+                        """.formatted(port, vip.contains(":") ? 6 : 4, vip, port, targetPort, keys)
+                        .replace("TARGET", target.like(vip)))
+                .collect(Collectors.joining());
+    }
+
+    String configuration(String proxies, String settings) {
+        return "{:proxies [%s] :settings {:pin-path \"%s\" :xdp-mode :%s %s}}"
+                .formatted(proxies, weir.pins(), mode.name().toLowerCase(Locale.ROOT), settings);
+    }
+
+    /** Starts the node, and waits until it forwards. */
+    Program run(String proxies, String settings) {
+        Program node = weir.begin(configuration(proxies, settings));
+        node.await(line -> line.contains(" ready: "));
+        return node;
+    }
+
+    @Override
+    public void close() {
+        lab.close();
+    }
+}

@@ -1,0 +1,228 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.model.Settings.XdpMode;
+import io.weir.testing.LabTest;
+import io.weir.testing.Run;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.AfterParameterizedClassInvocation;
+import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The PROXY header as nginx and HAProxy read it. Behind HAProxy stands a {@link Tenant}, which speaks first. */
+@LabTest
+@ParameterizedClass(name = "{0}, {1}, {2}")
+@CsvSource({"TC, full-nat, v2", "NATIVE, full-nat, v1", "GENERIC, nat, v2"})
+class ProxyProtocolTest {
+
+    private static final int TO_NGINX = 80;
+    private static final int TO_TENANT = 25;
+
+    private static final String NGINX = """
+            daemon off;
+            master_process off;
+            pid %1$s/nginx.pid;
+            events {}
+            http {
+              log_format ends "$proxy_protocol_addr $request";
+              access_log %1$s/nginx.log ends;
+              server {
+                listen [::]:8080 ipv6only=off proxy_protocol;
+                return 200 "$proxy_protocol_addr $proxy_protocol_port $proxy_protocol_server_addr $proxy_protocol_server_port";
+              }
+            }
+            """;
+
+    private static final String HAPROXY = """
+            defaults
+              timeout connect 30s
+              timeout client 60s
+              timeout server 60s
+            listen tenant
+              bind :::2525 v4v6 accept-proxy
+              server one 127.0.0.1:7001
+            """;
+
+    private static Office office;
+
+    @Parameter(0)
+    XdpMode mode;
+
+    @Parameter(1)
+    String translation;
+
+    @Parameter(2)
+    String version;
+
+    @BeforeParameterizedClassInvocation
+    static void build(XdpMode mode, String translation, String version) {
+        office = new Office(mode);
+        if (translation.equals("nat")) {
+            office.balancer.forward();
+            Office.CLIENT.both().forEach(client -> office.near.route(client, Office.BALANCER.like(client)));
+        }
+        Lab lab = office.lab;
+        Tenant.start(office.near, "tenant", 7001);
+        office.near.start(
+                "nginx",
+                "-e",
+                "stderr",
+                "-c",
+                lab.write("nginx.conf", NGINX.formatted(lab.file(""))).toString());
+        office.near.start(
+                "haproxy", "-db", "-f", lab.write("haproxy.cfg", HAPROXY).toString());
+        Await.until(
+                "both listen",
+                () -> office.near
+                                .run("ss -Hltn sport = :8080 or sport = :2525")
+                                .lines()
+                                .count()
+                        == 2);
+        String keys = ":mode :%s :proxy-protocol :%s ".formatted(translation, version);
+        office.run(
+                Office.proxies(TO_NGINX, Office.NEAR, 8080, keys)
+                                .replace(
+                                        ":port 8080",
+                                        ":port 8080 :health-check {:type :http :interval-ms 1000 :timeout-ms 1000}")
+                        + Office.proxies(TO_TENANT, Office.NEAR, 2525, keys)
+                        + Office.proxies(
+                                SniSite.PORT,
+                                Office.NEAR,
+                                8080,
+                                keys + ":sni-routes [{:sni-hostname \"a.test\" :target {:ip \"TARGET\" :port 2525}}]"),
+                ":health-check-enabled true :health-check-defaults {:type :none}");
+    }
+
+    @AfterParameterizedClassInvocation
+    static void close() {
+        office.close();
+    }
+
+    @AfterEach
+    void loseNothing() {
+        List.of(office.near, office.client).forEach(host -> host.run("nft flush ruleset"));
+    }
+
+    private static void assertNginxKnowsTheClient(String vip) throws IOException {
+        try (Visit visit = Visit.open(office.client, vip, TO_NGINX)) {
+            visit.send("GET / HTTP/1.0\r\n\r\n".getBytes(US_ASCII));
+            assertThat(new String(visit.socket().getInputStream().readAllBytes(), US_ASCII))
+                    .endsWith("\r\n\r\n%s %d %s %d"
+                            .formatted(Office.CLIENT.like(vip), visit.socket().getLocalPort(), vip, TO_NGINX));
+        }
+    }
+
+    /** One client waits for the greeting, one sends many segments at once, and one names a server. */
+    private static void assertTenantIsReached(String vip) throws IOException {
+        byte[] many = new byte[30_000];
+        new SplittableRandom(1).nextBytes(many);
+        assertThat(Visit.reached(office.client, vip, TO_TENANT, new byte[0])).isEqualTo("tenant");
+        assertThat(Visit.reached(office.client, vip, TO_TENANT, many)).isEqualTo("tenant");
+        assertThat(Visit.reached(office.client, vip, SniSite.PORT, Visit.hello("a.test", 1700)))
+                .isEqualTo("tenant");
+    }
+
+    @Test
+    void servers_learn_both_ends_and_nothing_is_sent_twice() throws IOException {
+        long timeouts = timeouts();
+        for (String vip : Office.VIP.both()) {
+            assertNginxKnowsTheClient(vip);
+            assertTenantIsReached(vip);
+        }
+        assertThat(timeouts()).isEqualTo(timeouts);
+    }
+
+    private static long timeouts() {
+        return SniSite.counted(office.client, "TcpExtTCPTimeouts") + SniSite.counted(office.near, "TcpExtTCPTimeouts");
+    }
+
+    @Test
+    void health_checks_send_the_header_too() {
+        Await.until(
+                "nginx has accepted a check",
+                () -> Run.shell("cat " + office.lab.file("nginx.log")).contains(Office.BALANCER.v4() + " GET /health"));
+    }
+
+    /** The first such packet of each connection is dropped at a host. */
+    enum Loss {
+        HEADER(true, "input", "tcp dport { 8080, 2525 } tcp flags & psh != 0", "sport"),
+        ITS_ACKNOWLEDGMENT(true, "output", "tcp sport { 8080, 2525 } tcp flags & syn == 0", "dport"),
+        END_OF_HANDSHAKE(false, "output", "tcp flags & syn == 0", "sport");
+
+        private final boolean atServer;
+        private final String rules;
+
+        Loss(boolean atServer, String hook, String match, String port) {
+            this.atServer = atServer;
+            this.rules = """
+                    table inet loss {
+                      set hit { type inet_service; flags dynamic; }
+                      chain once { type filter hook %1$s priority 0; %2$s tcp %3$s != @hit add @hit { tcp %3$s } counter drop; }
+                    }
+                    """.formatted(hook, match, port);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void the_header_arrives_once_although_a_packet_is_lost(Loss loss) throws Exception {
+        Host losing = loss.atServer ? office.near : office.client;
+        losing.run("nft -f " + office.lab.write("loss.nft", loss.rules));
+
+        try (ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor()) {
+            List<Callable<Void>> all = new ArrayList<>();
+            for (String vip : Office.VIP.both()) {
+                all.add(() -> {
+                    assertNginxKnowsTheClient(vip);
+                    return null;
+                });
+                all.add(() -> {
+                    assertTenantIsReached(vip);
+                    return null;
+                });
+            }
+            for (Future<Void> one : clients.invokeAll(all)) {
+                one.get();
+            }
+        }
+        assertThat(losing.run("nft list chain inet loss once")).containsPattern("packets ([89]|\\d\\d+) ");
+    }
+
+    @Test
+    void megabytes_pass_each_way() throws Exception {
+        exchange(8);
+    }
+
+    @Test
+    @Tag("slow")
+    void a_gigabyte_passes_each_way() throws Exception {
+        exchange(1024);
+        Proof.say("%s, :%s, :%s: 1,024 MB each way in both families, every byte compared", mode, translation, version);
+    }
+
+    private static void exchange(int megabytes) throws Exception {
+        for (String vip : Office.VIP.both()) {
+            try (Visit visit = Visit.open(office.client, vip, TO_TENANT)) {
+                visit.greet(new byte[0]);
+                visit.exchange(megabytes);
+            }
+        }
+    }
+}

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.probe;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.config.ConfigFile;
+import io.weir.model.Endpoint;
+import io.weir.model.HealthCheck;
+import io.weir.model.Proxy;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ProxyHeaderTest {
+
+    private static Proxy proxy(String version) {
+        return ConfigFile.parse("""
+                {:proxies [{:name "web" :listen {:interfaces ["eth0"] :port 80} :default-target {:ip "10.0.0.1" :port 8080} :proxy-protocol %s}]}
+                """.formatted(version), "weir.edn").proxies().getFirst();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"127.0.0.1, 4, 11000c", "::1, 6, 210024"})
+    void a_check_begins_with_a_header_that_names_its_own_connection(String address, int family, String kind)
+            throws Exception {
+        try (ServerSocket server = new ServerSocket(0, 1, InetAddress.ofLiteral(address));
+                HealthChecks checks = new HealthChecks()) {
+            Probe probe = new Probe(Endpoint.of(address, server.getLocalPort()), HealthCheck.DEFAULT);
+
+            assertThat(checks.run(probe.behind(proxy(":v1")))).isInstanceOf(CheckResult.Passed.class);
+            try (Socket check = server.accept()) {
+                assertThat(received(check))
+                        .asString()
+                        .isEqualTo(
+                                "PROXY TCP%d %s %<s %d %d\r\n", family, address, check.getPort(), check.getLocalPort());
+            }
+
+            assertThat(checks.run(probe.behind(proxy(":v2")))).isInstanceOf(CheckResult.Passed.class);
+            try (Socket check = server.accept()) {
+                assertThat(HexFormat.of().formatHex(received(check)))
+                        .isEqualTo(
+                                "0d0a0d0a000d0a515549540a21%s%s%<s%04x%04x",
+                                kind,
+                                HexFormat.of().formatHex(check.getInetAddress().getAddress()),
+                                check.getPort(),
+                                check.getLocalPort());
+            }
+        }
+    }
+
+    /** All that came before the check ended its connection, which it may do by a reset. */
+    private static byte[] received(Socket check) throws IOException {
+        byte[] bytes = new byte[200];
+        return Arrays.copyOf(bytes, check.getInputStream().read(bytes));
+    }
+
+    @Test
+    void a_check_of_another_port_has_none_and_another_header_makes_another_check() {
+        Endpoint target = Endpoint.of("10.0.0.1", 8080);
+        HealthCheck usual = HealthCheck.DEFAULT;
+        HealthCheck elsewhere = new HealthCheck(
+                usual.type(),
+                usual.path(),
+                usual.interval(),
+                usual.timeout(),
+                1,
+                1,
+                usual.expectedCodes(),
+                Optional.empty(),
+                Optional.of(8081),
+                false);
+        Probe probe = new Probe(target, usual);
+
+        assertThat(new Probe(target, elsewhere).behind(proxy(":v1")).header()).isEmpty();
+        assertThat(probe.behind(proxy(":v1")))
+                .isEqualTo(probe.behind(proxy(":v1")))
+                .isNotEqualTo(probe.behind(proxy(":v2")))
+                .isNotEqualTo(probe);
+    }
+}
