@@ -7,7 +7,7 @@
 
 /* clang-format off */
 
-/* Values of flow.source that are no index in the map sources. */
+/* Values of flow.source that are not an index in the map sources. */
 enum source_number {
 	SOURCE_NONE = 0,
 	SOURCE_VIP = 255, /* the flow's own VIP */
@@ -19,7 +19,7 @@ enum source_number {
 struct port_slot {
 	__u32 flow;  /* its id */
 	__be16 port; /* 0: the slot was never used */
-	__u16 rest;  /* what the target's TIME-WAIT remembers, see mode/source_port.h; 0: nothing */
+	__u16 rest;  /* high sequence bits and start of the target's TIME-WAIT, see mode/source_port.h; 0: none */
 };
 WEIR_ASSERT_SIZE(struct port_slot, 8);
 
@@ -28,7 +28,7 @@ WEIR_ASSERT_SIZE(struct port_slot, 8);
 struct port_set {
 	struct port_slot slots[PORT_SLOTS];
 	__u32 reservations; /* counts the slots that were reserved here */
-	__u32 proof;	    /* of the last client address with this set's hash that has answered a challenge, see flow/syn_challenge.h */
+	__u32 proof;	    /* marks the last client address of this set that answered a challenge, see flow/syn_challenge.h */
 };
 WEIR_ASSERT_SIZE(struct port_set, 128);
 
@@ -58,8 +58,8 @@ WEIR_ASSERT_SIZE(struct port_offer, 8);
 /* What the search for a source port has found so far. */
 struct port_choice {
 	struct port_offer cheapest;
-	struct port_offer oldest; /* among those of half-open flows */
-	__u32 half_open;	  /* how many of those were seen */
+	struct port_offer oldest; /* the longest idle among the ports of half-open flows */
+	__u32 half_open;	  /* how many tries found a half-open flow */
 	__u32 sequence;		  /* of the new flow's SYN */
 	__u32 flooded[FLOODED_TARGETS]; /* outlives the packet: when this CPU last found a target's ports flooded */
 };

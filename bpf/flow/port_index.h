@@ -4,7 +4,7 @@
  *
  * The hash of target, source address and source port names a set of slots, and a slot names a record. A slot is only a hint, and the
  * record is the proof: a slot is held while its record has that port, and vacant from the moment that the flow ends. So nothing is
- * written here when a flow ends, no slot can be lost apart from its record, and none can lead to another connection.
+ * written here when a flow ends, no slot can leak, and none can lead to another connection.
  *
  * Slots are taken without a lock. A CPU searches the set, reserves a slot, and then counts the reservation. It gives the slot back if
  * the count shows that another CPU has reserved one since the search began, which may have been for the same port.
@@ -74,7 +74,7 @@ static __always_inline bool has_ports(const struct flow *flow, const struct port
 	return !difference;
 }
 
-/* Whether a record's source is the destination of a packet. vip is the record's, and has so many words. */
+/* Whether a record's source address is the destination of a packet. vip is the record's VIP, and words is its length. */
 static __always_inline bool has_source(const struct flow *flow, const __be32 *vip, int words,
 				       const struct flow_key *key)
 {
@@ -144,8 +144,8 @@ static __always_inline __u32 port_guess(const struct settings *settings, const s
 }
 
 /*
- * The position of the slot whose record has this key, even if that flow has just ended. Without one, that of a slot with the key's
- * port which is reserved, or else vacant. NO_SLOT if there is neither.
+ * The position of the slot whose record has this key, even if that flow has just ended. Failing that, it returns a reserved slot
+ * with the key's port, then a vacant one with that port, and else NO_SLOT.
  */
 __noinline int port_search(struct port_key *key)
 {
@@ -178,7 +178,7 @@ __noinline int port_search(struct port_key *key)
 #define REST_TICK_SECONDS 4
 #define REST_SECONDS 120 /* TIME-WAIT lasts 60 s on Linux and the BSDs, and 120 s on Windows */
 
-/* The time in the low bits of port_slot.rest. It comes round after two hours, and then a port rests needlessly. */
+/* The clock for the low bits of port_slot.rest. It wraps after about two hours, and then a port may rest needlessly. */
 static __always_inline __u32 rest_time(const struct settings *settings)
 {
 	return bpf_jiffies64() / (REST_TICK_SECONDS * settings->hz) & ((1 << REST_TIME_BITS) - 1);
@@ -208,7 +208,7 @@ __noinline enum slot_use slot_use(__u64 word)
 	return is_resting(read.slot, settings) ? SLOT_RESTING : SLOT_VACANT;
 }
 
-/* A slot for another port, from the home slot on. A resting port is forgotten only if the set has no other room. */
+/* Finds a vacant slot, from the home slot on. A resting port's slot is taken only if the set has no other room. */
 static __always_inline int port_vacancy(struct port_set *set, __u32 home)
 {
 	__u32 first = home >> SLOT_BITS << SLOT_BITS;
@@ -229,7 +229,7 @@ static __always_inline int port_vacancy(struct port_set *set, __u32 home)
 
 /*
  * Reserves the slot for a key, and returns its position. NO_SLOT if a flow other than the one with this id has the key, if the set is
- * full, or if another CPU was in the way. port_publish() must follow.
+ * full, or if another CPU won the race. After a success, port_publish() must follow.
  */
 __noinline int port_reserve(struct port_key *key, __u32 id)
 {

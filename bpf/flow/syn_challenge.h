@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Keeps a flood of forged SYNs from the source ports of real handshakes. A target has few ports, and a flood would take each of them
- * again before a distant client can answer.
+ * Protects the source ports of real handshakes from a flood of forged SYNs. A target has few ports, and a flood would take each of
+ * them again before a distant client can answer.
  *
  * So a SYN takes the port of a young half-open flow only if its address is proven. Any other gets a challenge: an ACK with a secret
  * number, as from a socket in TIME-WAIT. A real client answers with an RST that has this number (RFC 9293 section 3.10.7.3), and sends

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Full NAT: destination NAT, and the client's address and port are replaced too. The target answers this host wherever it stands, so
- * no route has to lead through here. A flow is confirmed and closed as in nat.h.
+ * Full NAT: destination NAT, and the client's address and port are replaced too. The target replies to an address of this host, so
+ * its route to the client need not lead through here. A flow is confirmed and closed as in nat.h.
  */
 #ifndef WEIR_MODE_FULL_NAT_H
 #define WEIR_MODE_FULL_NAT_H
@@ -24,7 +24,10 @@ static __always_inline bool is_in_network_of(const struct target *target, const 
 	return bits > 64 ? !high && !(low >> (128 - bits)) : bits && !(high >> (64 - bits));
 }
 
-/* The answers of a target on this host pass here anyway, and the kernel would refuse a request from one of its own addresses. */
+/*
+ * A target on this host needs no full NAT: its replies pass here anyway, and the kernel would refuse a request from one of its
+ * own addresses.
+ */
 __noinline bool is_on_this_host(struct target *target)
 {
 	return target && (address_is_loopback(target->family, target->address) ||
@@ -39,7 +42,10 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 	return flags & SERVICE_FULL_NAT || !nat_can_answer(target, client) || is_in_network_of(target, client);
 }
 
-/* Gives a new flow this mode and its source address. A listener without an address also takes packets for other hosts' addresses. */
+/*
+ * Gives a new flow this mode and its source address. The VIP is checked before it becomes the source, because a listener without
+ * an address also takes packets for other hosts' addresses.
+ */
 static __always_inline enum reason full_nat_begin(struct flow_entry *entry, const struct service *service,
 						  const struct target *target)
 {
@@ -118,7 +124,7 @@ static __always_inline void full_nat_rewrite(struct rewrite *rewrite, const stru
 		full_nat_rewrite_words(rewrite, flow, 1, &flow->client, &flow->vip, direction);
 }
 
-/* An ICMP error leaves with this host's address whoever has sent it, because networks drop packets with a foreign source. */
+/* An ICMP error leaves with this host's address, whoever sent it, because networks drop packets with a foreign source. */
 static __always_inline void full_nat_icmp_rewrite(struct rewrite *rewrite, const struct packet *packet)
 {
 	rewrite->source.address_delta = checksum_address_delta(packet->key.source, rewrite->source.address, 4);

@@ -21,7 +21,7 @@ static __always_inline bool owes_header(const struct flow *flow)
 	return flow->mode & MODE_PROXY && is_in(IN_HANDSHAKE, flow->state);
 }
 
-/* The sequence number of the client's first byte. While the header is owed, it has the half of recent_totals that the times leave. */
+/* The sequence number of the client's first byte. While the header is owed, it is kept in the upper half of recent_totals. */
 static __always_inline __u32 first_sequence(const struct flow *flow)
 {
 	return flow->recent_totals >> 32;
@@ -44,7 +44,7 @@ static __always_inline bool acknowledges_header(const struct flow *flow, __u32 a
 	       (flow->answered & ANSWERED_HEADER && (__s32)(acknowledgment - first_sequence(flow)) >= 0);
 }
 
-/* Shifts a packet from before the header. Returns the delta of the checksum. */
+/* Shifts the sequence or acknowledgment number of a packet that precedes the header. Returns the delta of the checksum. */
 static __always_inline __u32 header_shift_packet(hook_context *context, const struct packet *packet,
 						 const struct rewrite *rewrite)
 {

@@ -3,9 +3,10 @@
  * Chooses the source port of a new flow. Random ports are tried (RFC 6056), and the one that costs least is taken.
  *
  * A target that closes a connection first keeps its port in TIME-WAIT. It accepts a SYN for that port only if the sequence number is
- * higher than the old connection's last, and the timestamp is not older (RFC 6191). Another client's are unrelated. Resting each
- * port would limit a target to a few hundred connections a second. So a port's slot remembers the high bits of that sequence number,
- * the port goes only to a SYN with a higher one, and that SYN loses its timestamp. No later packet needs any change.
+ * higher than the old connection's last, and the timestamp is not older (RFC 6191). Another client's numbers are unrelated.
+ * Waiting out TIME-WAIT would limit a target to a few hundred connections a second. So the slot of a port in TIME-WAIT (a resting
+ * port) remembers the high bits of that sequence number. The port goes to a SYN with a higher one where possible, and that SYN loses
+ * its timestamp. No later packet needs any change.
  */
 #ifndef WEIR_MODE_SOURCE_PORT_H
 #define WEIR_MODE_SOURCE_PORT_H
@@ -16,10 +17,10 @@
 
 #define PORT_TRIES 64 /* fewer than half of the resting ports suit a SYN */
 #define FRESH_TRIES 8 /* after these, a port that was used recently will do */
-#define FLOOD_SAMPLE 16 /* so many half-open flows among the tries are a flood, and the oldest of them gives way */
-#define ADDRESS_TRIES (PORT_TRIES / FAMILY_SOURCES) /* in a row with one source address */
+#define FLOOD_SAMPLE 16 /* this many half-open flows among the tries mean a flood, and the oldest is evicted */
+#define ADDRESS_TRIES (PORT_TRIES / FAMILY_SOURCES) /* consecutive tries with one source address */
 #define RESERVE_TRIES 4
-#define HANDSHAKE_SECONDS 2 /* for so long, a half-open flow keeps its port against SYNs that may be forged */
+#define HANDSHAKE_SECONDS 2 /* how long a half-open flow keeps its port against SYNs that may be forged */
 
 #define NEEDS_PROOF -2 /* in place of a position: the SYN gets a challenge */
 
@@ -30,9 +31,9 @@
 enum port_cost {
 	PORT_FRESH,
 	PORT_CLOSED, /* the record of a closed connection ends early */
-	PORT_RESTING, /* the connection has no timestamps */
+	PORT_RESTING, /* the new connection runs without timestamps */
 	PORT_MAY_COLLIDE, /* the client may have to repeat its SYN */
-	PORT_SILENT, /* a connection ends that is silent, or that its client has reset */
+	PORT_SILENT, /* ends a connection that is silent, or that its client has reset */
 	PORT_HALF_OPEN, /* a handshake fails, unless it is forged */
 	PORT_BUSY,
 };
@@ -56,7 +57,7 @@ __noinline int port_rest(struct flow *flow, __u32 sequence)
 	return 0;
 }
 
-/* One step of the remembered bits is left out, because the client may have sent more after they were noted. */
+/* The SYN must be two steps ahead of the remembered bits, because the client may have sent more after they were noted. */
 static __always_inline enum port_cost rest_cost(struct port_slot slot, __u32 sequence, const struct settings *settings)
 {
 	__u32 ahead = ((sequence >> REST_SEQUENCE_SHIFT) - (slot.rest >> REST_TIME_BITS)) % REST_SEQUENCES;
@@ -66,7 +67,7 @@ static __always_inline enum port_cost rest_cost(struct port_slot slot, __u32 seq
 	return ahead >= 2 && ahead < REST_SEQUENCES / 2 ? PORT_RESTING : PORT_MAY_COLLIDE;
 }
 
-/* What it costs to end a flow that has been idle for so long. */
+/* What it costs to end a flow that has been idle for this many jiffies. */
 static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const struct settings *settings)
 {
 	switch (state_of(word)) {
@@ -167,7 +168,10 @@ __noinline bool port_try(struct scratch *scratch, __u32 try)
 	       (choice->cheapest.cost <= PORT_RESTING && try >= FRESH_TRIES - 1);
 }
 
-/* A flood takes its own ports again and no silent connection's. Without one, a handshake that is under way is the last to give way. */
+/*
+ * During a flood the oldest half-open flow is evicted, which spares silent connections. Otherwise a handshake that is under way
+ * is evicted last.
+ */
 static __always_inline const struct port_offer *best_offer(const struct port_choice *choice,
 							   const struct settings *settings)
 {
@@ -179,7 +183,10 @@ static __always_inline const struct port_offer *best_offer(const struct port_cho
 		       &choice->cheapest;
 }
 
-/* Ends the flow that has a key, if that costs no more than this. A peer's report also ends an earlier shadow, but not the record with this id. */
+/*
+ * Ends the flow that holds a key, if its cost does not exceed most. id is a record that is being adopted, or NO_FLOW. That record
+ * is never ended, and it displaces any holder that is not established, whatever the cost.
+ */
 static __always_inline void port_release(struct port_key *key, enum port_cost most, int id,
 					 const struct settings *settings)
 {
@@ -210,7 +217,7 @@ static __always_inline bool lacks_proof(struct scratch *scratch)
 	       !is_proven(&scratch->packet.key);
 }
 
-/* Stands for a flow's target in this jiffy. After one search has found a flood, the other SYNs of that jiffy are spared theirs. */
+/* Identifies a flow's target and the current jiffy. Once a search has found a flood, unproven SYNs of that jiffy skip the search. */
 static __always_inline __u32 flood_mark(const struct flow *flow)
 {
 	return jiffies() << 15 | (flow->target + 1);
@@ -255,7 +262,10 @@ __noinline int port_choose(struct scratch *scratch)
 	return port_reserve(&key, NO_FLOW);
 }
 
-/* Gives a new flow its source, and returns the position for port_publish(); negative as for port_choose(). sequence is its SYN's. */
+/*
+ * Gives a new flow its source, and returns the position for port_publish(). It fails as port_choose() does. sequence is the
+ * sequence number of the flow's SYN.
+ */
 static __always_inline int port_allocate(struct scratch *scratch, __u32 sequence, const struct settings *settings)
 {
 	int position = NO_SLOT;
@@ -272,7 +282,10 @@ static __always_inline int port_allocate(struct scratch *scratch, __u32 sequence
 	return position;
 }
 
-/* Enters the source of a record that a peer or an earlier data path has chosen. False: an established flow of this node has it. */
+/*
+ * Indexes a source that a peer or an earlier data path has chosen. Returns false if another flow keeps that port, or if no slot
+ * could be reserved.
+ */
 static __always_inline bool port_adopt(struct flow_entry *entry, const struct settings *settings)
 {
 	struct port_key key;

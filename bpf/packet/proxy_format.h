@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Writes the header of the PROXY protocol, version 1 or 2, into the per-CPU buffer for answers. Each function takes the offset where it
- * begins, and returns the offset where it has ended.
+ * Writes the header of the PROXY protocol, version 1 or 2, into the per-CPU buffer for answers. Each append function takes the offset
+ * where it begins to write, and returns the offset where it has ended.
  */
 #ifndef WEIR_PACKET_PROXY_FORMAT_H
 #define WEIR_PACKET_PROXY_FORMAT_H
@@ -10,7 +10,7 @@
 
 #define PROXY_OFFSETS 256 /* more than the longest headers of IP, TCP and the PROXY protocol together */
 
-/* Appends a number of bytes that is a constant. */
+/* Appends bytes. The length must be a compile-time constant. */
 static __always_inline __u32 append(struct answer *answer, __u32 at, const void *bytes, __u32 length)
 {
 	__builtin_memcpy(answer->packet + at_most(at, PROXY_OFFSETS), bytes, length);
@@ -42,7 +42,7 @@ __noinline int append_number(__u32 at, __u32 separator, __u32 number, __u32 base
 	return at;
 }
 
-/* Of the groups of an IPv6 address, a bit for each that "::" stands for: the first longest run of two or more zeros (RFC 5952). */
+/* Returns a bit for each group of an IPv6 address that "::" replaces: the first longest run of two or more zeros (RFC 5952). */
 static __always_inline __u32 elided_groups(const __be16 *groups)
 {
 	__u32 starts = 0, length = 1;
@@ -88,7 +88,7 @@ __noinline int append_address(__u32 at, struct flow_entry *entry, bool is_vip)
 	return at;
 }
 
-/* The texts are numbers, because a string would be one more map. */
+/* The text is written as integer constants, because a string literal would need one more map. */
 static __always_inline __u32 append_v1(struct answer *answer, __u32 at, struct flow_entry *entry)
 {
 	at = append(answer, at, &(__be64){ bpf_cpu_to_be64(0x50524f5859205443) }, 8); /* "PROXY TC" */

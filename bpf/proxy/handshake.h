@@ -20,7 +20,7 @@
 #define HEADERS_A_SECOND 10 /* at most, for one flow; a client repeats its data after 200 ms at the earliest */
 #define TCP_HEADER_MAX 60
 
-/* answer_ip_header() writes the header of an answer. This makes it that of a request. */
+/* answer_ip_header() addresses the packet to the sender. This swaps the addresses back, so that it travels as a request. */
 static __always_inline void answer_turn_around(struct answer *answer, const struct packet *packet)
 {
 	struct ipv6hdr *ip6 = (void *)answer->packet;
@@ -75,7 +75,7 @@ static __always_inline enum step header_send(hook_context *context, struct scrat
 	return parse_any(context, &scratch->packet) ? refuse(scratch, REASON_REWRITE_FAILED) : STEP_TRANSLATE;
 }
 
-/* Lets a packet pass with the numbers from before the header. */
+/* Lets a packet that precedes the header pass, with its numbers shifted by the header's length. */
 static __always_inline enum step pass_shifted(struct scratch *scratch)
 {
 	scratch->rewrite.header_shift = header_length(&scratch->entry);

@@ -81,7 +81,7 @@ final class SourceNat {
         }
     }
 
-    /** The kernel reports no change of its range of ports, so this is called now and then. */
+    /** The kernel reports no change of its local port range, so this is called periodically. */
     synchronized void reviewPorts() {
         if (isStarted) {
             choosePorts();

@@ -12,7 +12,7 @@ public enum FlowKind {
 
     public static final FlowKind NEWEST = TRANSLATED;
 
-    /** Whether a node that holds flows up to this kind can hold that one. */
+    /** Whether a node that supports this kind also supports the other. */
     boolean covers(FlowKind other) {
         return compareTo(other) >= 0;
     }

@@ -28,7 +28,7 @@ record SourceObstacles(
         Map<Endpoint, String> paths,
         Function<Endpoint, Optional<RoutesToTargets.Route>> routes) {
 
-    /** With more ports of its listener than this, a VIP has too few left for source ports. */
+    /** If a listener takes more ports than this, its VIP has too few left for source ports. */
     private static final int MOST_PORTS = 32_768;
 
     /** What stops traffic, one line each. */

@@ -23,7 +23,7 @@ public final class SourceUses {
 
     private SourceUses() {}
 
-    /** Of a node that runs. */
+    /** Returns the source addresses of all proxies of a running node. */
     public static List<SourceUse> of(Snapshot snapshot) {
         List<ProxyStatus> translating = snapshot.proxies().stream()
                 .filter(status -> status.proxy().translatesSource())

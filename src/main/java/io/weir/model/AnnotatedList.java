@@ -7,8 +7,8 @@ import java.util.RandomAccess;
 
 /**
  * An immutable list with a note attached. A record has no state but its components, and one more component in a released record would
- * break the record patterns of programs. Only a list among the components can be a class of ours, so what such a record gains is kept
- * in one. It equals any other list of the same elements.
+ * break the record patterns of programs. Only a list among the components can be a class of ours, so such a record keeps its new
+ * options as the note of that list. The note is ignored by {@code equals}.
  */
 public final class AnnotatedList<T> extends AbstractList<T> implements RandomAccess {
 
@@ -21,7 +21,7 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
     }
 
     /**
-     * The elements with exactly this note, whichever the given list has.
+     * Returns the elements with this note, which replaces any note of the given list.
      *
      * @param none the note that a plain list stands for
      */

@@ -7,7 +7,7 @@ import java.util.Optional;
  * A source address that some targets of a proxy see.
  *
  * @param address empty for targets without a route
- * @param targets how many of them
+ * @param targets how many targets see it
  */
 public record SourceUse(String proxy, Optional<IpAddress> address, Origin origin, int targets) {
 

@@ -63,7 +63,7 @@ class FullNatPairTest {
         }
     }
 
-    /** Of the backend's connections to a port from the source addresses. Health checks come from others. */
+    /** Returns the source ports of the backend's connections from the source addresses. Health checks use other addresses. */
     private static Set<Integer> sourcePorts(Drill drill, int port) {
         return drill.rack()
                 .in(

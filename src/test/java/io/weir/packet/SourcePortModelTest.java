@@ -251,7 +251,7 @@ class SourcePortModelTest {
             }
         }
 
-        /** Short enough that no packet undoes a reset, and that no handshake times out within a history. */
+        /** The pause is short enough that no packet undoes a reset, and that no handshake times out within a history. */
         void pause() {
             if (holders.values().stream().noneMatch(holder -> holder.stage == Stage.CLOSED)) {
                 path.tables().age(0.3);

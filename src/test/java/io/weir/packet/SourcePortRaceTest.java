@@ -79,7 +79,7 @@ class SourcePortRaceTest {
                 .filter(frame -> Tcp.in(frame).flags() != ACK);
     }
 
-    /** Until the last packet here has passed, the other processor may have taken the port. */
+    /** This can fail, because the other processor may take the port until the last packet has passed. */
     private static boolean completes(Translated connection) {
         Packet synAck = connection.reply(connection.story().synAck(TARGET, connection.client()));
         Packet ack = connection.request(ACK);

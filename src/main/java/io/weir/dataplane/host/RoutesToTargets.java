@@ -24,7 +24,7 @@ public final class RoutesToTargets implements AutoCloseable {
 
     /**
      * @param source this host's address on the route
-     * @param network the target's, if this host has an address in it
+     * @param network the target's network, if this host has an address in it
      */
     public record Route(IpAddress source, Optional<Cidr> network) {
 

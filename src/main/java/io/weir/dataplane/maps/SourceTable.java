@@ -26,11 +26,11 @@ import java.util.stream.IntStream;
 
 /**
  * The map {@code sources}. A record has room for one byte, so flows, listeners and targets name a source address by its number here.
- * Numbers differ from node to node. For any thread.
+ * Numbers differ from node to node. This class is thread-safe.
  */
 public final class SourceTable {
 
-    /** A number that was handed out may not stand in any map for so long. */
+    /** A number is not reused for this long after it was handed out, because it may not have reached a map yet. */
     private static final long GRACE_NANOS = Duration.ofSeconds(10).toNanos();
 
     private final BpfMap sources;
@@ -52,12 +52,12 @@ public final class SourceTable {
                 address(value).ifPresent(address -> numbers.put(address, key.get(JAVA_INT, 0))));
     }
 
-    /** For those who hand out few numbers or none. */
+    /** Creates a table that never reclaims a number, for callers that hand out few or none. */
     public SourceTable(Function<String, BpfMap> maps) {
         this(maps, () -> IntStream.range(0, FlowAbi.SOURCE_VIP).boxed().collect(Collectors.toSet()));
     }
 
-    /** Reads the addresses by their numbers, each once. For one thread and one walk, because a number may change its meaning later. */
+    /** Returns a caching lookup from number to address. Use it on one thread and for one walk, because numbers are reused. */
     public static IntFunction<IpAddress> reader(Function<String, BpfMap> maps) {
         Map<Integer, IpAddress> known = new HashMap<>();
         Function<Integer, IpAddress> read = number -> {
