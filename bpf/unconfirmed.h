@@ -197,7 +197,7 @@ __noinline enum step track_unconfirmed_request(hook_context *context, struct scr
 		return STEP_CONFIRM;
 	if (mode_owes_header(&entry->flow))
 		return STEP_TRACK_HEADER;
-	if (mode_may_cross(&scratch->packet, &entry->flow))
+	if (mode_may_reach_earlier(&scratch->packet, &entry->flow))
 		return refuse(scratch, REASON_BEFORE_HANDSHAKE);
 	if (scratch->packet.flags & PACKET_LATER_FRAGMENT ||
 	    !mode_request_confirms(context, &scratch->packet, entry, settings))

@@ -82,7 +82,7 @@ struct flow {
 	__be16 port;	/* of the target */
 	__u16 target;	/* the index in targets and target_counters */
 	__u32 seen;	/* the last packet, written once a second; for a shadow, the peer's last report */
-	__u32 created;	/* when the flow was confirmed; before that, when it began */
+	__u32 created;	/* when the flow was confirmed; before that, when it began or last sent its PROXY header */
 	union {
 		__u32 acknowledgment;  /* TCP in FLOW_SYN_RECEIVED: the number that completes the handshake */
 		__u32 fin_acknowledgment; /* TCP with FLOW_FIN_CLIENT: the number that acknowledges that FIN */
@@ -93,7 +93,7 @@ struct flow {
 	__u8 owner;	  /* the number of the peer that carries the flow; 0: this node */
 	__u64 client_hop; /* names the next hop to the client in client_hops, see output/next_hop.h */
 	union {
-		__u64 recent_totals; /* confirmed: packets and bytes that are not in the map totals yet, see flow/totals.h */
+		__u64 recent_totals; /* confirmed: packets and bytes that are not in the map totals yet, see flow/totals.h; before that, its upper half is first_sequence() of mode/proxy_protocol.h */
 		__u32 syn_time;	     /* FLOW_SYN_SENT: when the SYN passed, in microseconds; 0: not measured */
 		__u32 handshake;     /* FLOW_SYN_RECEIVED: microseconds from the SYN to the SYN-ACK; 0: not measured */
 	};

@@ -70,7 +70,7 @@ enum reason {
 	REASON_SYN_ANSWERED = 50,	/* taken: a SYN to a listener with SNI routes */
 	REASON_HELLO_TAKEN = 51,	/* taken: any other packet of a connection that waits for its target */
 	REASON_HELLO_REJECTED = 52,	/* dropped: its hello could not be read, with :when-no-name :reject; the client gets an RST */
-	REASON_NO_SOURCE_PORT = 53,	/* dropped: established connections to its target have all source ports that were tried */
+	REASON_NO_SOURCE_PORT = 53,	/* dropped: none of the source ports that were tried could be taken */
 	REASON_UNROUTABLE = 54,		/* dropped: its source is translated, and it has no route, or one that only the stack can use */
 	REASON_TOO_BIG = 55,		/* dropped: its source is translated, and it exceeds the path's MTU; the sender is told */
 	REASON_TTL_EXPIRED = 56,	/* dropped: its source is translated, and its TTL has run out; the sender is told */

@@ -19,6 +19,7 @@
 
 #define SLOT_BITS 4
 #define NO_SLOT -1
+#define PORT_VACANT (PORT_RESERVED - 1) /* an id that no table has */
 
 union slot_word {
 	struct port_slot slot;
@@ -185,7 +186,7 @@ static __always_inline __u32 rest_time(const struct settings *settings)
 }
 
 /* Whether the target may still have the slot's last connection in TIME-WAIT. */
-static __always_inline bool is_resting(struct port_slot slot, const struct settings *settings)
+static __always_inline bool is_in_time_wait(struct port_slot slot, const struct settings *settings)
 {
 	return slot.rest &&
 	       ((rest_time(settings) - slot.rest) & ((1 << REST_TIME_BITS) - 1)) <= REST_SECONDS / REST_TICK_SECONDS;
@@ -205,7 +206,7 @@ __noinline enum slot_use slot_use(__u64 word)
 
 	if (!settings || read.slot.flow == PORT_RESERVED || slot_holder(read.slot))
 		return SLOT_TAKEN;
-	return is_resting(read.slot, settings) ? SLOT_RESTING : SLOT_VACANT;
+	return is_in_time_wait(read.slot, settings) ? SLOT_RESTING : SLOT_VACANT;
 }
 
 /* Finds a vacant slot, from the home slot on. A resting port's slot is taken only if the set has no other room. */
@@ -273,7 +274,7 @@ static __always_inline void port_publish(__u32 position, int id)
 	if (!set)
 		return;
 	published = slot_read(set, position);
-	published.slot.flow = id < 0 ? PORT_RESERVED - 1 : (__u32)id; /* no table has that id */
+	published.slot.flow = id < 0 ? PORT_VACANT : (__u32)id;
 	if (id >= 0)
 		published.slot.rest = 0;
 	__sync_lock_test_and_set(&slot_in(set, position)->word, published.word);

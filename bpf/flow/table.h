@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The layout of the flow table. Packets of both directions carry the client's address and port. Their hash names a bucket, a way in
- * it and a tag, so most packets read one cache line (two for IPv6) and the others search the bucket's tags. If a bucket is full of
+ * The layout of the flow table. Packets carry the client's address and port, or flow/port_index.h supplies them. Their hash names a
+ * bucket, a way in it and a tag, so most packets read one cache line (two for IPv6) and the others search the bucket's tags. If a bucket is full of
  * confirmed flows, new ones overflow into the next. A flow's id is its bucket and way, and never changes.
  *
  * Concurrency:

@@ -149,7 +149,7 @@ static __always_inline bool full_nat_outlives_reset(const struct packet *packet,
  * Whether a client's packet may reach another client's connection, which the target still has on this source port. The target's
  * SYN-ACK shows that it has none. Data of such a connection is not translated either, see is_direct_reply().
  */
-static __always_inline bool full_nat_may_cross(const struct packet *packet, const struct flow *flow)
+static __always_inline bool full_nat_may_reach_earlier(const struct packet *packet, const struct flow *flow)
 {
 	return is_full_nat(flow) && flow->state == FLOW_SYN_SENT && !(flow->answered & ANSWERED_UNPROVEN) &&
 	       !(packet->flags & PACKET_LATER_FRAGMENT) && !(packet->tcp_flags & (TCP_SYN | TCP_RST));
@@ -164,7 +164,7 @@ static __always_inline void full_nat_note_fin(hook_context *context, const struc
 	if (!tcp || !is_full_nat(flow) || !(packet->tcp_flags & TCP_FIN))
 		return;
 	if (direction == DIRECTION_REPLY ? !acknowledges_fin : (flow->flags & BOTH_FINS) == FLOW_FIN_TARGET)
-		port_rest(flow, bpf_ntohl(direction == DIRECTION_REPLY ? tcp->ack_seq : tcp->seq));
+		port_note_time_wait(flow, bpf_ntohl(direction == DIRECTION_REPLY ? tcp->ack_seq : tcp->seq));
 }
 
 #endif

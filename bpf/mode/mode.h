@@ -187,9 +187,9 @@ static __always_inline bool mode_repeats(const struct flow *opened, const struct
 }
 
 /* Whether a client's packet must not pass its half-open flow, because it may reach an earlier connection of another client. */
-static __always_inline bool mode_may_cross(const struct packet *packet, const struct flow *flow)
+static __always_inline bool mode_may_reach_earlier(const struct packet *packet, const struct flow *flow)
 {
-	return !mode_proxies_handshake(flow) && full_nat_may_cross(packet, flow);
+	return !mode_proxies_handshake(flow) && full_nat_may_reach_earlier(packet, flow);
 }
 
 /* Applies a client's packet to its half-open flow, and returns whether it confirms the flow. */

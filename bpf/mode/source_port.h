@@ -39,7 +39,7 @@ enum port_cost {
 };
 
 /* Notes that the target of a flow goes to TIME-WAIT, where it expects about this sequence number. */
-__noinline int port_rest(struct flow *flow, __u32 sequence)
+__noinline int port_note_time_wait(struct flow *flow, __u32 sequence)
 {
 	const struct settings *settings = settings_find();
 	struct port_set *set;
@@ -62,7 +62,7 @@ static __always_inline enum port_cost rest_cost(struct port_slot slot, __u32 seq
 {
 	__u32 ahead = ((sequence >> REST_SEQUENCE_SHIFT) - (slot.rest >> REST_TIME_BITS)) % REST_SEQUENCES;
 
-	if (!is_resting(slot, settings))
+	if (!is_in_time_wait(slot, settings))
 		return PORT_FRESH;
 	return ahead >= 2 && ahead < REST_SEQUENCES / 2 ? PORT_RESTING : PORT_MAY_COLLIDE;
 }
@@ -187,8 +187,8 @@ static __always_inline const struct port_offer *best_offer(const struct port_cho
  * Ends the flow that holds a key, if its cost does not exceed most. id is a record that is being adopted, or NO_FLOW. That record
  * is never ended, and it displaces any holder that is not established, whatever the cost.
  */
-static __always_inline void port_release(struct port_key *key, enum port_cost most, int id,
-					 const struct settings *settings)
+static __always_inline void port_evict(struct port_key *key, enum port_cost most, int id,
+				       const struct settings *settings)
 {
 	struct port_slot slot = slot_at(port_search(key));
 	const struct flow *holder = slot_holder(slot);
@@ -258,7 +258,7 @@ __noinline int port_choose(struct scratch *scratch)
 		flow->source = SOURCE_VIP;
 	key = port_key_of(flow);
 	if (offer->cost != PORT_FRESH)
-		port_release(&key, offer->cost, NO_FLOW, settings);
+		port_evict(&key, offer->cost, NO_FLOW, settings);
 	return port_reserve(&key, NO_FLOW);
 }
 
@@ -277,7 +277,7 @@ static __always_inline int port_allocate(struct scratch *scratch, __u32 sequence
 		if (position == NEEDS_PROOF || scratch->ports.cheapest.cost == PORT_BUSY)
 			break;
 	}
-	if (is_resting(slot_at(position), settings))
+	if (is_in_time_wait(slot_at(position), settings))
 		scratch->entry.flow.mode |= MODE_NO_TIMESTAMPS;
 	return position;
 }
@@ -295,7 +295,7 @@ static __always_inline bool port_adopt(struct flow_entry *entry, const struct se
 		return true;
 	key = port_key_of(&entry->flow);
 	if (!is_in(HALF_OPEN, entry->flow.state))
-		port_release(&key, PORT_HALF_OPEN, entry->id, settings);
+		port_evict(&key, PORT_HALF_OPEN, entry->id, settings);
 #pragma clang loop unroll(disable)
 	for (int i = 0; i < RESERVE_TRIES && position < 0; i++)
 		position = port_reserve(&key, entry->id);

@@ -119,7 +119,11 @@ static __always_inline bool is_syn(const struct packet *packet)
 
 static __always_inline struct tcphdr *tcp_header(const hook_context *context, const struct packet *packet)
 {
-	return packet_at(context, packet->transport, sizeof(struct tcphdr));
+	__u32 offset = packet->transport;
+
+	barrier_var(
+		offset); /* or the compiler reuses a copy from the stack, whose bounds older verifiers do not know */
+	return packet_at(context, offset, sizeof(struct tcphdr));
 }
 
 static __always_inline __u32 tcp_payload_length(const struct packet *packet, const struct tcphdr *tcp)

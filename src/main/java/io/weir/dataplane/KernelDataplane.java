@@ -234,7 +234,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
             attachments.lookAgain(this::withhold);
             waiting.repair();
             tick.repair();
-            sourceNat.networkChanged();
+            sourceNat.networkChanged(this);
             lookAround();
             return true;
         });

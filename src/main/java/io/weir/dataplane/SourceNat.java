@@ -10,12 +10,21 @@ import io.weir.dataplane.host.WaitingInterfaces;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.dataplane.maps.ConfigTables;
 import io.weir.dataplane.maps.PortIndex;
+import io.weir.libbpf.OwnAddresses;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
+import io.weir.model.Flow;
+import io.weir.model.IpAddress;
 import io.weir.model.PortRange;
+import io.weir.model.Protocol;
+import io.weir.stats.TrackedFlows;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,6 +52,9 @@ final class SourceNat {
 
     /** The targets of the data path by their indices, while this is started. */
     private final Map<Integer, Endpoint> targets = new HashMap<>();
+
+    /** This host's address on the route to each target, as it was last known. */
+    private final Map<Integer, IpAddress> ownSources = new HashMap<>();
 
     private boolean isStarted;
 
@@ -72,13 +84,38 @@ final class SourceNat {
 
     synchronized void removed(int index) {
         targets.remove(index);
+        ownSources.remove(index);
     }
 
-    /** Interfaces, addresses or routes have changed. */
-    synchronized void networkChanged() {
-        if (isStarted) {
-            followHost();
+    /**
+     * Interfaces, addresses or routes have changed. If another address has replaced a source address, its UDP flows end, because their clients
+     * would keep them alive for ever. TCP connections wait, as the host's own do, because the address may come back.
+     */
+    synchronized void networkChanged(TrackedFlows flows) {
+        if (!isStarted) {
+            return;
         }
+        Set<IpAddress> gone = new HashSet<>(ownSources.values());
+        followHost();
+        gone.removeAll(Set.copyOf(ownSources.values()));
+        if (!gone.isEmpty()) {
+            OwnAddresses.all().forEach(own -> gone.remove(IpAddress.ofBytes(own)));
+            endDatagramsFrom(gone, flows);
+        }
+    }
+
+    private static void endDatagramsFrom(Set<IpAddress> sources, TrackedFlows flows) {
+        List<Flow> stranded = new ArrayList<>();
+        flows.walk(tracked -> {
+            if (tracked.flow().protocol() == Protocol.UDP
+                    && tracked.source()
+                            .filter(source -> sources.contains(source.peer().address()))
+                            .isPresent()) {
+                stranded.add(tracked.flow());
+            }
+            return true;
+        });
+        flows.end(stranded);
     }
 
     /** The kernel reports no change of its local port range, so this is called periodically. */
@@ -100,6 +137,7 @@ final class SourceNat {
         int left = PORTS - (local.last() - Math.max(local.first(), FIRST_PORT) + 1);
         if (left >= FEWEST_PORTS) {
             tables.settings().writeSourcePorts(FIRST_PORT + (local.last() + 1 - FIRST_PORT) % PORTS, left);
+            sysctls.releasePorts().forEach(change -> LOG.info("{}", change));
         } else {
             sysctls.reservePorts(RESERVED).forEach(change -> LOG.info("{}", change));
             tables.settings().writeSourcePorts(RESERVED.first(), RESERVED.last() - RESERVED.first() + 1);
@@ -110,6 +148,7 @@ final class SourceNat {
         try (RoutesToTargets routes = new RoutesToTargets()) {
             some.forEach((index, target) -> {
                 Optional<RoutesToTargets.Route> route = routes.to(target);
+                route.ifPresent(known -> ownSources.put(index, known.source()));
                 tables.targets()
                         .putRoute(
                                 index,

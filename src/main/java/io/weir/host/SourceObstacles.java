@@ -41,7 +41,7 @@ record SourceObstacles(
                 .distinct()
                 .map(name -> "the targets of " + proxy.name() + " answer its source addresses on " + name
                         + ", where the data path is not attached: add it to :reply-interfaces");
-        return Stream.concat(unseen, uses(proxy, targets).flatMap(use -> unusable(use, proxy).stream()));
+        return Stream.concat(unseen, uses(proxy, targets).flatMap(use -> unusable(use, proxy, targets).stream()));
     }
 
     private Stream<SourceUse> uses(Proxy proxy, Set<Endpoint> targets) {
@@ -49,8 +49,12 @@ record SourceObstacles(
                 .filter(use -> use.address().isPresent());
     }
 
-    private Optional<String> unusable(SourceUse use, Proxy proxy) {
+    private Optional<String> unusable(SourceUse use, Proxy proxy, Set<Endpoint> targets) {
         IpAddress address = use.address().orElseThrow();
+        if (!host.has(address) && targets.stream().map(Endpoint::address).anyMatch(address::equals)) {
+            return Optional.of("the source address " + address + " of " + proxy.name()
+                    + " is that of a target: write one that belongs to this host");
+        }
         int listening = proxy.listen().ports().stream()
                 .mapToInt(ports -> ports.last() - ports.first() + 1)
                 .sum();

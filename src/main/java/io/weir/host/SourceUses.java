@@ -77,10 +77,11 @@ public final class SourceUses {
             return listed.stream().map(source -> new SourceUse(proxy.name(), Optional.of(source), Origin.LISTED, 1));
         }
         Optional<IpAddress> vip = proxy.listen().address().filter(route.get()::isInNetwork);
-        return Stream.of(new SourceUse(
-                proxy.name(),
-                vip.or(() -> Optional.of(route.get().source())),
-                vip.isPresent() ? Origin.VIP : Origin.HOST,
-                1));
+        SourceUse asVip = new SourceUse(proxy.name(), vip, Origin.VIP, 1);
+        SourceUse asHost = new SourceUse(proxy.name(), Optional.of(route.get().source()), Origin.HOST, 1);
+        // Without an address of its own, a listener has as many VIPs as this host has addresses.
+        return proxy.listen().address().isEmpty() && route.get().network().isPresent()
+                ? Stream.of(asVip, asHost)
+                : Stream.of(vip.isPresent() ? asVip : asHost);
     }
 }

@@ -26,7 +26,7 @@ public final class ForwardingOff {
         long fullNat = snapshot.proxies().stream()
                 .filter(status -> status.proxy().option(ProxyOption.MODE) == Mode.FULL_NAT)
                 .count();
-        List<IpAddress> targets = fullNat > 0 && fullNat == snapshot.proxies().size()
+        List<IpAddress> targets = fullNat == snapshot.proxies().size()
                 ? List.of()
                 : snapshot.targets().values().stream().map(Endpoint::address).toList();
         Set<Family> families = targets.stream()

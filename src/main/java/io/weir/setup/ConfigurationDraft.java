@@ -40,7 +40,7 @@ final class ConfigurationDraft {
             proxies.add("""
                     {:name "%s"
                        :listen {:interfaces ["%s"] %s :address "%s" :protocols [:%s]}%s
-                     :default-target [%s]}""".formatted(
+                       :default-target [%s]}""".formatted(
                             name(wish, vip),
                             place.clients().get(vip),
                             ports(wish.ports()),

@@ -99,6 +99,15 @@ class SourceObstaclesTest {
     }
 
     @Test
+    void nobody_is_told_to_take_the_address_of_a_target() {
+        assertThat(Node.of(FULL + ":source-addresses [\"192.0.2.21\"]", "", NEAR, VIP)
+                        .obstacles(true))
+                .singleElement()
+                .asString()
+                .contains("is that of a target");
+    }
+
+    @Test
     void replies_need_the_data_path_on_their_interface() {
         assertThat(Node.of(FULL, "", FAR).obstacles(false))
                 .singleElement()

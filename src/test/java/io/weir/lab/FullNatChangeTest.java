@@ -93,10 +93,32 @@ class FullNatChangeTest {
             try (Conversation open = Conversation.tcp(office.client, Site.VIP_V4, Site.PORT)) {
                 assertThat(open.seen().client().getPort()).isGreaterThanOrEqualTo(32_768);
             }
+            office.balancer.run(
+                    "sysctl -qw net.ipv4.ip_local_port_range='32768 60999'; ip address add 192.0.2.2/32 dev eth0");
+            Await.until("the host has its ports again", () -> reserved(office).equals("2000"));
+            office.balancer.run(
+                    "sysctl -qw net.ipv4.ip_local_port_range='1024 65535'; ip address del 192.0.2.2/32 dev eth0");
+            Await.until("they are reserved again", () -> !reserved(office).equals("2000"));
             node.stop();
             office.weir.detach();
             assertThat(reserved(office)).isEqualTo("2000");
             assertThat(office.balancer.run("ip -o link")).doesNotContain("weir-");
+        }
+    }
+
+    @Test
+    void datagrams_go_on_from_the_address_that_replaces_their_source_address() throws IOException {
+        try (Office office = new Office(XdpMode.TC)) {
+            Backend.start(office.container, "container", Site.SERVER_PORT);
+            office.run(Office.proxies(Site.PORT, Office.CONTAINER, Site.SERVER_PORT, ":mode :full-nat"), "");
+            try (Conversation udp = Conversation.udp(office.client, Site.VIP_V4, Site.PORT)) {
+                udp.seen();
+                assertThat(udp.seen().address()).isEqualTo("172.17.0.1");
+
+                office.balancer.run(
+                        "ip address del 172.17.0.1/24 dev container; ip address add 172.17.0.9/24 dev container");
+                assertThat(udp.seen().address()).isEqualTo("172.17.0.9");
+            }
         }
     }
 

@@ -3,6 +3,10 @@ package io.weir.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.lab.Site.Frames;
+import io.weir.model.Desired;
+import io.weir.model.Mode;
+import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
 import io.weir.model.Settings;
 import io.weir.testing.LabTest;
 import java.nio.file.Path;
@@ -34,7 +38,9 @@ class ServiceUserTest {
             Weir weir = new Weir(site.balancer(), "weir");
             Path run = site.lab().file("run");
             site.balancer().run("install -d -o " + USER + " " + run + " " + weir.pins());
-            weir.write(weir.text(site.desired(Settings.DEFAULT, 100)));
+            Desired plain = site.desired(Settings.DEFAULT, 100);
+            Proxy full = plain.proxies().getLast().with(ProxyOption.MODE, Mode.FULL_NAT);
+            weir.write(weir.text(new Desired(List.of(plain.proxies().getFirst(), full), plain.settings())));
             String config = site.lab().file("weir.edn").toString();
             for (String maps : List.of("made new maps", "adopted ")) {
                 Program program = weir.start(with(run, AS_USER), "run", "-c", config);
@@ -42,6 +48,9 @@ class ServiceUserTest {
                 assertThat(program.errors()).anyMatch(line -> line.contains(maps));
                 try (Conversation conversation = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)) {
                     assertThat(conversation.ask()).isEqualTo("web1");
+                }
+                try (Conversation translated = Conversation.tcp(site.client(), Site.VIP_V6, Site.PORT)) {
+                    assertThat(translated.seen().address()).isEqualTo("fd80:1::1");
                 }
                 program.stop();
             }

@@ -57,9 +57,9 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
         return Math.toIntExact(Math.max(MIN_BUCKETS, groups * NEIGHBOURS));
     }
 
-    /** Sets of the index of source ports: 43 bytes for each connection, and enough to remember the TIME-WAIT of one busy target. */
+    /** Sets of the index of source ports. They follow from the buckets, because the index stays with its table. One busy target's TIME-WAIT fits in. */
     public int portSets() {
-        return Math.max(MIN_PORT_SETS, maxConnections / 3);
+        return Math.max(MIN_PORT_SETS, buckets() / 2 * 7);
     }
 
     /** The number of confirmed flows above which only proven ones are added: three quarters of the connections. */

@@ -171,6 +171,13 @@ public final class Sysctls {
         });
     }
 
+    /** Undoes {@link #reservePorts}. */
+    public List<String> releasePorts() {
+        return record.has(KIND, RESERVED_PORTS)
+                ? restore(entry -> entry.subject().equals(RESERVED_PORTS))
+                : List.of();
+    }
+
     /** Whether Weir changes this setting, and it can have had this value: a whole number, or a list of ports. */
     static boolean isPossible(HostRecord.Entry entry) {
         return entry.subject().equals(RESERVED_PORTS)

@@ -8,7 +8,6 @@ import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.Sizes;
 import io.weir.libbpf.BpfMap;
 import java.lang.foreign.Arena;
-import java.lang.foreign.MemorySegment;
 import java.util.Map;
 import java.util.Objects;
 
@@ -19,23 +18,17 @@ public final class PortIndex {
 
     private PortIndex() {}
 
-    /** The size of the index among these maps; 0 if there is none. */
-    public static int sets(Map<String, BpfMap> maps) {
+    /** Whether these maps have an index. It is not opened, because that would take {@code CAP_SYS_ADMIN}. */
+    public static boolean exists(Map<String, BpfMap> maps) {
         BpfMap holder = maps.get(MapShape.PORT_INDEX);
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment id = arena.allocate(JAVA_INT);
-            if (holder == null || !holder.lookup(arena.allocate(JAVA_INT), id)) {
-                return 0;
-            }
-            try (BpfMap index = BpfMap.ofId(id.get(JAVA_INT, 0))) {
-                return index.info().maxEntries();
-            }
+            return holder != null && holder.lookup(arena.allocate(JAVA_INT), arena.allocate(JAVA_INT));
         }
     }
 
     /** Makes the index unless there is one, and tells the data path of it. */
     public static void create(Map<String, BpfMap> maps, Sizes sizes) {
-        if (sets(maps) == 0) {
+        if (!exists(maps)) {
             try (Arena arena = Arena.ofConfined();
                     BpfMap index = BpfMap.innerArray("port_sets", SET_BYTES, sizes.portSets())) {
                 Objects.requireNonNull(maps.get(MapShape.PORT_INDEX))
@@ -43,7 +36,7 @@ public final class PortIndex {
             }
         }
         try (SettingsTable table = new SettingsTable(Objects.requireNonNull(maps.get(MapShape.SETTINGS)))) {
-            table.writePortSets(sets(maps));
+            table.writePortSets(sizes.portSets());
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.weir.dataplane.upgrade;
 
+import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.dataplane.maps.PortIndex;
 import io.weir.libbpf.BpfMap;
@@ -19,8 +20,8 @@ record MemoryEstimate(long now, long full) {
     private static final int BUCKET_BYTES = 16;
     private static final int LIST_BYTES = 8;
 
-    static MemoryEstimate of(BpfObjects objects) {
-        long now = (long) PortIndex.SET_BYTES * PortIndex.sets(objects.maps());
+    static MemoryEstimate of(BpfObjects objects, Sizes sizes) {
+        long now = PortIndex.exists(objects.maps()) ? (long) PortIndex.SET_BYTES * sizes.portSets() : 0;
         long full = now;
         for (BpfMap map : objects.maps().values()) {
             long buckets =

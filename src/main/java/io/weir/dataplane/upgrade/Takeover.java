@@ -200,7 +200,7 @@ public final class Takeover {
         if (isNew && !sources.isEmpty()) {
             Migration whole = new Migration(flowsAlone.removeLast(), objects, orders);
             whole.copyMaps();
-            if (PortIndex.sets(sources.getLast().maps()) > 0) {
+            if (PortIndex.exists(sources.getLast().maps())) {
                 PortIndex.create(objects.maps(), sizes);
             }
             begin(jiffies); // the copied settings are the old ones
@@ -292,6 +292,7 @@ public final class Takeover {
                 : "adopted " + Plural.of(adopted.size(), "map");
         StringBuilder text = new StringBuilder(done);
         migrations.forEach(migration -> text.append("; ").append(migration.summary()));
-        summary = text + "; the tables take " + MemoryEstimate.of(objects).text();
+        summary =
+                text + "; the tables take " + MemoryEstimate.of(objects, sizes).text();
     }
 }
