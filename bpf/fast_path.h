@@ -98,18 +98,26 @@ static __always_inline const struct hop *cached_hop(union hop_words *to_client, 
 	return target_hop_is_fresh(counters, settings, now) ? &counters->hop : NULL;
 }
 
-/* Rewrites a packet, counts it for its target, and returns its verdict. */
-static __always_inline int translate_and_send(hook_context *context, const struct packet *packet,
-					      const struct rewrite *rewrite, const struct hop *hop, __u32 mode_delta,
-					      struct target_counters *counters)
+/* Counts a packet for its target and returns its verdict, unless its rewrite has failed. */
+static __always_inline int count_and_send(bool is_ready, const struct packet *packet, const struct rewrite *rewrite,
+					  const struct hop *hop, struct target_counters *counters)
 {
-	if (!rewrite_packet(context, packet, rewrite, hop, mode_delta)) {
+	if (!is_ready) {
 		count_reason(REASON_REWRITE_FAILED);
 		return XDP_DROP;
 	}
 	counters->packets[rewrite->direction]++;
 	counters->bytes[rewrite->direction] += packet->bytes;
 	return xdp_send(packet, hop);
+}
+
+/* Rewrites a packet, counts it for its target, and returns its verdict. */
+static __always_inline int translate_and_send(hook_context *context, const struct packet *packet,
+					      const struct rewrite *rewrite, const struct hop *hop, __u32 mode_delta,
+					      struct target_counters *counters)
+{
+	return count_and_send(rewrite_packet(context, packet, rewrite, hop, mode_delta), packet, rewrite, hop,
+			      counters);
 }
 
 /* Which packet of a handshake this may be, given that it has SYN, FIN or RST, or no established flow. */
@@ -129,9 +137,9 @@ static __always_inline enum fast_result classify_handshake(const struct packet *
 	}
 }
 
-/* Forwards a packet of the flow that was found. is_full is a constant, so destination NAT does not pay for the other end. */
+/* Forwards a packet of the flow that was found. Its way of forwarding is a constant, so no mode pays for another. */
 static __always_inline int forward_found(hook_context *context, const struct packet *packet,
-					 const struct established *found, enum direction direction, bool is_full,
+					 const struct established *found, enum direction direction, enum flow_mode way,
 					 const struct settings *settings)
 {
 	struct target_counters *counters = counters_of(found->flow->target);
@@ -144,15 +152,21 @@ static __always_inline int forward_found(hook_context *context, const struct pac
 	if (!hop || must_defer_to_tc(packet, hop))
 		return SLOW_PATH;
 
-	mode_rewrite(&rewrite, found->flow, (const void *)(found->flow + 1), packet->family, direction, is_full);
-	if (!flow_is_unchanged(found->flow, found->word, rewrite_dependency(&rewrite)) ||
-	    !mode_translate_fast(context, packet, &rewrite, &mode_delta))
+	mode_rewrite(&rewrite, found->flow, (const void *)(found->flow + 1), packet->family, direction,
+		     way == MODE_FULL_NAT);
+	if (!flow_is_unchanged(found->flow, found->word, rewrite_dependency(&rewrite)))
+		return SLOW_PATH;
+	if (mode_keeps_addresses(way) ? packet->bytes + tunnel_overhead(rewrite.mode, packet->family) > hop->mtu :
+					!mode_translate_fast(context, packet, &rewrite, &mode_delta))
 		return SLOW_PATH;
 
 	if ((__s32)(now - found->flow->seen) >= (__s32)settings->hz)
 		found->flow->seen = now;
 	if (settings->flags & SETTINGS_TOTALS)
 		totals_count(found->id, found->flow, direction, packet->bytes);
+	if (mode_keeps_addresses(way))
+		return count_and_send(mode_forward_fast(context, packet, &rewrite, hop), packet, &rewrite, hop,
+				      counters);
 	return translate_and_send(context, packet, &rewrite, hop, mode_delta, counters);
 }
 
@@ -168,12 +182,14 @@ static __always_inline int forward_established(hook_context *context, const stru
 		return classify_handshake(packet, direction);
 	if (direction == DIRECTION_REPLY && may_be_for_source(settings, &packet->key) &&
 	    find_established_by_port(&found, packet, settings))
-		return forward_found(context, packet, &found, direction, true, settings);
+		return forward_found(context, packet, &found, direction, MODE_FULL_NAT, settings);
 	if (!find_established(&found, packet, direction, settings))
 		return classify_handshake(packet, direction);
 	if (direction == DIRECTION_FORWARD && mode_translates_source(found.flow))
-		return forward_found(context, packet, &found, direction, true, settings);
-	return forward_found(context, packet, &found, direction, false, settings);
+		return forward_found(context, packet, &found, direction, MODE_FULL_NAT, settings);
+	if (direction == DIRECTION_FORWARD && mode_keeps_addresses(found.flow->mode))
+		return forward_found(context, packet, &found, direction, MODE_DSR, settings);
+	return forward_found(context, packet, &found, direction, MODE_NAT, settings);
 }
 
 /* Returns a verdict or an enum fast_result. Packets that XDP cannot handle, and those that are not ours, are passed to TC at once. */

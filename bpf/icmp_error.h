@@ -2,13 +2,14 @@
 /*
  * Translates ICMP errors about flows, so that path MTU discovery and "unreachable" messages work. An error quotes a packet that was
  * translated here. Reversed, that quote is the key of a packet in the other direction, and the error is rewritten like that packet.
- * It changes nothing about its flow.
+ * It changes nothing about its flow. With direct server return, the error goes to the target as it is.
  */
 #ifndef WEIR_ICMP_ERROR_H
 #define WEIR_ICMP_ERROR_H
 
 #include "confirmed.h"
-#include "output/send.h"
+#include "open_flow.h"
+#include "output/reject.h"
 #include "packet/icmp.h"
 
 /* Fills scratch->rewrite from the flow that has the quote's key in this direction. */
@@ -27,6 +28,58 @@ static __always_inline bool quote_find_flow(struct scratch *scratch, enum direct
 	return true;
 }
 
+/*
+ * Lets the kernel learn the MTU of a tunnel's path. It ignores "too big" about a protocol for which it has no socket or device, but not
+ * about an echo reply. So the quote becomes one. Clients are then told by obstacle_without_stack().
+ */
+__noinline int learn_tunnel_mtu(hook_context *context, struct packet *packet, struct quote *quote)
+{
+	const struct icmp_header *icmp = packet ? packet_at(context, packet->transport, sizeof(*icmp)) : NULL;
+	__u32 protocol_at, delta;
+	__be16 *protocol, *type;
+	bool v4;
+
+	if (!icmp || !quote || packet->egress)
+		return 0;
+	v4 = packet->family == FAMILY_V4;
+	if (quote->key.protocol != (v4 ? IPPROTO_IPIP : IPPROTO_IPV6) ||
+	    !is_target_host(packet->family, quote->key.source) ||
+	    !(v4 ? icmp->type == ICMP_DESTINATION_UNREACHABLE && icmp->code == ICMP_FRAGMENTATION_NEEDED :
+		   icmp->type == ICMPV6_PACKET_TOO_BIG))
+		return 0;
+	protocol_at = quote->network + (v4 ? offsetof(struct iphdr, ttl) : offsetof(struct ipv6hdr, nexthdr));
+	protocol = packet_at(context, protocol_at, sizeof(*protocol));
+	type = packet_at(context, quoted_transport(quote), sizeof(*type));
+	if (!protocol || !type)
+		return 0;
+	delta = (__u16) ~*protocol + (__u16) ~*type;
+	*protocol = v4 ? bpf_htons(TUNNEL_TTL << 8 | IPPROTO_ICMP) : bpf_htons(IPPROTO_ICMPV6 << 8 | TUNNEL_TTL);
+	*type = 0;
+	return icmp_fix_checksum(context, packet, delta + *protocol, 0);
+}
+
+/* Fills scratch->rewrite for a connection without a record, whose packets may pass another node. The target is found as for them. */
+__noinline bool quote_select_target(hook_context *context, struct scratch *scratch)
+{
+	const struct settings *settings = settings_find();
+	const struct service *service;
+	struct flow_key error;
+	bool is_found = false;
+
+	if (!scratch || !settings)
+		return false;
+	error = scratch->packet.key;
+	scratch->packet.key = scratch->quote.key;
+	service = listener_find(&scratch->packet);
+	if (mode_needs_no_record(service)) {
+		scratch->service = *service;
+		is_found = !assign_target(scratch, settings) && !mode_choose(context, scratch);
+		mode_rewrite_entry(scratch, DIRECTION_FORWARD);
+	}
+	scratch->packet.key = error;
+	return is_found;
+}
+
 /* Finds the flow that an ICMP error is about. */
 __noinline enum step icmp_find_flow(hook_context *context, struct scratch *scratch)
 {
@@ -39,12 +92,15 @@ __noinline enum step icmp_find_flow(hook_context *context, struct scratch *scrat
 	__builtin_memset(quote, 0, sizeof(*quote));
 	reason = icmp_is_error(context, &scratch->packet) ? parse_quote(context, &scratch->packet, quote) :
 							    REASON_PROTOCOL;
+	if (reason == REASON_ICMP_UNMATCHED)
+		learn_tunnel_mtu(context, &scratch->packet, quote);
 	if (reason)
 		return refuse(scratch, reason);
 	if (!to_listener_port(&quote->key) && !from_target_port(&quote->key))
 		return refuse(scratch, REASON_ICMP_UNMATCHED);
 	if (quote_find_flow(scratch, DIRECTION_REPLY) ||
-	    (!scratch->packet.egress && quote_find_flow(scratch, DIRECTION_FORWARD)))
+	    (!scratch->packet.egress &&
+	     (quote_find_flow(scratch, DIRECTION_FORWARD) || quote_select_target(context, scratch))))
 		return STEP_TRANSLATE;
 	return refuse(scratch, REASON_ICMP_UNMATCHED);
 }
@@ -77,6 +133,7 @@ __noinline enum step icmp_translate(hook_context *context, struct scratch *scrat
 	packet = &scratch->packet;
 	if (!packet->egress)
 		hop_lookup(context, scratch);
+	hop_leave_room(&scratch->rewrite, packet->family);
 	obstacle = obstacle_of(context, packet, &scratch->rewrite);
 	scratch->obstacle = obstacle;
 	if (is_drop(obstacle) || stays_untranslated(obstacle))
@@ -84,7 +141,10 @@ __noinline enum step icmp_translate(hook_context *context, struct scratch *scrat
 	routed = is_routed(packet, obstacle);
 	if (routed && (!pop_vlan_tag(context, packet) || !rewrite_macs(context, &scratch->rewrite.hop)))
 		return refuse(scratch, REASON_REWRITE_FAILED);
-	return icmp_rewrite(context, scratch, routed) ? STEP_SEND : refuse(scratch, REASON_REWRITE_FAILED);
+	if (mode_keeps_addresses(scratch->rewrite.mode) ? routed && !mode_forward(context, scratch) :
+							  !icmp_rewrite(context, scratch, routed))
+		return refuse(scratch, REASON_REWRITE_FAILED);
+	return STEP_SEND;
 }
 
 #endif

@@ -88,9 +88,9 @@ static __always_inline bool belongs_to_half_open_flow(hook_context *context, con
 {
 	if (mode_proxies_handshake(flow) || (packet->tcp_flags & TCP_RST && is_in(IN_HANDSHAKE, flow->state)))
 		return true;
-	if (flow->state == FLOW_SYN_RECEIVED)
-		return acknowledges_syn_ack(context, packet, flow);
-	return !is_in(PICKED_UP | STATE(FLOW_SYN_SENT), flow->state);
+	if (flow->state == FLOW_SYN_SENT || flow->state == FLOW_SYN_RECEIVED)
+		return mode_completes_handshake(context, packet, flow);
+	return !is_in(PICKED_UP, flow->state);
 }
 
 /* Finds the shadow of a request. STEP_OPEN_FLOW if there is none, or if the request does not use it. */

@@ -61,6 +61,8 @@ struct abi {
 	struct port_set port_set;
 	struct port_key port_key;
 	struct port_offer port_offer;
+	struct check_key check_key;
+	struct check check;
 	struct port_choice port_choice;
 
 	enum family family;

@@ -14,17 +14,26 @@
 #define MAX_PAUSE_NS 50000000LL
 #define CLOCK_MONOTONIC 1
 
+#define LASTING_SECONDS 10
+
+/* Whether a flow must make room as early as forged ones. A TCP connection that has sent packets over some seconds need not. */
+static __always_inline bool may_be_forged(const struct flow *flow, const struct settings *settings)
+{
+	return flow->protocol == IPPROTO_UDP ||
+	       (is_forgeable(flow) && elapsed(flow->created, flow->seen) < LASTING_SECONDS * settings->hz);
+}
+
 /*
- * Whether silent flows must make room for others, which they do once half of the table is used. UDP flows may be forged, so they
- * alone do not push TCP flows out.
+ * Whether silent flows must make room for others, which they do once half of the table is used. Flows that may be forged
+ * do not push the others out.
  */
-static __always_inline bool is_under_pressure(const struct expiry *expiry, __u8 protocol,
+static __always_inline bool is_under_pressure(const struct expiry *expiry, const struct flow *flow,
 					      const struct settings *settings)
 {
 	__s64 flows = expiry->flows, half = settings->high_watermark / 3 * 2;
 
-	return protocol == IPPROTO_UDP ? flows >= half :
-					 flows - expiry->datagrams >= half || flows >= settings->high_watermark;
+	return may_be_forged(flow, settings) ? flows >= half :
+					       flows - expiry->datagrams >= half || flows >= settings->high_watermark;
 }
 
 /* Whether a client's RST is trusted, to make room. UDP flows do not count, or forged datagrams and RSTs could end connections. */
@@ -40,15 +49,16 @@ static __always_inline bool is_above_high_watermark(const struct expiry *expiry,
  * A client's RST may be forged. So it only shortens the time to the configured timeout, or above the high watermark to the closing
  * timeout.
  */
-static __always_inline __u32 retention_of(__u64 word, __u8 protocol, const struct settings *settings,
+static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, const struct settings *settings,
 					  const struct expiry *expiry)
 {
+	__u8 protocol = flow->protocol;
 	__u32 timeout = flow_timeout(settings, state_of(word), protocol);
 	__u32 retention = protocol == IPPROTO_UDP ? settings->udp_retention : settings->tcp_retention;
 
 	if (flags_of(word) & FLOW_RESET)
 		return is_above_high_watermark(expiry, settings) ? settings->closing_timeout : timeout;
-	return state_of(word) == FLOW_CLOSING || retention < timeout || is_under_pressure(expiry, protocol, settings) ?
+	return state_of(word) == FLOW_CLOSING || retention < timeout || is_under_pressure(expiry, flow, settings) ?
 		       timeout :
 		       retention;
 }
@@ -76,7 +86,7 @@ static __always_inline void half_open_expire(__u32 id, const struct flow *flow, 
 /* Ends a flow unless it has ended already, and frees its record. */
 static __always_inline void flow_expire(__u32 id, struct flow *flow, __u64 word, struct expiry *expiry)
 {
-	__u8 protocol = flow->protocol;
+	bool forgeable = is_forgeable(flow);
 
 	if (state_of(word) != FLOW_REPLACED) {
 		flow_change(id, word, ON_END, 0);
@@ -85,7 +95,7 @@ static __always_inline void flow_expire(__u32 id, struct flow *flow, __u64 word,
 	if (state_of(word) != FLOW_REPLACED || record_free(id, word, flow->seen) < 0)
 		return;
 	expiry->expired++;
-	count_flows(expiry, protocol, -1);
+	count_flows(expiry, forgeable, -1);
 }
 
 /* Applies the timeouts to a record. It is a global function, so the verifier checks it once and not for each way of a bucket. */
@@ -110,12 +120,12 @@ __noinline int flow_examine(__u32 id)
 		if (has_timed_out(flow, settings, now))
 			half_open_expire(id, flow, word, seen);
 	} else if (state_of(word) == FLOW_REPLACED) {
-		if (!was_deleted(word) || protocol != IPPROTO_TCP || is_under_pressure(expiry, protocol, settings) ||
+		if (!was_deleted(word) || protocol != IPPROTO_TCP || is_under_pressure(expiry, flow, settings) ||
 		    idle > settings->tcp_retention)
 			flow_expire(id, flow, word, expiry);
 	} else if (is_in(CONFIRMED, state_of(word))) {
 		active_for = active_timeout(word, protocol, settings);
-		if (idle > retention_of(word, protocol, settings, expiry))
+		if (idle > retention_of(flow, word, settings, expiry))
 			flow_expire(id, flow, word, expiry);
 		else if (idle <= active_for)
 			flow_change(id, word, ON_ACTIVE, 0); /* a packet arrived just as it became silent */

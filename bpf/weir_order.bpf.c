@@ -41,8 +41,8 @@ static __always_inline void entry_from_order(struct flow_entry *entry, const str
 /* Whether two flows have the same splice and source port, if any. Otherwise they are different connections. */
 static __always_inline bool has_same_translation(const struct flow *one, const struct flow *other)
 {
-	return one->source_port == other->source_port && one->scales == other->scales &&
-	       (!one->scales || one->sequence_offset == other->sequence_offset);
+	return one->source_port == other->source_port && !((one->mode ^ other->mode) & (MODE_DSR | MODE_IPIP)) &&
+	       one->scales == other->scales && (!one->scales || one->sequence_offset == other->sequence_offset);
 }
 
 /* Whether a record is the entry's connection, and not an earlier or later one of the same client's port. */
@@ -241,7 +241,7 @@ static __always_inline void count_adopted(const struct flow_order *order, const 
 {
 	struct flow_totals *known;
 
-	count_flows(expiry_find(), order->protocol, 1);
+	count_flows(expiry_find(), is_forgeable(&entry->flow), 1);
 	if (order->state == FLOW_ESTABLISHED || order->state == FLOW_CLOSING)
 		count_connections(flow_proxy(&entry->flow), order->index, 0, 1, ports_held(&entry->flow, order->state));
 	if (!order->packets[DIRECTION_FORWARD] && !order->packets[DIRECTION_REPLY])

@@ -7,6 +7,7 @@
 #include "balance.h"
 #include "hook/tc.h"
 #include "icmp_error.h"
+#include "output/check.h"
 #include "output/fragment_queue.h"
 #include "output/reject.h"
 #include "proxy/handshake.h"
@@ -80,7 +81,7 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 		if (step == STEP_SEND)
 			return hook_send(context, scratch);
 	}
-	if (step != STEP_REFUSE)
+	if (step != STEP_REFUSE || (scratch->reason == REASON_NOT_SERVICE && check_translate(context, scratch)))
 		return TC_ACT_UNSPEC;
 	if (!egress && is_drop(scratch->reason) && is_rejected(&scratch->packet, scratch->reason))
 		return reject(context, scratch);

@@ -45,8 +45,10 @@ enum flow_flag {
 enum flow_mode {
 	MODE_NAT = 0,
 	MODE_FULL_NAT = 1, /* the source is translated too */
+	MODE_DSR = 2,	   /* nothing is translated, and the target answers the client directly */
 
 	/* Flags that are added to a mode. */
+	MODE_IPIP = 4,		 /* packets of MODE_DSR reach the target through a tunnel */
 	MODE_PROXY_V1 = 8,	 /* the target gets a header of the PROXY protocol first */
 	MODE_PROXY_V2 = 16,
 	MODE_NO_TIMESTAMPS = 32, /* the SYN loses its timestamp, see mode/source_port.h */
@@ -98,7 +100,7 @@ struct flow {
 		__u32 handshake;     /* FLOW_SYN_RECEIVED: microseconds from the SYN to the SYN-ACK; 0: not measured */
 	};
 	__be16 source_port; /* MODE_FULL_NAT: what the target sees in place of client_port; else 0 */
-	__u8 source;	    /* MODE_FULL_NAT: the index in the map sources, or SOURCE_VIP; else 0 */
+	__u8 source;	    /* MODE_FULL_NAT: the index in the map sources, or SOURCE_VIP; MODE_DSR: see mode/dsr.h; else 0 */
 	__u8 mode;	    /* enum flow_mode */
 	__u16 hop_checked;  /* when client_hop was looked up, in units of 32 jiffies */
 	__u8 answered;	    /* half open: the bits below */
@@ -154,6 +156,22 @@ struct direct_connection {
 	__u32 is_closing;	  /* the client has sent its FIN */
 };
 WEIR_ASSERT_SIZE(struct direct_connection, 12);
+
+/* A health check's connection, by its own port and the target's, see output/check.h. */
+struct check_key {
+	__be16 own_port;
+	__be16 port;
+};
+WEIR_ASSERT_SIZE(struct check_key, 4);
+
+struct check {
+	__be32 vip[4];
+	__be32 target[4];
+	__be32 sequence; /* of its SYN */
+	__u16 has_begun; /* that SYN has passed */
+	__u16 mode;	 /* enum flow_mode */
+};
+WEIR_ASSERT_SIZE(struct check, 40);
 
 /* Only a datagram's first fragment has ports. They are stored under this key for the later ones. */
 struct fragment_key {

@@ -79,6 +79,14 @@ struct {
 	__type(value, struct direct_connection);
 } direct_connections SEC(".maps");
 
+/* The health checks that take the way of MODE_DSR. Writers: the node, then the data path. */
+struct {
+	__uint(type, BPF_MAP_TYPE_LRU_HASH);
+	__uint(max_entries, 4096);
+	__type(key, struct check_key);
+	__type(value, struct check);
+} checks SEC(".maps");
+
 /* Writer: data path. */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);

@@ -134,7 +134,7 @@ WEIR_ASSERT_SIZE(struct event, 128);
 struct expiry {
 	struct bpf_timer timer;
 	__s64 flows;	 /* records of this node's own flows, from their confirmation until they are freed */
-	__s64 datagrams; /* the UDP flows among them */
+	__s64 datagrams; /* those among them that may be forged, see is_forgeable() */
 	__u64 expired;	 /* flows that were freed since the map was created */
 	__u64 slices;	 /* how often the timer has fired */
 	__u64 rounds;	 /* how often the whole table was walked */

@@ -38,6 +38,8 @@ enum service_flag {
 	SERVICE_HAIRPIN = 256,	/* :hairpin true */
 	SERVICE_PROXY_V1 = 512, /* TCP with :proxy-protocol */
 	SERVICE_PROXY_V2 = 1024,
+	SERVICE_DSR = 2048,	/* :mode :dsr */
+	SERVICE_IPIP = 4096,	/* :encapsulation :ipip */
 };
 
 #define FAMILY_SOURCES 16

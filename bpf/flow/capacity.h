@@ -10,20 +10,26 @@ static __always_inline bool is_full(const struct expiry *expiry, const struct se
 	return expiry && expiry->flows >= settings->max_flows;
 }
 
-/* UDP flows can be forged, so they get at most half of the table, and nothing above the high watermark. */
-static __always_inline bool is_full_for_udp(const struct expiry *expiry, const struct settings *settings)
+/* Whether a flow can be confirmed without a proof of its client's address. */
+static __always_inline bool is_forgeable(const struct flow *flow)
+{
+	return flow->protocol == IPPROTO_UDP || flow->mode & MODE_DSR;
+}
+
+/* Such flows get at most half of the table, and nothing above the high watermark. */
+static __always_inline bool is_full_for_forgeable(const struct expiry *expiry, const struct settings *settings)
 {
 	return expiry &&
 	       (expiry->flows >= settings->high_watermark || expiry->datagrams >= settings->high_watermark / 3 * 2);
 }
 
 /* Counts records of this node's own flows, from their confirmation until they are freed. */
-static __always_inline void count_flows(struct expiry *expiry, __u8 protocol, __s64 by)
+static __always_inline void count_flows(struct expiry *expiry, bool forgeable, __s64 by)
 {
 	if (!expiry)
 		return;
 	__sync_fetch_and_add(&expiry->flows, by);
-	if (protocol == IPPROTO_UDP)
+	if (forgeable)
 		__sync_fetch_and_add(&expiry->datagrams, by);
 }
 

@@ -120,7 +120,7 @@ __noinline int check_conflicts(struct flow_entry *entry, struct conflicts *confl
 	for (int i = 0; i < BUCKETS_TRIED; i++)
 		if (!check_bucket_conflicts(entry, entry->home.bucket ^ i, conflicts))
 			break;
-	if (conflicts->result <= CONFIRM_AFTER_CLEANUP && entry->flow.protocol == IPPROTO_UDP &&
+	if (conflicts->result <= CONFIRM_AFTER_CLEANUP && is_forgeable(&entry->flow) &&
 	    entry->flow.state != FLOW_SHADOWED && conflicts->unevictable >= UDP_FLOWS_OF_PORT)
 		conflicts->result = CONFIRM_TABLE_FULL;
 	return 0;
@@ -147,8 +147,8 @@ static __always_inline enum confirm_result prepare_confirm(struct flow_entry *en
 	const struct expiry *expiry = expiry_find();
 
 	/* A shadow is not forged: its peer has confirmed it. */
-	if (is_full(expiry, settings) || (entry->flow.protocol == IPPROTO_UDP && entry->flow.state != FLOW_SHADOWED &&
-					  is_full_for_udp(expiry, settings)))
+	if (is_full(expiry, settings) || (is_forgeable(&entry->flow) && entry->flow.state != FLOW_SHADOWED &&
+					  is_full_for_forgeable(expiry, settings)))
 		return CONFIRM_TABLE_FULL;
 	if (entry->states == HALF_OPEN) /* entry_scan_tags() saw no record but this one */
 		return CONFIRM_DONE;
@@ -176,7 +176,7 @@ static __always_inline void entry_confirm(struct flow_entry *entry, __u64 word)
 static __always_inline void account_confirmed(const struct flow_entry *entry, bool was_shadow, __u32 handshake_us,
 					      const struct settings *settings)
 {
-	count_flows(expiry_find(), entry->flow.protocol, 1);
+	count_flows(expiry_find(), is_forgeable(&entry->flow), 1);
 	count_connections(flow_proxy(&entry->flow), entry->flow.target, !was_shadow, 1,
 			  ports_held(&entry->flow, entry->flow.state));
 	if (settings->flags & SETTINGS_EVENTS)

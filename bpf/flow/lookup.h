@@ -142,8 +142,8 @@ static __always_inline struct flow *match_established(struct flow *flow, const s
 	if (word != key->word)
 		return NULL;
 	end = word_at(flow, offsetof(struct flow, vip));
-	if (direction == DIRECTION_REPLY && flow->source_port)
-		return NULL; /* its replies do not go to the client's address */
+	if (direction == DIRECTION_REPLY && flow->source)
+		return NULL; /* its replies do not go to the client's address, or do not pass here */
 	if (direction == DIRECTION_REPLY)
 		end = end >> 48 << 48 | client_of(word_at(flow, offsetof(struct flow, address)));
 	return end == key->end ? flow : NULL;

@@ -40,6 +40,9 @@ static __always_inline bool hook_fix_checksum(hook_context *context, const struc
 /* Updates a card's checksum of the whole packet (CHECKSUM_COMPLETE), after a change that no checksum inside it cancels. */
 static __always_inline void hook_update_checksum(hook_context *context, __u32 delta);
 
+/* Makes room for an outer IP header of this length behind the Ethernet header. False: the packet must not leave. */
+static __always_inline bool hook_make_room(hook_context *context, __u32 length);
+
 /* The last steps of balance(). */
 
 /* Handles a packet of a flow that owes the PROXY header. proxy/handshake.h defines it for TC. */

@@ -81,6 +81,14 @@ static __always_inline bool hook_fix_checksum(hook_context *context, const struc
 	return fix_checksum(context, (struct packet *)packet, address_delta, header_delta);
 }
 
+/* The kernel must know of the tunnel, to split a merged packet into segments of the same size as before. */
+static __always_inline bool hook_make_room(hook_context *context, __u32 length)
+{
+	__u64 outer = length == sizeof(struct iphdr) ? BPF_F_ADJ_ROOM_ENCAP_L3_IPV4 : BPF_F_ADJ_ROOM_ENCAP_L3_IPV6;
+
+	return !bpf_skb_adjust_room(context, length, BPF_ADJ_ROOM_MAC, outer | BPF_F_ADJ_ROOM_FIXED_GSO);
+}
+
 __noinline enum step tc_translate(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
@@ -97,9 +105,7 @@ __noinline enum step tc_translate(hook_context *context, struct scratch *scratch
 	if (is_drop(obstacle) || stays_untranslated(obstacle))
 		return refuse(scratch, obstacle);
 	if ((is_routed(packet, obstacle) && !pop_vlan_tag(context, packet)) ||
-	    !rewrite_packet(context, packet, &scratch->rewrite,
-			    is_routed(packet, obstacle) ? &scratch->rewrite.hop : NULL,
-			    mode_translate(context, scratch)))
+	    !mode_apply(context, scratch, is_routed(packet, obstacle)))
 		return refuse(scratch, REASON_REWRITE_FAILED);
 	return STEP_SEND;
 }

@@ -80,6 +80,19 @@ static __always_inline void hook_update_checksum(hook_context *context, __u32 de
 	(void)delta;
 }
 
+static __always_inline bool hook_make_room(hook_context *context, __u32 length)
+{
+	struct ethhdr *moved, *ethernet;
+
+	if (bpf_xdp_adjust_head(context, -(int)length))
+		return false;
+	moved = packet_at(context, 0, sizeof(*moved));
+	ethernet = packet_at(context, length, sizeof(*ethernet));
+	if (moved && ethernet)
+		__builtin_memcpy((__u16 *)moved, (const __u16 *)ethernet, sizeof(*ethernet));
+	return moved && ethernet;
+}
+
 __noinline enum step xdp_translate(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
@@ -87,8 +100,7 @@ __noinline enum step xdp_translate(hook_context *context, struct scratch *scratc
 	if (!scratch || !settings)
 		return STEP_DEFER;
 	count_packet(scratch, settings);
-	if (!rewrite_packet(context, &scratch->packet, &scratch->rewrite, &scratch->rewrite.hop,
-			    mode_translate(context, scratch)))
+	if (!mode_apply(context, scratch, true))
 		return refuse(scratch, REASON_REWRITE_FAILED);
 	return STEP_SEND;
 }

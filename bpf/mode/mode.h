@@ -8,12 +8,13 @@
  * - the rewrite of its packets, which may change both ends,
  * - the rewrite of ICMP errors about it.
  *
- * nat.h and full_nat.h are the ways of forwarding. Two layers go on top of either: splice.h for flows whose handshake this host has
+ * nat.h, full_nat.h and dsr.h are the ways of forwarding. Two layers go on top of the first two: splice.h for flows whose handshake this host has
  * proxied, and proxy_protocol.h for those whose target is told the client's address.
  */
 #ifndef WEIR_MODE_MODE_H
 #define WEIR_MODE_MODE_H
 
+#include "mode/dsr.h"
 #include "mode/full_nat.h"
 #include "mode/nat.h"
 #include "mode/proxy_protocol.h"
@@ -91,8 +92,8 @@ static __always_inline bool mode_has_plain_handshake(const struct flow *flow)
 /* Whether all flows of a listener have such a handshake. */
 static __always_inline bool mode_is_plain_listener(const struct service *service)
 {
-	return !(service->flags &
-		 (SERVICE_SNI | SERVICE_FULL_NAT | SERVICE_HAIRPIN | SERVICE_PROXY_V1 | SERVICE_PROXY_V2));
+	return !(service->flags & (SERVICE_SNI | SERVICE_DSR | SERVICE_FULL_NAT | SERVICE_HAIRPIN | SERVICE_PROXY_V1 |
+				   SERVICE_PROXY_V2));
 }
 
 /* Whether a target's packets can reach a client of a listener with these flags. */
@@ -131,6 +132,10 @@ __noinline enum reason mode_choose(hook_context *context, struct scratch *scratc
 	if (translates_source(flags, target, scratch->entry.addresses.client))
 		reason = full_nat_begin(&scratch->entry, &scratch->service, target);
 	tcp = is_udp(&scratch->packet) ? NULL : tcp_header(context, &scratch->packet);
+	if (flags & SERVICE_DSR) {
+		dsr_begin(flow, flags, tcp);
+		return REASON_NONE;
+	}
 	if (tcp && flags & (SERVICE_PROXY_V1 | SERVICE_PROXY_V2)) {
 		flow->mode |= flags & SERVICE_PROXY_V1 ? MODE_PROXY_V1 : MODE_PROXY_V2;
 		set_first_sequence(flow, bpf_ntohl(tcp->seq) + 1);
@@ -174,6 +179,7 @@ static __always_inline bool mode_is_single_use(const struct flow *flow)
 static __always_inline bool mode_reopens(const struct flow *flow, const struct service *service)
 {
 	return mode_proxies_handshake(flow) || mode_is_single_use(flow) ||
+	       (is_dsr(flow) && flow->state == FLOW_CLOSING) ||
 	       (service && service->flags & (SERVICE_FULL_NAT | SERVICE_PROXY_V1 | SERVICE_PROXY_V2));
 }
 
@@ -192,10 +198,21 @@ static __always_inline bool mode_may_reach_earlier(const struct packet *packet, 
 	return !mode_proxies_handshake(flow) && full_nat_may_reach_earlier(packet, flow);
 }
 
+/* Whether a client's packet completes the handshake of this half-open flow. */
+static __always_inline bool mode_completes_handshake(hook_context *context, const struct packet *packet,
+						     const struct flow *flow)
+{
+	if (is_dsr(flow))
+		return dsr_follows_syn(context, packet, flow);
+	return flow->state == FLOW_SYN_RECEIVED && acknowledges_syn_ack(context, packet, flow);
+}
+
 /* Applies a client's packet to its half-open flow, and returns whether it confirms the flow. */
 static __always_inline bool mode_request_confirms(hook_context *context, const struct packet *packet,
 						  struct flow_entry *entry, const struct settings *settings)
 {
+	if (is_dsr(&entry->flow) && !is_udp(packet))
+		return dsr_request_confirms(context, packet, entry, settings);
 	return !splice_ignores(packet, &entry->flow, DIRECTION_FORWARD) && !full_nat_outlives_reset(packet, entry) &&
 	       nat_request_confirms(context, packet, entry, settings);
 }
@@ -230,6 +247,8 @@ static __always_inline struct closing mode_close(hook_context *context, const st
 {
 	bool acknowledges_fin = direction == DIRECTION_REPLY && mode_acknowledges_fin(context, packet, flow);
 
+	if (is_dsr(flow))
+		return dsr_closing(packet->tcp_flags);
 	if (direction == DIRECTION_FORWARD && !is_spliced(flow))
 		note_client_fin(context, packet, flow);
 	full_nat_note_fin(context, packet, flow, direction, acknowledges_fin);
@@ -313,6 +332,34 @@ static __always_inline bool mode_translate_fast(hook_context *context, const str
 	return true;
 }
 
+/* Whether the packets of a flow in this mode keep their addresses. */
+static __always_inline bool mode_keeps_addresses(__u8 mode)
+{
+	return mode & MODE_DSR;
+}
+
+/* Makes such a packet ready for a hop. */
+static __always_inline bool mode_forward_fast(hook_context *context, const struct packet *packet,
+					      const struct rewrite *rewrite, const struct hop *hop)
+{
+	return dsr_forward(context, packet, rewrite, hop);
+}
+
+/* The same for the packet in the scratch memory, and its rewrite's hop. */
+__noinline bool mode_forward(hook_context *context, struct scratch *scratch)
+{
+	return scratch && dsr_forward(context, &scratch->packet, &scratch->rewrite, &scratch->rewrite.hop);
+}
+
+/* Applies scratch->rewrite to the packet. If it is routed, it also gets the MACs of the hop. False: it must not leave. */
+static __always_inline bool mode_apply(hook_context *context, struct scratch *scratch, bool routed)
+{
+	if (mode_keeps_addresses(scratch->rewrite.mode))
+		return !routed || mode_forward(context, scratch);
+	return rewrite_packet(context, &scratch->packet, &scratch->rewrite, routed ? &scratch->rewrite.hop : NULL,
+			      mode_translate(context, scratch));
+}
+
 /* ICMP errors. */
 
 /* mode_rewrite_entry() for an error about a flow that is not confirmed. Before the SYN-ACK it can only quote the SYN. */
@@ -321,6 +368,12 @@ static __always_inline void mode_rewrite_quoted(struct scratch *scratch, enum di
 	mode_rewrite_entry(scratch, direction);
 	if (scratch->entry.flow.state == FLOW_SYN_SENT)
 		scratch->rewrite.header_shift = header_length(&scratch->entry);
+}
+
+/* Whether an error about a connection without a record can still be sent to its target, because the hash names that. */
+static __always_inline bool mode_needs_no_record(const struct service *service)
+{
+	return service && service->flags & SERVICE_DSR;
 }
 
 /* The same as mode_translate() for the packet that an error quotes. */

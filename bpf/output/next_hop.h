@@ -10,7 +10,7 @@
 #include "flow/word.h"
 #include "packet/hash.h"
 #include "packet/interface.h"
-#include "packet/rewrite.h"
+#include "packet/tunnel.h"
 
 #define ADDRESS_FAMILY_INET 2
 #define ADDRESS_FAMILY_INET6 10
@@ -153,6 +153,13 @@ static __always_inline bool target_hop_is_fresh(const struct target_counters *co
 	return hop_is_current(&counters->hop, settings) && now - counters->hop_checked < settings->hz;
 }
 
+/* Takes the room for the rewrite's tunnel, if it has one, from the MTU of its hop. */
+static __always_inline void hop_leave_room(struct rewrite *rewrite, __u8 family)
+{
+	if (rewrite->hop.mtu)
+		rewrite->hop.mtu -= tunnel_overhead(rewrite->mode, family);
+}
+
 /* Gives the rewrite of a client's packet its hop. */
 static __always_inline void route_to_target(hook_context *context, struct scratch *scratch,
 					    const struct settings *settings)
@@ -163,14 +170,15 @@ static __always_inline void route_to_target(hook_context *context, struct scratc
 	if (counters && target_hop_is_fresh(counters, settings, jiffies()) &&
 	    (counters->hop.interface != HOP_STACK || counters->hop_arrival == scratch->packet.interface)) {
 		scratch->rewrite.hop = counters->hop;
-		return;
+	} else {
+		hop_lookup(context, scratch);
+		if (counters) {
+			counters->hop = scratch->rewrite.hop;
+			counters->hop_checked = jiffies();
+			counters->hop_arrival = scratch->packet.interface;
+		}
 	}
-	hop_lookup(context, scratch);
-	if (!counters)
-		return;
-	counters->hop = scratch->rewrite.hop;
-	counters->hop_checked = jiffies();
-	counters->hop_arrival = scratch->packet.interface;
+	hop_leave_room(&scratch->rewrite, scratch->packet.family);
 }
 
 /*

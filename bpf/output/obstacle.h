@@ -48,8 +48,8 @@ static __always_inline enum reason hop_obstacle(const struct packet *packet, con
 										       REASON_NONE;
 }
 
-/* The stack cannot forward a packet whose source is translated: it would take that address for a forged one of its own. */
-static __always_inline enum reason full_nat_obstacle(const struct packet *packet, const struct rewrite *rewrite)
+/* The stack cannot forward a packet that has this host's address as its source, nor one that still has the VIP as its destination. */
+static __always_inline enum reason obstacle_without_stack(const struct packet *packet, const struct rewrite *rewrite)
 {
 	const struct hop *hop = &rewrite->hop;
 

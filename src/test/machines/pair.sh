@@ -2,13 +2,13 @@
 # SPDX-License-Identifier: Apache-2.0
 # From two bare hosts to a VIP that survives the death of one, by the scripts of vagrant/.
 #
-#   pair.sh [--one-card] PACKAGE [SUITE]     a package of ./weir package; bookworm or trixie
+#   pair.sh [--one-card MODE] PACKAGE [SUITE]     a package of ./weir package; bookworm or trixie
 #
-# With --one-card all machines are on one switch, the backends have no route through the pair, and it runs in full NAT.
+# With --one-card all machines are on one switch, the backends have no route through the pair, and MODE is full-nat or dsr.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
 one_card=
-[[ $1 != --one-card ]] || { one_card=yes && shift; }
+[[ $1 != --one-card ]] || { one_card=$2 && shift 2; }
 PACKAGE=$(readlink -f "$1") SUITE=${2:-bookworm}
 ROOT_OF_MACHINES=${ROOT_OF_MACHINES:-$PWD/target/machines/$SUITE} SHARED=$(mktemp -d)
 # shellcheck source=src/test/machines/machines.sh
@@ -34,7 +34,7 @@ own=10.0.0 backends=backends balancers=both
 if [[ $one_card ]]; then
     own=192.0.2 backends=clients balancers=clients
     sed -i '/^ip /d' "$SHARED/web.sh"
-    sed -i 's/--gateway .* /--mode full-nat /; s/10\.0\.0/192.0.2/g; s/db8:1:/db8:/g' "$SHARED/balancer.sh"
+    sed -i "s/--gateway .* /--mode $one_card /; s/10\.0\.0/192.0.2/g; s/db8:1:/db8:/g" "$SHARED/balancer.sh"
 fi
 boot web-1 1 "$backends"
 boot web-2 2 "$backends"
@@ -47,6 +47,13 @@ began=$SECONDS
 say "two bare hosts"
 in_machine lb-1 /shared/balancer.sh "$own.252" /shared >"$SHARED/lb-1.log" 2>&1 || { tail -n 20 "$SHARED/lb-1.log"; exit 1; }
 in_machine lb-2 /shared/balancer.sh "$own.251" /shared >"$SHARED/lb-2.log" 2>&1 || { tail -n 20 "$SHARED/lb-2.log"; exit 1; }
+if [[ $one_card == dsr ]]; then
+    { in_machine lb-1 weir backend web && in_machine lb-1 weir backend web-v6; } >"$SHARED/backend.sh"
+    for web in web-1 web-2; do
+        in_machine "$web" sh /shared/backend.sh
+        in_machine "$web" systemctl start weir-backend-web weir-backend-web-v6
+    done
+fi
 await "the VIPs answer" serves
 say "served over IPv4 and IPv6: $(serves)"
 both_ready() { in_machine lb-1 weir-ready && in_machine lb-2 weir-ready && in_machine lb-2 weir cluster sync; }

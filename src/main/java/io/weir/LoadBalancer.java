@@ -133,7 +133,8 @@ public final class LoadBalancer implements Operations {
                                 engine, HostView.ofKernel(), reported.andThen(_ -> dataplane.reviewSourcePorts())),
                         HostWatch::close)
                 .start(targets(desired));
-        this.probes = resources.add(TargetProbes.over(engine, desired.settings().control()), TargetProbes::close);
+        this.probes = resources.add(
+                TargetProbes.over(engine, desired.settings().control(), dataplane.checks()::put), TargetProbes::close);
         this.operations = new EngineOperations(engine, probes, keeper::flush);
         SnapshotLookup names = new SnapshotLookup(engine::snapshot);
         clusterService.ifPresent(

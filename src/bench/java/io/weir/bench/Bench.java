@@ -38,6 +38,7 @@ public final class Bench {
                 new Forwarding(),
                 new Http(),
                 new FullNat(),
+                new DirectReturn(),
                 new Sni(),
                 new Scale(),
                 new Changes(),

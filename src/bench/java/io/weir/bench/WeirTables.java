@@ -167,6 +167,16 @@ final class WeirTables implements AutoCloseable {
         }
     }
 
+    /** Adds established flows of direct server return by MAC address. */
+    void installDirectFlows(Addresses net, int count, long jiffies) {
+        try (FlowTable table = new FlowTable(this::map, Optional.empty())) {
+            table.add(net, protocol, count, net.v4() ? 0 : 1, 0, jiffies, flow -> {
+                FlowAbi.Flow.MODE.set(flow, FlowAbi.MODE_DSR);
+                FlowAbi.Flow.SOURCE.set(flow, FlowAbi.SOURCE_VIP);
+            });
+        }
+    }
+
     /** The kernel's memory for the index of source ports, in megabytes. */
     double portIndexMegabytes() throws IOException {
         MemorySegment id = number(0);

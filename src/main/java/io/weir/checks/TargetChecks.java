@@ -14,6 +14,7 @@ import io.weir.policy.HealthTrack;
 import io.weir.policy.LocalFault;
 import io.weir.policy.SharedFact;
 import io.weir.probe.CheckResult;
+import io.weir.probe.Detours;
 import io.weir.probe.HealthChecks;
 import io.weir.probe.HealthProber;
 import io.weir.probe.Probe;
@@ -40,7 +41,7 @@ final class TargetChecks implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TargetChecks.class);
 
     private final Engine engine;
-    private final HealthChecks checks = new HealthChecks();
+    private final HealthChecks checks;
     private final CheckLatencies latencies = new CheckLatencies();
     private final HealthProber prober;
 
@@ -62,8 +63,9 @@ final class TargetChecks implements AutoCloseable {
     /** Guarded by this. */
     private Consumer<Map<ProxyTarget, HealthCheck>> listener = _ -> {};
 
-    TargetChecks(Engine engine) {
+    TargetChecks(Engine engine, Detours detours) {
         this.engine = engine;
+        this.checks = new HealthChecks(detours);
         this.prober = new HealthProber(new EngineReporter(engine, latencies), checks);
     }
 

@@ -15,6 +15,7 @@ import io.weir.model.ProxyTarget;
 import io.weir.model.Subscription;
 import io.weir.operations.Probes;
 import io.weir.probe.CheckResult;
+import io.weir.probe.Detours;
 import io.weir.probe.DnsResolver;
 import io.weir.probe.HealthProber;
 import io.weir.probe.NameResolver;
@@ -52,14 +53,18 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
 
     /** @param dnsCache the cache file for the last addresses of names, if there is one */
     public TargetProbes(Engine engine, NameResolver resolver, Optional<Path> dnsCache) {
+        this(engine, resolver, dnsCache, Detours.NONE);
+    }
+
+    private TargetProbes(Engine engine, NameResolver resolver, Optional<Path> dnsCache, Detours detours) {
         this.engine = engine;
         this.updatedFor = engine.state().checks();
-        this.checks = new TargetChecks(engine);
+        this.checks = new TargetChecks(engine, detours);
         this.names = new NameLookups(engine, resolver, dnsCache);
     }
 
-    public static TargetProbes over(Engine engine, ControlPlane settings) {
-        return new TargetProbes(engine, new DnsResolver(), settings.dnsCache());
+    public static TargetProbes over(Engine engine, ControlPlane settings, Detours detours) {
+        return new TargetProbes(engine, new DnsResolver(), settings.dnsCache(), detours);
     }
 
     /**

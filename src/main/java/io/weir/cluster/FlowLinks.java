@@ -77,6 +77,9 @@ final class FlowLinks implements AutoCloseable {
     }
 
     private static FlowKind holds(Identity peer) {
+        if (peer.holdsDirect()) {
+            return FlowKind.DIRECT;
+        }
         return peer.holdsSources() ? FlowKind.TRANSLATED : peer.holdsSplices() ? FlowKind.SPLICED : FlowKind.PLAIN;
     }
 

@@ -133,7 +133,8 @@ public final class Membership implements AutoCloseable {
     }
 
     private Identity identity() {
-        return new Identity(self, boot, address, Duration.ofNanos(System.nanoTime() - started), true, hostName, true);
+        return new Identity(
+                self, boot, address, Duration.ofNanos(System.nanoTime() - started), true, hostName, true, true);
     }
 
     /** Searches for peers in another thread: a node without peers works alone. */

@@ -24,6 +24,7 @@ import io.weir.dataplane.host.PinDirectory;
 import io.weir.dataplane.host.StackedDevices;
 import io.weir.dataplane.host.Sysctls;
 import io.weir.dataplane.maps.BpfObjects;
+import io.weir.dataplane.maps.CheckTable;
 import io.weir.dataplane.maps.ConfigTables;
 import io.weir.dataplane.maps.Counters;
 import io.weir.dataplane.maps.DelayedBinding;
@@ -88,8 +89,8 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
     private boolean balancesIpv6;
     private boolean balancesLoopback;
 
-    /** Whether any listener has been in the mode full NAT, and in the mode NAT. Only a host with none but the first does not forward. */
-    private boolean hasFullNat;
+    /** Whether any listener has been in another mode than NAT, and in NAT. Only a host with none but the first does not forward. */
+    private boolean hasOtherMode;
 
     private boolean hasNat;
 
@@ -121,8 +122,11 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
         if (!settings.control().cluster().enabled()) {
             shareSourcePorts(0, 1);
         }
-        if (tables.settings().hasPortIndex()) {
+        if (tables.settings().hasRouteInterface()) {
             tables.read(Map.of()).services().values().forEach(this::note);
+            sourceNat.startRouting();
+        }
+        if (tables.settings().hasPortIndex()) {
             sourceNat.start();
         }
         networkChanged();
@@ -198,6 +202,8 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
                     ServiceOptions options = put.service().options();
                     if (options.has(ServiceOptions.Flag.FULL_NAT) || options.has(ServiceOptions.Flag.HAIRPIN)) {
                         sourceNat.start();
+                    } else if (options.has(ServiceOptions.Flag.DSR)) {
+                        sourceNat.startRouting();
                     }
                     if (note(put.service())) {
                         prepareAll();
@@ -285,6 +291,11 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
     /** Changed kernel settings, one line each. */
     List<String> hostChanges() {
         return List.copyOf(hostChanges);
+    }
+
+    /** For any thread, until this closes. */
+    public CheckTable checks() {
+        return new CheckTable(loaded.objects().map(MapShape.CHECKS));
     }
 
     /** Counters of packets, targets and tables; readable from any thread until this closes. */
@@ -419,7 +430,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
     }
 
     private boolean forwards() {
-        return hasNat || !hasFullNat;
+        return hasNat || !hasOtherMode;
     }
 
     private void prepareStacked() {
@@ -457,9 +468,10 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
     /** @return whether the host has to forward from now on */
     private boolean note(Image.Service service) {
         boolean forwarded = forwards();
-        boolean isFullNat = service.options().has(ServiceOptions.Flag.FULL_NAT);
-        hasFullNat |= isFullNat;
-        hasNat |= !isFullNat;
+        boolean isNat = !service.options().has(ServiceOptions.Flag.FULL_NAT)
+                && !service.options().has(ServiceOptions.Flag.DSR);
+        hasOtherMode |= !isNat;
+        hasNat |= isNat;
         return !forwarded && forwards();
     }
 

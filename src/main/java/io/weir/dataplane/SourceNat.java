@@ -29,7 +29,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the data path needs of this host to translate the source of flows. Nothing of it exists before the first listener asks for it,
+ * What the data path needs of this host to translate the source of flows. Direct server return needs the routes of it, too. Nothing of it exists before the first listener asks for it,
  * and from then on it stays until the data path is removed.
  */
 final class SourceNat {
@@ -57,6 +57,7 @@ final class SourceNat {
     private final Map<Integer, IpAddress> ownSources = new HashMap<>();
 
     private boolean isStarted;
+    private boolean hasPorts;
 
     SourceNat(BpfObjects objects, ConfigTables tables, Sizes sizes, HostRecord record) {
         this.objects = objects;
@@ -67,10 +68,19 @@ final class SourceNat {
     }
 
     synchronized void start() {
+        if (!hasPorts) {
+            choosePorts();
+            startRouting();
+            PortIndex.create(objects.maps(), sizes);
+            hasPorts = true;
+        }
+    }
+
+    /** Finds this host's address towards each target, and lets the data path look routes up without forwarding. */
+    synchronized void startRouting() {
         if (!isStarted) {
             targets.putAll(tables.targets().read());
             followHost();
-            PortIndex.create(objects.maps(), sizes);
             isStarted = true;
         }
     }
@@ -120,13 +130,13 @@ final class SourceNat {
 
     /** The kernel reports no change of its local port range, so this is called periodically. */
     synchronized void reviewPorts() {
-        if (isStarted) {
+        if (hasPorts) {
             choosePorts();
         }
     }
 
     private void followHost() {
-        choosePorts();
+        reviewPorts();
         route(targets);
         tables.settings().writeRouteInterface(WaitingInterfaces.ROUTES.openForwarding(record));
     }

@@ -58,6 +58,11 @@ public final class BackendChecks {
                         .toList());
     }
 
+    /** Needs CAP_NET_RAW. */
+    public List<Finding> arpForVips() {
+        return ArpChecks.examine(Backend.of(desired).stream().limit(MOST).toList(), network);
+    }
+
     private Optional<Finding> ask(Backend backend) {
         try (RoutingTable routes = new RoutingTable()) {
             if (backend.interfaceIn(network).isEmpty()
@@ -66,13 +71,15 @@ public final class BackendChecks {
                         problem("there is no route to " + backend + ": correct its address, or add a route"));
             }
         }
-        Optional<String> refusal = backend.hasTcp() ? Reachability.of(backend.endpoint()) : Optional.empty();
+        // With direct return a server may listen on the VIP alone, where only the health checks reach it.
+        boolean isAsked = backend.hasTcp() && backend.proxy().directReturn().isEmpty();
+        Optional<String> refusal = isAsked ? Reachability.of(backend.endpoint()) : Optional.empty();
         if (refusal.isPresent()) {
             return Optional.of(backend.unresolved()
                     .orElse(problem(
                             backend + " does not answer (" + refusal.get() + "): start it, or look at its firewall")));
         }
         reached.add(backend);
-        return backend.hasTcp() ? Optional.of(good(backend + " answers")) : Optional.empty();
+        return isAsked ? Optional.of(good(backend + " answers")) : Optional.empty();
     }
 }

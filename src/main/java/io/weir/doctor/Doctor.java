@@ -117,6 +117,7 @@ public final class Doctor {
         check("backends", backends::answers);
         if (seesAll) {
             check("routes back", () -> backends.routesBack(Vrrp.of(desired)));
+            check("ARP for the VIPs", backends::arpForVips);
         }
         check("limits", () -> kernel.limits(node(desired)));
         if (desired.settings().control().cluster().enabled()) {

@@ -1,6 +1,7 @@
 package io.weir.flow;
 
 import io.weir.flow.ChangesWriter.Listener;
+import io.weir.model.Encapsulation;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
@@ -63,7 +64,13 @@ final class ChangesReader {
     }
 
     private static FlowFrame.Change change(ByteBuffer frame, List<Listener> listeners, List<Endpoint> targets) {
-        int bits = bits(frame, ChangesWriter.CLOSED | ChangesWriter.SPLICED | ChangesWriter.TRANSLATED);
+        int bits = bits(
+                frame,
+                ChangesWriter.CLOSED
+                        | ChangesWriter.SPLICED
+                        | ChangesWriter.TRANSLATED
+                        | ChangesWriter.DIRECT
+                        | ChangesWriter.TUNNEL);
         Listener listener = place(listeners, frame);
         Endpoint target = place(targets, frame);
         IpAddress client = address(frame, listener.vip().address().family() == IpAddress.Family.V6);
@@ -79,9 +86,19 @@ final class ChangesReader {
                         millis(frame),
                         millis(frame),
                         (bits & ChangesWriter.SPLICED) == 0 ? Optional.empty() : Optional.of(splice(frame, listener)),
-                        (bits & ChangesWriter.TRANSLATED) == 0
-                                ? Optional.empty()
-                                : Optional.of(source(frame, client))));
+                        (bits & ChangesWriter.TRANSLATED) == 0 ? Optional.empty() : Optional.of(source(frame, client)),
+                        directReturn(bits)));
+    }
+
+    private static Optional<Encapsulation> directReturn(int bits) {
+        if ((bits & (ChangesWriter.DIRECT | ChangesWriter.TUNNEL)) == 0) {
+            return Optional.empty();
+        }
+        if ((bits & (ChangesWriter.DIRECT | ChangesWriter.SPLICED | ChangesWriter.TRANSLATED))
+                != ChangesWriter.DIRECT) {
+            throw new MalformedFlowFrameException("a flow has parts of two modes");
+        }
+        return Optional.of((bits & ChangesWriter.TUNNEL) == 0 ? Encapsulation.NONE : Encapsulation.IPIP);
     }
 
     private static TranslatedSource source(ByteBuffer frame, IpAddress client) {

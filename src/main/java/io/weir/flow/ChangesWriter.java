@@ -1,5 +1,6 @@
 package io.weir.flow;
 
+import io.weir.model.Encapsulation;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
@@ -18,7 +19,8 @@ import java.util.function.Consumer;
  * <pre>
  * listeners (2), then each: bits (1; 1: UDP, 2: IPv6), address (4 or 16), port (2), length of the proxy's name (1), the name
  * targets (2), then each: bits (1; 2: IPv6), address (4 or 16), port (2), length of the zone's name (1), the name
- * flows (2), then each: bits (1; 1: carried no more, 2: spliced, 4: translated), listener (2), target (2), client's address (4 or 16), port (2),
+ * flows (2), then each: bits (1; 1: carried no more, 2: spliced, 4: translated, 8: direct return, 16: through a tunnel),
+ *         listener (2), target (2), client's address (4 or 16), port (2),
  *         age (4) and idle time (4) in milliseconds; if spliced, offset (4) and scales (1); if translated,
  *         the source address (4 or 16) and port (2)
  * </pre>
@@ -30,6 +32,8 @@ final class ChangesWriter {
     static final int CLOSED = 1;
     static final int SPLICED = 2;
     static final int TRANSLATED = 4;
+    static final int DIRECT = 8;
+    static final int TUNNEL = 16;
 
     /** Bytes of a frame: the most that a link of any version takes. A peer applies it in about ten milliseconds. */
     static final int LIMIT = 65_536;
@@ -87,7 +91,8 @@ final class ChangesWriter {
         flowBytes
                 .put((byte) ((open ? 0 : CLOSED)
                         | (flow.splice().isPresent() ? SPLICED : 0)
-                        | (flow.source().isPresent() ? TRANSLATED : 0)))
+                        | (flow.source().isPresent() ? TRANSLATED : 0)
+                        | directBits(flow)))
                 .putShort((short) listener)
                 .putShort((short) target);
         write(flowBytes, flow.client().address())
@@ -150,6 +155,12 @@ final class ChangesWriter {
                 .put(target.address().bytes())
                 .putShort((short) target.port());
         name(targetBytes, target.zone().orElse(""));
+    }
+
+    private static int directBits(FlowRecord flow) {
+        return flow.directReturn().isEmpty()
+                ? 0
+                : flow.directReturn().get() == Encapsulation.IPIP ? DIRECT | TUNNEL : DIRECT;
     }
 
     private void write(Flow.Splice splice) {

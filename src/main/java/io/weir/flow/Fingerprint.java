@@ -10,7 +10,7 @@ import java.util.Arrays;
  * choose ports and addresses that make different flows look the same.
  *
  * <p>From the top: 45 bits identity (protocol, client, VIP), of which the first ten are the bucket; 18 bits for the
- * target's address and port, the splice and the source port, hashed together with the identity, so that two flows that swap their targets do not cancel
+ * target's address and port, the splice and the mode, hashed together with the identity, so that two flows that swap their targets do not cancel
  * out in a sum; one bit for the user of the fingerprint, zero here.
  *
  * <p>Among a million flows, two have the same identity once in 64 times. The two are then replicated as one.
@@ -34,7 +34,7 @@ final class Fingerprint {
         long identity = add(add(mix(secret + small), flow.client()), flow.vip()) & ~REST;
         Endpoint target = flow.target();
         long destination =
-                mix(add(secret ^ identity, target.address()) + target.port() + splice(flow) + source(flow)) & REST & ~1;
+                mix(add(secret ^ identity, target.address()) + target.port() + splice(flow) + mode(flow)) & REST & ~1;
         long both = identity | destination;
         return both == 0 ? REST + 1 : both; // zero means "no flow"
     }
@@ -46,8 +46,11 @@ final class Fingerprint {
                 .orElse(0L);
     }
 
-    /** Zero without a translated source, for the same reason. */
-    private static long source(FlowRecord flow) {
+    /** Zero without a translated source and without direct return, for the same reason. */
+    private static long mode(FlowRecord flow) {
+        if (flow.directReturn().isPresent()) {
+            return mix(-1L - flow.directReturn().get().ordinal());
+        }
         return flow.source().isPresent() ? mix(flow.source().get().peer().port()) : 0;
     }
 

@@ -105,7 +105,8 @@ final class FlowExchange {
     private void endDisplaced(FlowRecord flow, long at, long now) {
         if (flow.kind() != FlowKind.PLAIN && carried.contains(flow)) {
             FlowKind earlier = carried.kindOf(flow);
-            FlowRecord plain = flow.withSplice(Optional.empty()).withSource(Optional.empty());
+            FlowRecord plain = new FlowRecord(
+                    flow.protocol(), flow.client(), flow.vip(), flow.target(), flow.proxy(), flow.age(), flow.idle());
             outgoing.values().stream()
                     .filter(peer ->
                             peer.holds().covers(earlier) && !peer.holds().covers(flow.kind()))

@@ -17,7 +17,7 @@ final class FlowFrameReader {
     }
 
     private static boolean isKnown(int version) {
-        return version >= FlowFrameWriter.VERSION && version <= FlowFrameWriter.TRANSLATED_VERSION;
+        return version >= FlowFrameWriter.VERSION && version <= FlowFrameWriter.NEWEST_VERSION;
     }
 
     /** @throws MalformedFlowFrameException if no writer of this version can have written it */

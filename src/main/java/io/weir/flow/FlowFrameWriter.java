@@ -23,10 +23,8 @@ final class FlowFrameWriter {
     /** Version 1 computed fingerprints differently. */
     static final byte VERSION = 2;
 
-    /** The versions of CHANGES with a spliced flow and with a translated one, and of no other frame. See {@link PeerLink#holds}. */
-    static final byte SPLICED_VERSION = 3;
-
-    static final byte TRANSLATED_VERSION = 4;
+    /** The version of CHANGES is higher by one for each {@link FlowKind}, up to the newest that it has. See {@link PeerLink#holds}. */
+    static final int NEWEST_VERSION = VERSION + FlowKind.NEWEST.ordinal();
 
     static final int HEAD = 14;
     static final int BITMAP = Fingerprint.BUCKETS / 8;
@@ -36,7 +34,7 @@ final class FlowFrameWriter {
 
     /** The lowest version of a frame with this flow. */
     static int versionFor(FlowRecord flow) {
-        return flow.source().isPresent() ? TRANSLATED_VERSION : flow.splice().isPresent() ? SPLICED_VERSION : VERSION;
+        return VERSION + flow.kind().ordinal();
     }
 
     static byte[] write(FlowFrame frame) {

@@ -7,10 +7,12 @@ public enum FlowKind {
     SPLICED,
     /** Its source is translated. */
     TRANSLATED,
+    /** Its target answers the client directly. */
+    DIRECT,
     /** Its source address stays with its host, so no peer is told of it. */
     HOST_BOUND;
 
-    public static final FlowKind NEWEST = TRANSLATED;
+    public static final FlowKind NEWEST = DIRECT;
 
     /** Whether a node that supports this kind also supports the other. */
     boolean covers(FlowKind other) {

@@ -1,5 +1,6 @@
 package io.weir.flow;
 
+import io.weir.model.Encapsulation;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.Protocol;
@@ -18,6 +19,7 @@ import java.util.Optional;
  * @param idle time since its last packet, in whole seconds
  * @param splice without which no node can carry a spliced flow on
  * @param source what the target sees, if that is not the client
+ * @param directReturn how its packets reach a target that answers directly
  */
 public record FlowRecord(
         Protocol protocol,
@@ -28,7 +30,8 @@ public record FlowRecord(
         Duration age,
         Duration idle,
         Optional<Flow.Splice> splice,
-        Optional<TranslatedSource> source) {
+        Optional<TranslatedSource> source,
+        Optional<Encapsulation> directReturn) {
 
     /** A flow whose target sees the client. */
     public FlowRecord(
@@ -40,7 +43,7 @@ public record FlowRecord(
             Duration age,
             Duration idle,
             Optional<Flow.Splice> splice) {
-        this(protocol, client, vip, target, proxy, age, idle, splice, Optional.empty());
+        this(protocol, client, vip, target, proxy, age, idle, splice, Optional.empty(), Optional.empty());
     }
 
     /** A flow that is not spliced. */
@@ -56,14 +59,21 @@ public record FlowRecord(
     }
 
     public FlowRecord withSplice(Optional<Flow.Splice> other) {
-        return new FlowRecord(protocol, client, vip, target, proxy, age, idle, other, source);
+        return new FlowRecord(protocol, client, vip, target, proxy, age, idle, other, source, directReturn);
     }
 
     public FlowRecord withSource(Optional<TranslatedSource> other) {
-        return new FlowRecord(protocol, client, vip, target, proxy, age, idle, splice, other);
+        return new FlowRecord(protocol, client, vip, target, proxy, age, idle, splice, other, directReturn);
+    }
+
+    public FlowRecord withDirectReturn(Optional<Encapsulation> other) {
+        return new FlowRecord(protocol, client, vip, target, proxy, age, idle, splice, source, other);
     }
 
     FlowKind kind() {
+        if (directReturn.isPresent()) {
+            return FlowKind.DIRECT;
+        }
         if (source.isPresent()) {
             return source.get().staysWithHost() ? FlowKind.HOST_BOUND : FlowKind.TRANSLATED;
         }

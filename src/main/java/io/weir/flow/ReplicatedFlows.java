@@ -318,7 +318,8 @@ final class ReplicatedFlows {
                 flow.age().plusMillis(late),
                 here ? idle.plus(MARGIN) : idle,
                 flow.splice(),
-                flow.source());
+                flow.source(),
+                flow.directReturn());
     }
 
     private void close(List<FlowRecord> closed) {

@@ -2,6 +2,7 @@
 package io.weir.host;
 
 import io.weir.dataplane.host.RoutesToTargets;
+import io.weir.model.Encapsulation;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.Proxy;
@@ -41,7 +42,38 @@ record SourceObstacles(
                 .distinct()
                 .map(name -> "the targets of " + proxy.name() + " answer its source addresses on " + name
                         + ", where the data path is not attached: add it to :reply-interfaces");
-        return Stream.concat(unseen, uses(proxy, targets).flatMap(use -> unusable(use, proxy, targets).stream()));
+        return Stream.of(
+                        unseen,
+                        offLink(proxy, targets),
+                        askedFromVip(proxy, targets),
+                        uses(proxy, targets).flatMap(use -> unusable(use, proxy, targets).stream()))
+                .flatMap(lines -> lines);
+    }
+
+    /** A target that has the VIP itself cannot answer it, and takes a packet from it for a forged one. */
+    private Stream<String> askedFromVip(Proxy proxy, Set<Endpoint> targets) {
+        return proxy.listen().address().stream()
+                .filter(vip -> proxy.directReturn().isPresent()
+                        && targets.stream()
+                                .flatMap(target -> routes.apply(target).stream())
+                                .anyMatch(route -> route.source().equals(vip)))
+                .map(vip -> "this host reaches the targets of " + proxy.name() + " from the VIP " + vip
+                        + ", which is theirs too, so checks and tunnels fail: give it another address there"
+                        + (vip.family() == IpAddress.Family.V6 ? ", and add the VIP with preferred_lft 0" : ""));
+    }
+
+    /** A router would send a packet that is addressed by MAC alone back to the VIP. */
+    private Stream<String> offLink(Proxy proxy, Set<Endpoint> targets) {
+        return targets.stream()
+                .filter(target -> proxy.directReturn().equals(Optional.of(Encapsulation.NONE))
+                        && target.zone().isEmpty()
+                        && routes.apply(target)
+                                .filter(route -> route.network().isEmpty())
+                                .isPresent())
+                .sorted()
+                .limit(1)
+                .map(target -> "the target " + target + " of " + proxy.name()
+                        + " is behind a router, so its MAC address does not reach it: write :encapsulation :ipip");
     }
 
     private Stream<SourceUse> uses(Proxy proxy, Set<Endpoint> targets) {
@@ -106,6 +138,7 @@ record SourceObstacles(
     private Optional<String> missingHairpin(Proxy proxy, Set<Endpoint> targets) {
         return targets.stream()
                 .filter(target -> !proxy.translatesSource()
+                        && proxy.directReturn().isEmpty()
                         && proxy.listen().interfaces().contains(paths.getOrDefault(target, "")))
                 .sorted()
                 .flatMap(

@@ -43,6 +43,8 @@ public final class PacketTap implements AutoCloseable {
             NativeFunction.libc("setsockopt", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
     private static final NativeFunction BIND = NativeFunction.libc("bind", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
     private static final NativeFunction POLL = NativeFunction.libc("poll", JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT);
+    private static final NativeFunction SEND =
+            NativeFunction.libc("sendto", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT, ADDRESS, JAVA_INT);
     private static final NativeFunction RECEIVE =
             NativeFunction.libc("recvfrom", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT, ADDRESS, ADDRESS);
 
@@ -88,6 +90,25 @@ public final class PacketTap implements AutoCloseable {
         program.set(ADDRESS, 8, code);
         SET_OPTION.checkErrno("filtering a packet socket", socket.number(), SOL_SOCKET, SO_ATTACH_FILTER, program, (int)
                 program.byteSize());
+    }
+
+    /** Sends a frame with this content to all hosts on a link. */
+    public void broadcast(int interfaceIndex, int ethertype, byte[] content) {
+        ByteBuffer to = ByteBuffer.allocate(ADDRESS_BYTES)
+                .putShort(2, (short) ethertype)
+                .put(11, (byte) 6)
+                .putLong(12, -1L << 16);
+        to.order(ByteOrder.nativeOrder()).putShort(0, AF_PACKET).putInt(4, interfaceIndex);
+        try (Arena arena = Arena.ofConfined()) {
+            SEND.checkErrno(
+                    "sending a frame",
+                    socket.number(),
+                    arena.allocateFrom(JAVA_BYTE, content),
+                    (long) content.length,
+                    0,
+                    arena.allocateFrom(JAVA_BYTE, to.array()),
+                    ADDRESS_BYTES);
+        }
     }
 
     /** Empty if none arrives in this time, or a signal ends the wait. */

@@ -6,5 +6,7 @@ public enum Mode {
     /** Targets see the client's address, so their route to the client must lead through the balancer. */
     NAT,
     /** Targets see an address of the balancer, and answer that. */
-    FULL_NAT
+    FULL_NAT,
+    /** Direct server return: targets have the VIP themselves, and answer the client past the balancer. */
+    DSR
 }

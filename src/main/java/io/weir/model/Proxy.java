@@ -107,7 +107,13 @@ public record Proxy(
 
     /** Whether some or all connections get a source address of the balancer. */
     public boolean translatesSource() {
-        return option(ProxyOption.MODE) == Mode.FULL_NAT || option(ProxyOption.HAIRPIN);
+        return option(ProxyOption.MODE) == Mode.FULL_NAT
+                || (option(ProxyOption.MODE) == Mode.NAT && option(ProxyOption.HAIRPIN));
+    }
+
+    /** How its packets reach targets that answer directly; empty in the other modes. */
+    public Optional<Encapsulation> directReturn() {
+        return Optional.of(option(ProxyOption.ENCAPSULATION)).filter(_ -> option(ProxyOption.MODE) == Mode.DSR);
     }
 
     /** The source addresses that it has under these settings, sorted. Weir chooses the address for a family that has none here. */

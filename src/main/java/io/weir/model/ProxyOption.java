@@ -40,6 +40,10 @@ public final class ProxyOption<T> {
     public static final ProxyOption<Optional<ProxyProtocol>> PROXY_PROTOCOL =
             new ProxyOption<>("proxyProtocol", Optional.empty(), _ -> {});
 
+    /** How packets reach the targets in {@link Mode#DSR}. */
+    public static final ProxyOption<Encapsulation> ENCAPSULATION =
+            new ProxyOption<>("encapsulation", Encapsulation.NONE, _ -> {});
+
     /** {@code FAMILY_SOURCES} of {@code bpf/abi/service.h}. */
     private static final int SOURCES_OF_FAMILY = 16;
 

@@ -17,16 +17,16 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Finds forwarding that is switched off where the proxies need it. Targets on this host need none, and neither does full NAT. */
+/** Finds forwarding that is switched off where the proxies need it. Targets on this host need none, and neither do the modes other than NAT. */
 public final class ForwardingOff {
 
     private volatile Optional<String> standstill = Optional.empty();
 
     public List<Outage> find(Snapshot snapshot, Forwarding forwarding, HostAddresses host) {
-        long fullNat = snapshot.proxies().stream()
-                .filter(status -> status.proxy().option(ProxyOption.MODE) == Mode.FULL_NAT)
+        long others = snapshot.proxies().stream()
+                .filter(status -> status.proxy().option(ProxyOption.MODE) != Mode.NAT)
                 .count();
-        List<IpAddress> targets = fullNat == snapshot.proxies().size()
+        List<IpAddress> targets = others == snapshot.proxies().size()
                 ? List.of()
                 : snapshot.targets().values().stream().map(Endpoint::address).toList();
         Set<Family> families = targets.stream()
@@ -37,7 +37,7 @@ public final class ForwardingOff {
         List<String> replying = attached(snapshot, Purpose.REPLY);
         List<Outage> outages = forwarding.outages(
                 Stream.concat(listening.stream(), replying.stream()).toList(), families);
-        boolean stopsAll = fullNat == 0
+        boolean stopsAll = others == 0
                 && targets.stream().noneMatch(host::has)
                 && families.stream()
                         .allMatch(family -> listening.stream().allMatch(name -> forwarding.isOff(name, family)));

@@ -3,9 +3,9 @@ package io.weir.peers;
 import io.weir.flow.FlowListener;
 import io.weir.flow.FlowRecord;
 import io.weir.model.Endpoint;
-import io.weir.model.TranslatedSource;
 import io.weir.stats.FlowEvent;
 import io.weir.stats.FlowStream;
+import io.weir.stats.RawEvent;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -16,16 +16,16 @@ import java.util.Optional;
 public record FlowEventAdapter(FlowListener listener) implements FlowStream.Observer {
 
     @Override
-    public void seen(FlowEvent event, Optional<TranslatedSource> source, long nanos) {
+    public void seen(FlowEvent event, RawEvent raw) {
         switch (event) {
             case FlowEvent.Opened opened ->
-                record(opened, opened.age(), source).ifPresent(flow -> listener.opened(flow, nanos));
+                record(opened, opened.age(), raw).ifPresent(flow -> listener.opened(flow, raw.nanos()));
             case FlowEvent.Closed closed ->
-                record(closed, closed.duration(), source).ifPresent(flow -> listener.closed(flow, nanos));
+                record(closed, closed.duration(), raw).ifPresent(flow -> listener.closed(flow, raw.nanos()));
         }
     }
 
-    private static Optional<FlowRecord> record(FlowEvent event, Duration age, Optional<TranslatedSource> source) {
+    private static Optional<FlowRecord> record(FlowEvent event, Duration age, RawEvent raw) {
         FlowEvent.Connection connection = event.connection();
         return connection
                 .place()
@@ -39,6 +39,7 @@ public record FlowEventAdapter(FlowListener listener) implements FlowStream.Obse
                         age,
                         Duration.ZERO,
                         connection.splice(),
-                        source));
+                        raw.source(),
+                        raw.directReturn()));
     }
 }

@@ -66,6 +66,16 @@ final class CheckConnection implements AutoCloseable {
         return socket;
     }
 
+    /** Chooses the connection's own port, and returns it. */
+    int bind() throws IOException {
+        socket.bind(new InetSocketAddress(0));
+        return socket.getLocalPort();
+    }
+
+    boolean isConnected() {
+        return socket.isConnected();
+    }
+
     private static InetSocketAddress address(Endpoint place) throws IOException {
         Optional<String> zone = place.zone();
         if (zone.isEmpty()) {

@@ -21,21 +21,34 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
  */
 public final class HealthChecks implements AutoCloseable {
 
+    /** For the second look at a target that has not answered at the VIP. */
+    private static final Duration SECOND_LOOK = Duration.ofMillis(250);
+
     private final Tls tls;
+    private final Detours detours;
     private final Set<CheckConnection> running = ConcurrentHashMap.newKeySet();
     private final ScheduledThreadPoolExecutor deadlines = new ScheduledThreadPoolExecutor(
             1, Thread.ofPlatform().name("weir-checks").daemon().factory());
 
     public HealthChecks() {
-        this(Tls.ofThisHost());
+        this(Detours.NONE);
+    }
+
+    public HealthChecks(Detours detours) {
+        this(Tls.ofThisHost(), detours);
     }
 
     HealthChecks(Tls tls) {
+        this(tls, Detours.NONE);
+    }
+
+    private HealthChecks(Tls tls, Detours detours) {
         this.tls = tls;
+        this.detours = detours;
         deadlines.setRemoveOnCancelPolicy(true);
     }
 
-    /** Starts a check on a virtual thread. The future never fails, and completes within the timeout of the check. */
+    /** Starts a check on a virtual thread. The future never fails, and completes within the timeout of the check and {@link #SECOND_LOOK}. */
     public CompletableFuture<CheckResult> start(Probe probe) {
         CompletableFuture<CheckResult> answer = new CompletableFuture<>();
         Thread.ofVirtual().name("check " + probe.target()).start(() -> answer.complete(run(probe)));
@@ -52,7 +65,8 @@ public final class HealthChecks implements AutoCloseable {
                 }
                 return check(probe, connection);
             } catch (IOException failed) {
-                return connection.failureResult(failed);
+                CheckResult result = connection.failureResult(failed);
+                return connection.isConnected() ? result : explain(result, probe);
             } finally {
                 running.remove(connection);
             }
@@ -61,6 +75,17 @@ public final class HealthChecks implements AutoCloseable {
         } catch (RuntimeException unforeseen) {
             return new CheckResult.NotMade("the check failed: " + unforeseen);
         }
+    }
+
+    /** Tells a target that lacks the VIP from one that is down. */
+    private CheckResult explain(CheckResult result, Probe probe) {
+        Optional<ClientWay.Detour> detour = probe.way().detour();
+        return detour.isPresent()
+                        && result instanceof CheckResult.Failed failed
+                        && tcp(probe.place(), SECOND_LOOK) instanceof CheckResult.Passed
+                ? new CheckResult.Failed(
+                        failed.error(), failed.latency(), detour.get().lack())
+                : result;
     }
 
     /** The time that the first check takes to prepare TLS is not the target's. */
@@ -95,9 +120,17 @@ public final class HealthChecks implements AutoCloseable {
         if (probe.check().type() == Type.NONE) {
             return new CheckResult.Passed(Duration.ZERO, "not checked");
         }
+        ClientWay way = probe.way();
+        if (way.detour().isPresent()) {
+            detours.put(
+                    connection.bind(),
+                    probe.place(),
+                    way.detour().get().vip(),
+                    way.detour().get().encapsulation());
+        }
         Socket socket = connection.connect(probe.place());
-        if (probe.header().isPresent()) {
-            ProxyHeader.send(probe.header().get(), socket);
+        if (way.header().isPresent()) {
+            ProxyHeader.send(way.header().get(), socket);
         }
         return switch (probe.check().type()) {
             case HTTP -> HttpExchange.over(socket, probe, connection);

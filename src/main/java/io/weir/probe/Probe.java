@@ -6,8 +6,6 @@ import io.weir.model.Endpoint;
 import io.weir.model.HealthCheck;
 import io.weir.model.HealthCheck.Type;
 import io.weir.model.Proxy;
-import io.weir.model.ProxyOption;
-import io.weir.model.ProxyProtocol;
 import io.weir.model.Target;
 import java.util.Objects;
 import java.util.Optional;
@@ -42,21 +40,21 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
         return new Probe(address, name, target.healthCheck().orElse(defaults));
     }
 
-    /** This check with the header that the proxy's connections have. A port that none of them goes to is another service's, and gets none. */
+    /** This check by the way of the proxy's connections. A port that none of them goes to is another service's, and is asked plainly. */
     public Probe behind(Proxy proxy) {
         int port = place().port();
         boolean isServed = target.hasPort()
                 ? port == target.port()
                 : proxy.listen().ports().stream().anyMatch(ports -> ports.contains(port));
-        return withHeader(proxy.option(ProxyOption.PROXY_PROTOCOL).filter(_ -> isServed));
+        return with(isServed ? ClientWay.of(proxy) : ClientWay.PLAIN);
     }
 
-    /** What the connection begins with. It is kept in an {@link AnnotatedList}, because this record is released. */
-    public Optional<ProxyProtocol> header() {
-        return AnnotatedList.note(check.expectedCodes(), Optional.empty());
+    /** It is kept in an {@link AnnotatedList}, because this record is released. */
+    ClientWay way() {
+        return AnnotatedList.note(check.expectedCodes(), ClientWay.PLAIN);
     }
 
-    private Probe withHeader(Optional<ProxyProtocol> header) {
+    private Probe with(ClientWay way) {
         return new Probe(
                 target,
                 name,
@@ -67,7 +65,7 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
                         check.timeout(),
                         check.healthyThreshold(),
                         check.unhealthyThreshold(),
-                        AnnotatedList.of(check.expectedCodes(), header, Optional.empty()),
+                        AnnotatedList.of(check.expectedCodes(), way, ClientWay.PLAIN),
                         check.host(),
                         check.port(),
                         check.verifyTls()));
@@ -79,7 +77,7 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
                 && target.equals(probe.target)
                 && name.equals(probe.name)
                 && check.equals(probe.check)
-                && header().equals(probe.header());
+                && way().equals(probe.way());
     }
 
     @Override

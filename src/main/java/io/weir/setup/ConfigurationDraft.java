@@ -54,6 +54,9 @@ final class ConfigurationDraft {
 
     /** The keys for the way back from the backends. Those of a pair must see an address that moves. */
     private static String forwarding(Wish wish, Placement place, IpAddress vip) {
+        if (wish.mode() == Mode.DSR) {
+            return "\n   :mode :dsr" + (place.routed().contains(vip) ? "\n   :encapsulation :ipip" : "");
+        }
         boolean isFullNat = wish.mode() == Mode.FULL_NAT;
         if (!isFullNat && !place.hairpins().contains(vip)) {
             return "";

@@ -19,12 +19,21 @@ final class Contradictions {
         if (wish.unicast()) {
             refuseUnicast(wish);
         }
-        if (wish.mode() == Mode.FULL_NAT && !wish.gateways().isEmpty()) {
-            throw new SetupException("in full NAT the backends keep their default gateway: leave --gateway out");
+        if (wish.mode() != Mode.NAT && !wish.gateways().isEmpty()) {
+            throw new SetupException("in this mode the backends keep their default gateway: leave --gateway out");
         }
-        if (wish.mode() == Mode.NAT && !wish.sources().isEmpty()) {
+        if (wish.mode() != Mode.FULL_NAT && !wish.sources().isEmpty()) {
             throw new SetupException("--source-address goes with --mode full-nat");
         }
+        wish.targets().stream()
+                .filter(target -> wish.mode() == Mode.DSR
+                        && target.hasPort()
+                        && !wish.ports().equals(List.of(String.valueOf(target.port()))))
+                .findFirst()
+                .ifPresent(target -> {
+                    throw new SetupException("with --mode dsr the port is not translated, but " + target
+                            + " has another one than the VIP: give both the same");
+                });
         List<IpAddress> targets = wish.targets().stream().map(Endpoint::address).toList();
         refuseShared(wish.sources(), targets, "a backend: --source-address is an address of the load balancer");
         refuseShared(

@@ -25,13 +25,15 @@ import java.util.stream.Stream;
  * @param gateways the backends' default gateways, with this host's address in the same network
  * @param sources the same for the source addresses that were named, other than VIPs
  * @param hairpins the VIPs whose clients come in by a link that has backends
+ * @param routed the VIPs that have a backend behind a router
  */
 record Placement(
         Map<IpAddress, String> clients,
         Optional<IpAddress> own,
         Map<IpAddress, Held> gateways,
         Map<IpAddress, Held> sources,
-        Set<IpAddress> hairpins) {
+        Set<IpAddress> hairpins,
+        Set<IpAddress> routed) {
 
     private static final int LINK_LOCAL_PREFIX = 64;
     private static final int POINT_TO_POINT_PREFIX = 31;
@@ -66,7 +68,12 @@ record Placement(
         if (wish.peer().isPresent() && wish.mode() == Mode.FULL_NAT) {
             clients.forEach((vip, name) -> requireMovingSource(vip, name, wish, network));
         }
-        return new Placement(clients, own, gateways, sources(wish, own, network), hairpins);
+        Set<IpAddress> routed = wish.vips().stream()
+                .filter(vip -> targets(wish, vip.family())
+                        .anyMatch(target -> target.zone().isEmpty()
+                                && inNetworkOf(target.address(), network).isEmpty()))
+                .collect(Collectors.toSet());
+        return new Placement(clients, own, gateways, sources(wish, own, network), hairpins, routed);
     }
 
     private static Stream<Endpoint> targets(Wish wish, Family family) {

@@ -60,8 +60,8 @@ public final class Setup {
             }
             wish.targets().stream().map(Setup::text).forEach(target -> options.add("--target " + target));
             wish.gateways().forEach(gateway -> options.add("--gateway " + gateway));
-            if (wish.mode() == Mode.FULL_NAT) {
-                options.add("--mode full-nat");
+            if (wish.mode() != Mode.NAT) {
+                options.add(wish.mode() == Mode.DSR ? "--mode dsr" : "--mode full-nat");
             }
             wish.sources().forEach(source -> options.add("--source-address " + source));
             options.add("--name " + wish.name());

@@ -32,8 +32,8 @@ public final class FlowStatistics implements AutoCloseable {
      * @param source closed with this
      */
     public FlowStatistics(EventSource source, IndexLookup names, FlowStream.Observer observer) {
-        FlowStream.Observer observers = (event, translated, nanos) -> {
-            observer.seen(event, translated, nanos);
+        FlowStream.Observer observers = (event, raw) -> {
+            observer.seen(event, raw);
             latencies.add(event);
         };
         this.stream = new FlowStream(source, names, observers, FlowStream.SHORT_PAUSE_NANOS).start();

@@ -2,11 +2,9 @@ package io.weir.stats;
 
 import io.weir.model.Feed;
 import io.weir.model.Subscription;
-import io.weir.model.TranslatedSource;
 import io.weir.stats.FlowEvent.Closed;
 import io.weir.stats.FlowEvent.Connection;
 import java.time.Instant;
-import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -40,8 +38,8 @@ public final class FlowStream implements AutoCloseable {
     /** Receives every event, in order, on the reader's thread. Must not block. */
     public interface Observer {
 
-        /** @param nanos when the data path wrote the event, by the monotonic clock */
-        void seen(FlowEvent event, Optional<TranslatedSource> source, long nanos);
+        /** @param raw the same event as the data path wrote it, with its time and its connection's mode */
+        void seen(FlowEvent event, RawEvent raw);
     }
 
     /**
@@ -49,7 +47,7 @@ public final class FlowStream implements AutoCloseable {
      * @param observer receives every event on the reader's own thread; must not block
      */
     public FlowStream(EventSource source, IndexLookup names, Consumer<FlowEvent> observer) {
-        this(source, names, (event, _, _) -> observer.accept(event), PAUSE_NANOS);
+        this(source, names, (event, _) -> observer.accept(event), PAUSE_NANOS);
     }
 
     /**
@@ -116,21 +114,19 @@ public final class FlowStream implements AutoCloseable {
         // Read both clocks together, because the wall clock may have been set since the last poll.
         Instant now = Instant.now();
         long nanos = System.nanoTime();
-        return source.read(
-                event -> deliver(resolve(event, now.plusNanos(event.nanos() - nanos)), event.source(), event.nanos()),
-                BATCH);
+        return source.read(event -> deliver(resolve(event, now.plusNanos(event.nanos() - nanos)), event), BATCH);
     }
 
-    private void deliver(FlowEvent event, Optional<TranslatedSource> source, long nanos) {
+    private void deliver(FlowEvent event, RawEvent raw) {
         try {
-            observer.seen(event, source, nanos);
+            observer.seen(event, raw);
         } catch (RuntimeException failed) {
             LOG.warn("an observer failed to handle a flow event: {}", failed.toString());
         }
         all.tell(event);
-        sourced.tell(new Sourced<>(event, source));
+        sourced.tell(new Sourced<>(event, raw.source()));
         if (event instanceof Closed closing) {
-            ends.tell(new Sourced<>(closing, source));
+            ends.tell(new Sourced<>(closing, raw.source()));
         }
     }
 

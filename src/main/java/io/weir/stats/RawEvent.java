@@ -1,5 +1,6 @@
 package io.weir.stats;
 
+import io.weir.model.Encapsulation;
 import io.weir.model.Flow;
 import io.weir.model.Protocol;
 import io.weir.model.TranslatedSource;
@@ -23,7 +24,8 @@ public record RawEvent(
         int target,
         Optional<Flow.Splice> splice,
         Change what,
-        Optional<TranslatedSource> source) {
+        Optional<TranslatedSource> source,
+        Optional<Encapsulation> directReturn) {
 
     /** Of a connection whose target sees the client. */
     public RawEvent(
@@ -35,7 +37,7 @@ public record RawEvent(
             int target,
             Optional<Flow.Splice> splice,
             Change what) {
-        this(nanos, protocol, client, vip, proxy, target, splice, what, Optional.empty());
+        this(nanos, protocol, client, vip, proxy, target, splice, what, Optional.empty(), Optional.empty());
     }
 
     public sealed interface Change {}

@@ -30,6 +30,7 @@ class NodeNamesTest {
                 Duration.ZERO,
                 true,
                 Optional.of(host),
+                true,
                 true));
     }
 

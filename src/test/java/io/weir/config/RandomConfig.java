@@ -8,6 +8,7 @@ import io.weir.model.ControlPlane;
 import io.weir.model.ControlPlane.Rate;
 import io.weir.model.Desired;
 import io.weir.model.Destination;
+import io.weir.model.Encapsulation;
 import io.weir.model.Endpoint;
 import io.weir.model.Group;
 import io.weir.model.HashSeed;
@@ -79,7 +80,8 @@ final class RandomConfig {
                         pick(WhenNoTarget.values()))
                 .with(ProxyOption.HELLO_TIMEOUT, maybe(() -> Duration.ofMillis(random.nextInt(100, 300_001))))
                 .with(ProxyOption.WHEN_NO_NAME, pick(WhenNoName.values()))
-                .with(ProxyOption.MODE, pick(Mode.values()))
+                .with(ProxyOption.MODE, pick(Mode.NAT, Mode.FULL_NAT))
+                .with(ProxyOption.ENCAPSULATION, pick(Encapsulation.values()))
                 .with(ProxyOption.HAIRPIN, random.nextBoolean())
                 .with(ProxyOption.SOURCE_ADDRESSES, maybe(this::sources))
                 .with(ProxyOption.PROXY_PROTOCOL, maybe(() -> pick(ProxyProtocol.values())));

@@ -1,5 +1,6 @@
 package io.weir.flow;
 
+import io.weir.model.Encapsulation;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.NodeId;
@@ -49,17 +50,25 @@ final class ModelTables implements OwnFlows, Shadows {
         }
     }
 
-    record Way(Endpoint target, String proxy, Optional<Flow.Splice> splice, Optional<TranslatedSource> source) {
+    record Way(
+            Endpoint target,
+            String proxy,
+            Optional<Flow.Splice> splice,
+            Optional<TranslatedSource> source,
+            Optional<Encapsulation> directReturn) {
         Way(Endpoint target, String proxy) {
-            this(target, proxy, Optional.empty(), Optional.empty());
+            this(target, proxy, Optional.empty(), Optional.empty(), Optional.empty());
         }
 
         static Way of(FlowRecord flow) {
-            return new Way(flow.target(), flow.proxy(), flow.splice(), flow.source());
+            return new Way(flow.target(), flow.proxy(), flow.splice(), flow.source(), flow.directReturn());
         }
 
         boolean isOf(FlowRecord flow) {
-            return target.equals(flow.target()) && splice.equals(flow.splice()) && source.equals(flow.source());
+            return target.equals(flow.target())
+                    && splice.equals(flow.splice())
+                    && source.equals(flow.source())
+                    && directReturn.equals(flow.directReturn());
         }
     }
 
@@ -158,7 +167,8 @@ final class ModelTables implements OwnFlows, Shadows {
                         Duration.ofNanos(age),
                         Duration.ofNanos(idle).truncatedTo(ChronoUnit.SECONDS),
                         way.splice())
-                .withSource(way.source());
+                .withSource(way.source())
+                .withDirectReturn(way.directReturn());
     }
 
     @Override

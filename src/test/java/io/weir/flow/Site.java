@@ -221,7 +221,11 @@ final class Site {
                 && !earlier.contains(node)
                 && world.random().nextBoolean()) {
             return new Way(
-                    Endpoint.of("10.1.0.1", 8080), "web", Optional.of(Flows.splice(world.random())), Optional.empty());
+                    Endpoint.of("10.1.0.1", 8080),
+                    "web",
+                    Optional.of(Flows.splice(world.random())),
+                    Optional.empty(),
+                    Optional.empty());
         }
         return new Way(Endpoint.of("10.1.0." + (1 + lives++ % 250), 8080), "web");
     }

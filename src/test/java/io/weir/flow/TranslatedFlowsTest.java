@@ -4,6 +4,7 @@ package io.weir.flow;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.flow.ModelTables.Way;
+import io.weir.model.Encapsulation;
 import io.weir.model.Flow;
 import io.weir.model.NodeId;
 import io.weir.model.TranslatedSource;
@@ -11,6 +12,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Flows with a translated source among two nodes that know them and one of each earlier version. */
 class TranslatedFlowsTest {
@@ -58,6 +61,19 @@ class TranslatedFlowsTest {
         nodes.restart(second, true);
         nodes.run(MOMENT);
         assertThat(second.tables.way(SideBySide.key(4))).contains(spliced);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void flows_of_direct_return_reach_only_the_nodes_that_know_it(Encapsulation encapsulation) {
+        Way way = Way.of(Flows.numbered(1).withDirectReturn(Optional.of(encapsulation)));
+        one.tables.open(SideBySide.key(1), way);
+        nodes.run(SideBySide.DIGESTS.multipliedBy(2));
+
+        assertThat(two.tables.way(SideBySide.key(1))).contains(way);
+        assertThat(first.tables.shadows).isEmpty();
+        assertThat(second.tables.shadows).isEmpty();
+        assertThat(nodes.status(one).peers().values()).allMatch(peer -> peer.repairs() == 0);
     }
 
     @Test

@@ -108,6 +108,18 @@ class SourceObstaclesTest {
     }
 
     @Test
+    void direct_return_by_MAC_needs_targets_on_the_link_and_no_hairpin() {
+        assertThat(Node.of(":mode :dsr", "", FAR).obstacles(true))
+                .singleElement()
+                .asString()
+                .endsWith("write :encapsulation :ipip");
+        assertThat(Node.of(":mode :dsr :encapsulation :ipip", "", FAR).obstacles(true))
+                .isEmpty();
+        assertThat(Node.of(":mode :dsr", "", NEAR).obstacles(true)).isEmpty();
+        assertThat(Node.of(":mode :dsr", "", NEAR).risks()).isEmpty();
+    }
+
+    @Test
     void replies_need_the_data_path_on_their_interface() {
         assertThat(Node.of(FULL, "", FAR).obstacles(false))
                 .singleElement()

@@ -117,7 +117,9 @@ class FullNatChangeTest {
 
                 office.balancer.run(
                         "ip address del 172.17.0.1/24 dev container; ip address add 172.17.0.9/24 dev container");
-                Await.until("the target sees the new address", () -> office.client.in(udp::seen).address().equals("172.17.0.9"));
+                Await.until(
+                        "the target sees the new address",
+                        () -> office.client.in(udp::seen).address().equals("172.17.0.9"));
             }
         }
     }

@@ -61,7 +61,7 @@ class FullNatTest {
                                 Office.FAR,
                                 SERVED,
                                 FULL + ":sni-routes [{:sni-hostname \"a.test\" :target {:ip \"TARGET\" :port 7001}}]"),
-                ":health-check-enabled true :health-check-defaults {:type :tcp :interval-ms 1000 :timeout-ms 1000} :metrics {:enabled true}");
+                ":health-check-enabled true :health-check-defaults {:type :tcp :interval-ms 1000 :timeout-ms 1000} :metrics {:enabled true} :admin-api {:enabled true}");
     }
 
     @AfterParameterizedClassInvocation
@@ -152,7 +152,7 @@ class FullNatTest {
                             .lines()
                             .anyMatch(line -> line.matches("lb_source_ports_used\\{.*p84-4.*} [1-9].*")));
         }
-        assertThat(office.weir.status().at("/node/sources").toString())
+        assertThat(office.api("status").path("sources").toString())
                 .contains(Office.SPARE.v4(), Office.BALANCER.v6(), Office.VIP.v4());
     }
 

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.lab;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.weir.model.Settings.XdpMode;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
@@ -122,6 +126,15 @@ final class Office implements AutoCloseable {
         Program node = weir.begin(configuration(proxies, settings));
         node.await(line -> line.contains(" ready: "));
         return node;
+    }
+
+    /** The answer of the node's admin API, if that is enabled. */
+    JsonNode api(String path) {
+        try {
+            return new ObjectMapper().readTree(balancer.run("curl -s http://127.0.0.1:8081/api/v1/" + path));
+        } catch (IOException malformed) {
+            throw new UncheckedIOException(malformed);
+        }
     }
 
     @Override

@@ -23,9 +23,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -353,7 +355,27 @@ class MetricsTest {
                 .results()
                 .map(found -> found.group(1))
                 .toList();
-        assertThat(read().types()).containsOnlyKeys(documented.toArray(String[]::new));
+        Set<String> present = new HashSet<>(read().types().keySet());
+        snapshot = new Snapshots().proxy(1, "web", 1, ONE).fullNat().done();
+        present.addAll(read().types().keySet());
+        assertThat(present).containsExactlyInAnyOrderElementsOf(Set.copyOf(documented));
+    }
+
+    @Test
+    void a_target_has_the_ports_of_each_source_address_of_its_family() {
+        snapshot = new Snapshots()
+                .proxy(1, "web", 1, ONE)
+                .fullNat("10.0.0.81", "10.0.0.82", "fd00::81")
+                .done();
+        assertThat(read().value(
+                                "lb_source_ports_limit",
+                                "proxy_name",
+                                "web",
+                                "target_ip",
+                                ONE.address().toString(),
+                                "target_port",
+                                String.valueOf(ONE.port())))
+                .isEqualTo(2000);
     }
 
     @Test

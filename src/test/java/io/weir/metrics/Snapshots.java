@@ -11,9 +11,12 @@ import io.weir.model.CircuitBreaker;
 import io.weir.model.Destination;
 import io.weir.model.Endpoint;
 import io.weir.model.Group;
+import io.weir.model.IpAddress;
 import io.weir.model.Listen;
+import io.weir.model.Mode;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
 import io.weir.model.ProxyTarget;
 import io.weir.model.Settings;
 import io.weir.model.Settings.XdpMode;
@@ -29,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** An engine's snapshots, put together by hand. */
 public final class Snapshots {
@@ -71,6 +75,18 @@ public final class Snapshots {
                 last.targets(),
                 last.routes(),
                 List.of(new Snapshot.SniRouteStatus(route, last.targets()))));
+        return this;
+    }
+
+    /** Puts the last proxy in full NAT, with these source addresses. */
+    Snapshots fullNat(String... sources) {
+        ProxyStatus last = proxies.removeLast();
+        Proxy proxy = last.proxy()
+                .with(ProxyOption.MODE, Mode.FULL_NAT)
+                .with(
+                        ProxyOption.SOURCE_ADDRESSES,
+                        Optional.of(Stream.of(sources).map(IpAddress::parse).toList()));
+        proxies.add(new ProxyStatus(proxy, last.number(), last.targets(), last.routes()));
         return this;
     }
 

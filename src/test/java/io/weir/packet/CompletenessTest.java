@@ -64,6 +64,8 @@ class CompletenessTest {
             Map.entry(
                     Reason.FRAGMENT_EARLY, "what this host sends is in order, and what it forwards waited at ingress"),
             Map.entry(Reason.NO_SOURCE_PORT, ONLY_WHERE_PACKETS_COME_IN),
+            Map.entry(Reason.SYN_CHALLENGED, ONLY_WHERE_PACKETS_COME_IN),
+            Map.entry(Reason.BEFORE_HANDSHAKE, ONLY_WHERE_PACKETS_COME_IN),
             Map.entry(Reason.UNROUTABLE, ONLY_WHERE_PACKETS_COME_IN),
             Map.entry(Reason.TOO_BIG, ONLY_WHERE_PACKETS_COME_IN),
             Map.entry(Reason.TTL_EXPIRED, ONLY_WHERE_PACKETS_COME_IN),

@@ -285,7 +285,7 @@ final class FullNatRows {
     }
 
     /** A packet is counted for its target before its route is known. */
-    private static Step told(Story story, Packet packet, Role target) {
+    static Step told(Story story, Packet packet, Role target) {
         return story.client(packet)
                 .counting(target, Count.PACKETS_FORWARD)
                 .counting(target, Count.BYTES_FORWARD, packet.network().length);
@@ -299,7 +299,7 @@ final class FullNatRows {
                 new Icmp(story.family(), story.v4() ? 3 : 2, story.v4() ? 4 : 0, 1280, quoted.network()));
     }
 
-    private static byte[] icmp(Packet about, int type, int code, int rest) {
+    static byte[] icmp(Packet about, int type, int code, int rest) {
         boolean v4 = about.family() == Family.V4;
         byte[] quote = Arrays.copyOf(about.network(), Math.min(about.network().length, v4 ? 548 : 1232));
         byte[] frame = Translated.answer(about, new Icmp(about.family(), type, code, rest, quote))

@@ -40,6 +40,7 @@ final class Rows {
                         ContestRows.all(),
                         ClockRows.all(),
                         FullNatRows.all(),
+                        DirectReturnRows.all(),
                         SourcePortRows.all(),
                         ProxyProtocolRows.all())
                 .flatMap(List::stream)

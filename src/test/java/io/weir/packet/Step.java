@@ -95,6 +95,18 @@ public final class Step {
         check(Hook.Verdict.SENT, expected.frame());
     }
 
+    /** The packet was sent to a target with its addresses unchanged, as this frame. */
+    void sentTo(Role target, Packet packet, byte[] expected) {
+        if (!(packet.transport() instanceof Transport.Icmp)) {
+            counting(target, Count.PACKETS_FORWARD).counting(target, Count.BYTES_FORWARD, packet.network().length);
+        }
+        check(Hook.Verdict.SENT, expected);
+    }
+
+    byte[] result() {
+        return outcome.frame();
+    }
+
     /** The packet was sent to wait, unchanged. */
     public void waiting() {
         noting(Reason.FRAGMENT_EARLY);

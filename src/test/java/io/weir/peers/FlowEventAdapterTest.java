@@ -10,6 +10,7 @@ import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
 import io.weir.stats.FlowEvent;
 import io.weir.stats.FlowEvent.Connection;
+import io.weir.stats.RawEvent;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -51,8 +52,8 @@ class FlowEventAdapterTest {
     @Test
     void a_flow_is_told_without_the_zone_of_its_target() {
         Connection connection = to(Optional.of(Endpoint.of("fe80::2%eth0", 8080)));
-        adapter.seen(new FlowEvent.Opened(Instant.EPOCH, connection, Optional.empty()), Optional.empty(), 1);
-        adapter.seen(closing(connection), Optional.empty(), 2);
+        adapter.seen(new FlowEvent.Opened(Instant.EPOCH, connection, Optional.empty()), at(1));
+        adapter.seen(closing(connection), at(2));
         assertThat(opened).singleElement().satisfies(flow -> {
             assertThat(flow.target()).isEqualTo(Endpoint.of("fe80::2", 8080));
             assertThat(flow.client()).isEqualTo(CLIENT);
@@ -67,9 +68,7 @@ class FlowEventAdapterTest {
     void a_flow_that_a_peer_carried_is_told_with_the_age_it_had_there() {
         Connection connection = to(Optional.of(Endpoint.of("fe80::2", 8080)));
         adapter.seen(
-                new FlowEvent.Opened(Instant.EPOCH, connection, Optional.empty(), true, Duration.ofMinutes(7)),
-                Optional.empty(),
-                1);
+                new FlowEvent.Opened(Instant.EPOCH, connection, Optional.empty(), true, Duration.ofMinutes(7)), at(1));
         assertThat(opened).extracting(FlowRecord::age).containsExactly(Duration.ofMinutes(7));
     }
 
@@ -78,13 +77,13 @@ class FlowEventAdapterTest {
     void a_flow_of_a_proxy_that_was_removed_is_told_without_a_name() {
         Connection connection =
                 new Connection(Protocol.TCP, CLIENT, VIP, Optional.empty(), Optional.of(Endpoint.of("10.0.0.1", 8080)));
-        adapter.seen(closing(connection), Optional.empty(), 1);
+        adapter.seen(closing(connection), at(1));
         assertThat(closed).extracting(FlowRecord::proxy).containsExactly("");
     }
 
     @Test
     void a_flow_whose_target_is_forgotten_is_left_to_the_next_walk() {
-        adapter.seen(new FlowEvent.Opened(Instant.EPOCH, to(Optional.empty()), Optional.empty()), Optional.empty(), 1);
+        adapter.seen(new FlowEvent.Opened(Instant.EPOCH, to(Optional.empty()), Optional.empty()), at(1));
         assertThat(opened).isEmpty();
     }
 
@@ -93,7 +92,21 @@ class FlowEventAdapterTest {
         Optional<Flow.Splice> splice = Optional.of(new Flow.Splice(-7, 8));
         Connection connection = new Connection(
                 Protocol.TCP, CLIENT, VIP, Optional.of("web"), Optional.of(Endpoint.of("fe80::2", 8080)), splice);
-        adapter.seen(new FlowEvent.Opened(Instant.EPOCH, connection, Optional.empty()), Optional.empty(), 1);
+        adapter.seen(new FlowEvent.Opened(Instant.EPOCH, connection, Optional.empty()), at(1));
         assertThat(opened).extracting(FlowRecord::splice).containsExactly(splice);
+    }
+
+    /** The adapter takes only the time and the mode from it. */
+    private static RawEvent at(long nanos) {
+        Flow.Peer any = new Flow.Peer(IpAddress.parse("192.0.2.1"), 1);
+        return new RawEvent(
+                nanos,
+                Protocol.TCP,
+                any,
+                any,
+                0,
+                0,
+                Optional.empty(),
+                new RawEvent.Opening(Optional.empty(), false, Duration.ZERO));
     }
 }

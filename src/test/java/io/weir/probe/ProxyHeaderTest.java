@@ -78,7 +78,8 @@ class ProxyHeaderTest {
                 false);
         Probe probe = new Probe(target, usual);
 
-        assertThat(new Probe(target, elsewhere).behind(proxy(":v1")).header()).isEmpty();
+        assertThat(new Probe(target, elsewhere).behind(proxy(":v1")).way().header())
+                .isEmpty();
         assertThat(probe.behind(proxy(":v1")))
                 .isEqualTo(probe.behind(proxy(":v1")))
                 .isNotEqualTo(probe.behind(proxy(":v2")))

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.weir.config.ConfigFile;
 import io.weir.model.Cidr;
 import io.weir.model.Desired;
+import io.weir.model.Encapsulation;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.Mode;
@@ -19,6 +20,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -137,6 +139,36 @@ class SetupTest {
         Setup setup = Setup.of(fullNatPair("10.0.0.1:8443", "10.0.0.81"), new FirstHost());
         assertThat(setup.configuration()).contains(":source-addresses [\"10.0.0.81\"]");
         assertThat(setup.keepalived().orElseThrow()).contains("10.0.0.81/32 dev eth1");
+    }
+
+    @Test
+    void direct_return_gets_a_tunnel_only_for_backends_behind_a_router_and_keeps_the_port() throws IOException {
+        Function<String, Setup> to = target -> Setup.of(
+                new Wish(
+                        "web",
+                        List.of(IpAddress.parse("192.0.2.10")),
+                        List.of("443"),
+                        Protocol.TCP,
+                        List.of(Endpoint.parse(target)),
+                        Optional.empty(),
+                        Optional.of(IpAddress.parse("192.0.2.252")),
+                        List.of(),
+                        false,
+                        Mode.DSR,
+                        List.of()),
+                new FirstHost() {
+                    @Override
+                    public Optional<String> interfaceTo(IpAddress address) {
+                        return super.interfaceTo(address).or(() -> Optional.of("eth0"));
+                    }
+                });
+
+        assertThat(read(to.apply("192.0.2.21:443")).proxies().getFirst().directReturn())
+                .contains(Encapsulation.NONE);
+        assertThat(read(to.apply("10.9.0.1:443")).proxies().getFirst().directReturn())
+                .contains(Encapsulation.IPIP);
+        assertThat(to.apply("192.0.2.21:443").optionsOfPeer().orElseThrow()).contains("--mode dsr");
+        assertThatThrownBy(() -> to.apply("192.0.2.21:8443")).hasMessageEndingWith("give both the same");
     }
 
     @Test

@@ -57,4 +57,9 @@ public final class FakeCounts implements DataPathCounts {
     public long eventsLost() {
         return 3;
     }
+
+    @Override
+    public int sourcePortsPerAddress() {
+        return 1000;
+    }
 }

@@ -3,7 +3,6 @@ package io.weir.cli.render;
 import io.weir.model.Desired;
 import io.weir.model.IpAddress;
 import io.weir.model.Listen;
-import io.weir.model.Mode;
 import io.weir.model.Plural;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
@@ -31,7 +30,11 @@ public final class ConfigurationSummary {
                 .map(proxy ->
                         proxy.name() + " on " + String.join("+", proxy.listen().interfaces()) + " "
                                 + address(proxy.listen()) + ":" + proxy.listen().portsText() + sniRoutes(proxy)
-                                + (proxy.option(ProxyOption.MODE) == Mode.FULL_NAT ? " in full NAT" : ""))
+                                + switch (proxy.option(ProxyOption.MODE)) {
+                                    case NAT -> "";
+                                    case FULL_NAT -> " in full NAT";
+                                    case DSR -> " with direct return";
+                                })
                 .collect(Collectors.joining(", "));
     }
 

@@ -85,7 +85,7 @@ final class SetupCommand implements Callable<Integer> {
             names = "--mode",
             paramLabel = "MODE",
             description =
-                    "nat: backends see the clients, and must answer through this host (default); full-nat: they stay as they are")
+                    "nat: backends see the clients, and must answer through this host (default); full-nat: they stay as they are; dsr: they have the VIP, and answer directly")
     private String mode = "nat";
 
     @Option(
@@ -163,8 +163,10 @@ final class SetupCommand implements Callable<Integer> {
         return switch (mode.replaceFirst("^:", "")) {
             case "nat" -> Mode.NAT;
             case "full-nat" -> Mode.FULL_NAT;
+            case "dsr" -> Mode.DSR;
             default ->
-                throw new CommandFailure(ExitCode.USAGE, "--mode: '" + mode + "' is no mode; write nat or full-nat");
+                throw new CommandFailure(
+                        ExitCode.USAGE, "--mode: '" + mode + "' is no mode; write nat, full-nat or dsr");
         };
     }
 
@@ -205,6 +207,9 @@ final class SetupCommand implements Callable<Integer> {
                         "and on the other one, unless that was done:",
                         "  weir setup " + options + " --yes",
                         "  systemctl restart weir keepalived")));
+        if (mode() == Mode.DSR) {
+            steps.add("'weir backend PROXY' prints what each backend needs.");
+        }
         steps.add("'weir doctor' looks at all that is between clients and backends.");
         return steps;
     }

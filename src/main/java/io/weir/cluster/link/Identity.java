@@ -24,6 +24,7 @@ import java.util.regex.Pattern;
  * @param hostName what people call a node whose id is generated. Follows that byte if its second bit is set. A name that is not
  *     fit for a log or a terminal is left out
  * @param holdsSources whether it reads frames with flows whose source is translated: the third bit of that byte
+ * @param holdsDirect whether it reads frames with flows of direct server return: the fourth bit
  */
 public record Identity(
         NodeId node,
@@ -32,11 +33,13 @@ public record Identity(
         Duration age,
         boolean holdsSplices,
         Optional<String> hostName,
-        boolean holdsSources) {
+        boolean holdsSources,
+        boolean holdsDirect) {
 
     private static final int SPLICES = 1;
     private static final int NAMED = 2;
     private static final int SOURCES = 4;
+    private static final int DIRECT = 8;
 
     private static final Pattern HOST_NAME = Pattern.compile("[A-Za-z0-9._-]{1,64}");
 
@@ -46,7 +49,7 @@ public record Identity(
 
     /** A node of this version that goes by its id. */
     public Identity(NodeId node, UUID boot, PeerAddress address, Duration age) {
-        this(node, boot, address, age, true, Optional.empty(), true);
+        this(node, boot, address, age, true, Optional.empty(), true, true);
     }
 
     /** Its host name, else its id. */
@@ -66,7 +69,8 @@ public record Identity(
             if (holdsSplices || hostName.isPresent()) {
                 out.writeByte((holdsSplices ? SPLICES : 0)
                         | (hostName.isPresent() ? NAMED : 0)
-                        | (holdsSources ? SOURCES : 0));
+                        | (holdsSources ? SOURCES : 0)
+                        | (holdsDirect ? DIRECT : 0));
             }
             if (hostName.isPresent()) {
                 out.writeUTF(hostName.get());
@@ -86,7 +90,14 @@ public record Identity(
             int abilities = in.available() > 0 ? in.readUnsignedByte() : 0;
             Optional<String> hostName = (abilities & NAMED) != 0 ? Optional.of(in.readUTF()) : Optional.empty();
             return new Identity(
-                    node, boot, address, age, (abilities & SPLICES) != 0, hostName, (abilities & SOURCES) != 0);
+                    node,
+                    boot,
+                    address,
+                    age,
+                    (abilities & SPLICES) != 0,
+                    hostName,
+                    (abilities & SOURCES) != 0,
+                    (abilities & DIRECT) != 0);
         } catch (IOException | IllegalArgumentException malformed) {
             throw new RefusedLinkException(LinkRefusal.MALFORMED);
         }

@@ -5,6 +5,7 @@ import io.weir.config.schema.Kind;
 import io.weir.config.schema.Reader;
 import io.weir.config.schema.Structure;
 import io.weir.model.CircuitBreaker;
+import io.weir.model.Encapsulation;
 import io.weir.model.Group;
 import io.weir.model.HealthCheck;
 import io.weir.model.IpAddress;
@@ -136,8 +137,8 @@ public final class ProxyKeys {
     private static UnaryOperator<Proxy> forwarding(Keys<Proxy> keys, Optional<Listen> listen) {
         Mode mode = keys.key(
                         "mode",
-                        "with `:nat` targets see the client's address and must answer through Weir; with `:full-nat` they see one of Weir's")
-                .maybe(mode(), "`:nat`", proxy -> changed(proxy, ProxyOption.MODE))
+                        "with `:nat` targets see the client's address and must answer through Weir; with `:full-nat` they see one of Weir's; with `:dsr` they have the VIP and answer directly")
+                .maybe(Kind.oneOf(Mode.class), "`:nat`", proxy -> changed(proxy, ProxyOption.MODE))
                 .orElse(Mode.NAT);
         boolean hairpin = keys.key("hairpin", "in `:nat`, clients in a target's own network get a source address too")
                 .maybe(Kind.flag(), "`false`", proxy -> changed(proxy, ProxyOption.HAIRPIN))
@@ -150,6 +151,12 @@ public final class ProxyKeys {
                         "proxy-protocol",
                         "`:v1` or `:v2`: TCP connections and health checks begin with the header of the PROXY protocol")
                 .maybe(Kind.oneOf(ProxyProtocol.class), "none", proxy -> proxy.option(ProxyOption.PROXY_PROTOCOL));
+
+        Encapsulation encapsulation = keys.key(
+                        "encapsulation",
+                        "in `:dsr`, `:none` reaches targets by their MAC addresses, and `:ipip` through a tunnel")
+                .maybe(encapsulation(), "`:none`", proxy -> changed(proxy, ProxyOption.ENCAPSULATION))
+                .orElse(Encapsulation.NONE);
 
         if (header.isPresent()
                 && listen.filter(all -> !all.protocols().contains(Protocol.TCP)).isPresent()) {
@@ -165,7 +172,8 @@ public final class ProxyKeys {
         return proxy -> proxy.with(ProxyOption.MODE, mode)
                 .with(ProxyOption.HAIRPIN, hairpin)
                 .with(ProxyOption.SOURCE_ADDRESSES, sources)
-                .with(ProxyOption.PROXY_PROTOCOL, header);
+                .with(ProxyOption.PROXY_PROTOCOL, header)
+                .with(ProxyOption.ENCAPSULATION, encapsulation);
     }
 
     private static <T> Optional<List<T>> some(List<T> items) {
@@ -177,10 +185,10 @@ public final class ProxyKeys {
         return Optional.of(proxy.option(option)).filter(value -> !value.equals(option.defaultValue()));
     }
 
-    private static Kind<Mode> mode() {
-        Kind<Mode> known = Kind.oneOf(Mode.class);
-        Reader<Mode> reader = value -> value.word().equals(Optional.of("dsr"))
-                ? value.refuse("the mode :dsr does not exist yet; write :nat or :full-nat")
+    private static Kind<Encapsulation> encapsulation() {
+        Kind<Encapsulation> known = Kind.oneOf(Encapsulation.class);
+        Reader<Encapsulation> reader = value -> value.word().equals(Optional.of("gue"))
+                ? value.refuse("the encapsulation :gue does not exist yet; write :none or :ipip")
                 : known.read(value);
         return Kind.of(reader, known::write, known::schema);
     }

@@ -7,6 +7,7 @@ import io.weir.config.edn.Lines;
 import io.weir.config.edn.Paths;
 import io.weir.config.schema.AddressText;
 import io.weir.model.Desired;
+import io.weir.model.Encapsulation;
 import io.weir.model.Group;
 import io.weir.model.HealthCheck;
 import io.weir.model.Mode;
@@ -115,6 +116,14 @@ public final class Ineffective {
             if (!proxy.translatesSource()
                     && proxy.option(ProxyOption.SOURCE_ADDRESSES).isPresent()) {
                 tell(Paths.key(path, "source-addresses"), NO_SOURCE);
+            }
+            if (proxy.directReturn().isEmpty() && proxy.option(ProxyOption.ENCAPSULATION) != Encapsulation.NONE) {
+                tell(Paths.key(path, "encapsulation"), "does nothing without :mode :dsr");
+            }
+            if (proxy.option(ProxyOption.HAIRPIN) && proxy.directReturn().isPresent()) {
+                tell(
+                        Paths.key(path, "hairpin"),
+                        "does nothing in :mode :dsr, where targets answer all clients directly");
             }
             if (proxy.option(ProxyOption.HAIRPIN) && proxy.option(ProxyOption.MODE) == Mode.FULL_NAT) {
                 tell(

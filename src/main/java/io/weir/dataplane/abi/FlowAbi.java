@@ -18,6 +18,8 @@ public final class FlowAbi {
 
     public static final int MODE_NAT = 0;
     public static final int MODE_FULL_NAT = 1;
+    public static final int MODE_DSR = 2;
+    public static final int MODE_IPIP = 4;
     public static final int MODE_PROXY_V1 = 8;
     public static final int MODE_PROXY_V2 = 16;
     public static final int MODE_NO_TIMESTAMPS = 32;
@@ -123,5 +125,24 @@ public final class FlowAbi {
         public static final Field SEEN = LAYOUT.field("seen");
 
         private Fragment() {}
+    }
+
+    /** The ports of a health check's connection. */
+    public static final class CheckKey {
+        public static final Layout LAYOUT = Layout.of("check_key");
+        public static final Field OWN_PORT = LAYOUT.field("own_port");
+        public static final Field PORT = LAYOUT.field("port");
+
+        private CheckKey() {}
+    }
+
+    /** Where the packets of that connection go. */
+    public static final class Check {
+        public static final Layout LAYOUT = Layout.of("check");
+        public static final Field VIP = LAYOUT.field("vip");
+        public static final Field TARGET = LAYOUT.field("target");
+        public static final Field MODE = LAYOUT.field("mode");
+
+        private Check() {}
     }
 }

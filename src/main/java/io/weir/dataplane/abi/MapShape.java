@@ -12,6 +12,7 @@ public final class MapShape {
     public static final String SOURCES = "sources";
     public static final String EXPIRY = "expiry_state";
     public static final String DIRECT_CONNECTIONS = "direct_connections";
+    public static final String CHECKS = "checks";
     public static final String FRAGMENTS = "fragments";
     public static final String SERVICES = "services";
     public static final String RANGES = "ranges";

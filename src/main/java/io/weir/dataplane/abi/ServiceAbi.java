@@ -14,6 +14,8 @@ public final class ServiceAbi {
     public static final int SERVICE_HAIRPIN = 256;
     public static final int SERVICE_PROXY_V1 = 512;
     public static final int SERVICE_PROXY_V2 = 1024;
+    public static final int SERVICE_DSR = 2048;
+    public static final int SERVICE_IPIP = 4096;
 
     public static final int PORTS_IN_WORD = 16;
 

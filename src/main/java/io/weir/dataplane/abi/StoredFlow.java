@@ -1,5 +1,6 @@
 package io.weir.dataplane.abi;
 
+import io.weir.model.Encapsulation;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import io.weir.model.TranslatedSource;
@@ -127,6 +128,18 @@ public final class StoredFlow {
 
     public static TranslatedSource source(IpAddress address, int port, int mode) {
         return new TranslatedSource(new Flow.Peer(address, port), (mode & FlowAbi.MODE_HOST_SOURCE) != 0);
+    }
+
+    /** How the packets of a flow in this mode reach a target that answers directly; empty for the other modes. */
+    public static Optional<Encapsulation> directReturn(int mode) {
+        return (mode & FlowAbi.MODE_DSR) == 0
+                ? Optional.empty()
+                : Optional.of((mode & FlowAbi.MODE_IPIP) == 0 ? Encapsulation.NONE : Encapsulation.IPIP);
+    }
+
+    /** The inverse of {@link #directReturn}. */
+    public static int mode(Encapsulation encapsulation) {
+        return FlowAbi.MODE_DSR | (encapsulation == Encapsulation.IPIP ? FlowAbi.MODE_IPIP : 0);
     }
 
     /** Without scales there is no splice, whatever the offset is. */

@@ -59,7 +59,8 @@ public final class FlowEvents implements EventSource {
                 NodeAbi.Event.TARGET.getInt(record),
                 StoredFlow.splice(NodeAbi.Event.OFFSET.getInt(record), NodeAbi.Event.SCALES.getInt(record)),
                 NodeAbi.Event.TYPE.get(record) == NodeAbi.EVENT_OPENED ? opening(record) : end(record),
-                source(record, family));
+                source(record, family),
+                StoredFlow.directReturn(NodeAbi.Event.MODE.getInt(record)));
     }
 
     private static Optional<TranslatedSource> source(MemorySegment record, IpAddress.Family family) {

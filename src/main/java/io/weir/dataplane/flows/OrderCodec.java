@@ -64,6 +64,11 @@ public final class OrderCodec {
             OrderAbi.FlowOrder.ACKNOWLEDGMENT.set(order, Integer.toUnsignedLong(splice.offset()));
             OrderAbi.FlowOrder.SCALES.set(order, splice.scales());
         }
+        if (flow.directReturn().isPresent()) {
+            OrderAbi.FlowOrder.MODE.set(
+                    order, StoredFlow.mode(flow.directReturn().get()));
+            OrderAbi.FlowOrder.SOURCE.set(order, FlowAbi.SOURCE_VIP); // see dsr_begin()
+        }
         if (flow.source().isPresent()) {
             Flow.Peer source = flow.source().get().peer();
             boolean isVip = source.address().equals(flow.vip().address());
@@ -99,6 +104,7 @@ public final class OrderCodec {
                 jiffies.since(stored.get(FlowAbi.Flow.CREATED), now),
                 jiffies.since(stored.get(FlowAbi.Flow.SEEN), now),
                 stored.splice(),
-                stored.source(sources));
+                stored.source(sources),
+                StoredFlow.directReturn(stored.getInt(FlowAbi.Flow.MODE)));
     }
 }

@@ -234,6 +234,8 @@ final class ServiceTable {
             case SNI -> ServiceAbi.SERVICE_SNI;
             case REJECT_UNNAMED -> ServiceAbi.SERVICE_REJECT_UNNAMED;
             case FULL_NAT -> ServiceAbi.SERVICE_FULL_NAT;
+            case DSR -> ServiceAbi.SERVICE_DSR;
+            case IPIP -> ServiceAbi.SERVICE_IPIP;
             case HAIRPIN -> ServiceAbi.SERVICE_HAIRPIN;
             case PROXY_V1 -> ServiceAbi.SERVICE_PROXY_V1;
             case PROXY_V2 -> ServiceAbi.SERVICE_PROXY_V2;

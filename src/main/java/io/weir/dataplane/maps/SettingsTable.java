@@ -197,6 +197,10 @@ public final class SettingsTable implements AutoCloseable {
         write(NodeAbi.Settings.PORT_SETS, sets);
     }
 
+    public boolean hasRouteInterface() {
+        return read(NodeAbi.Settings.ROUTE_INTERFACE) != 0;
+    }
+
     public boolean hasPortIndex() {
         return read(NodeAbi.Settings.PORT_SETS) != 0;
     }

@@ -49,6 +49,7 @@ final class Migration {
             MapShape.HELLO_PROGRAM,
             MapShape.WAITING_LINES,
             MapShape.FRAGMENTS,
+            MapShape.CHECKS,
             MapShape.SOURCE_LIMITS,
             MapShape.TARGET_LIMITS,
             MapShape.EVENTS,

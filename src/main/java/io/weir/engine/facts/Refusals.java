@@ -7,6 +7,7 @@ import io.weir.model.Contradiction;
 import io.weir.model.Contradiction.Listener;
 import io.weir.model.Contradiction.Listener.Place;
 import io.weir.model.Desired;
+import io.weir.model.DirectReturn;
 import io.weir.model.Heap;
 import io.weir.model.HeapNeed.AddressRoom;
 import io.weir.model.Protocol;
@@ -45,6 +46,7 @@ final class Refusals {
         unseen.addAll(fresh);
         Map<String, Proxy> named = named(fresh, before);
         fresh.forEach(Refusals::refuseSniWithoutTcp);
+        fresh.forEach(Refusals::refuseAgainstDirectReturn);
         Rules.check(
                 desired.proxies(),
                 desired.settings(),
@@ -83,6 +85,12 @@ final class Refusals {
             throw new RefusedException(
                     Reason.INVALID_ROUTE, "proxy '" + proxy.name() + "' takes no TCP; TLS names come with TCP only");
         }
+    }
+
+    private static void refuseAgainstDirectReturn(Proxy proxy) {
+        DirectReturn.obstacles(proxy).stream().findFirst().ifPresent(why -> {
+            throw new RefusedException(Reason.INVALID_GROUP, "proxy '" + proxy.name() + "': " + why);
+        });
     }
 
     private static void refuseUnresolved(Proxy proxy, Optional<Proxy> before, Observed observed) {

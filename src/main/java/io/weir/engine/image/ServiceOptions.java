@@ -1,5 +1,6 @@
 package io.weir.engine.image;
 
+import io.weir.model.Encapsulation;
 import io.weir.model.IpAddress;
 import io.weir.model.Mode;
 import io.weir.model.Protocol;
@@ -47,7 +48,9 @@ public record ServiceOptions(Set<Flag> flags, Duration helloTimeout, List<IpAddr
         FULL_NAT,
         HAIRPIN,
         PROXY_V1,
-        PROXY_V2
+        PROXY_V2,
+        DSR,
+        IPIP
     }
 
     public ServiceOptions {
@@ -88,6 +91,8 @@ public record ServiceOptions(Set<Flag> flags, Duration helloTimeout, List<IpAddr
             case REJECT_UNNAMED ->
                 applies(Flag.SNI, proxy, protocol) && proxy.option(ProxyOption.WHEN_NO_NAME) == WhenNoName.REJECT;
             case FULL_NAT -> proxy.option(ProxyOption.MODE) == Mode.FULL_NAT;
+            case DSR -> proxy.directReturn().isPresent();
+            case IPIP -> proxy.directReturn().equals(Optional.of(Encapsulation.IPIP));
             case HAIRPIN -> proxy.option(ProxyOption.MODE) == Mode.NAT && proxy.option(ProxyOption.HAIRPIN);
             case PROXY_V1, PROXY_V2 ->
                 protocol == Protocol.TCP

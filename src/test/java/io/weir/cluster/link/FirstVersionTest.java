@@ -55,6 +55,7 @@ class FirstVersionTest {
                 Duration.ofSeconds(number),
                 false,
                 Optional.empty(),
+                false,
                 false);
     }
 
@@ -66,7 +67,7 @@ class FirstVersionTest {
         assertThat(present.bytes())
                 .startsWith(first.bytes())
                 .hasSize(first.bytes().length + 1)
-                .endsWith(0b101);
+                .endsWith(0b1101);
         assertThat(Identity.of(present.bytes()).holdsSplices()).isTrue();
         assertThat(Identity.of(first.bytes()).holdsSplices()).isFalse();
         assertThat(Identity.of(present.bytes()).holdsSources()).isTrue();

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * Direct server return. The target has the VIP itself, gets the client's packets as they are, by its MAC or through a tunnel, and
+ * answers past this host. So only the client's packets tell what becomes of a connection:
+ *
+ *   established   by the ACK that follows its SYN, or without a SYN by a packet a second after the first, as a UDP flow is
+ *   closing       from the client's FIN; the record stays while the client sends, and then for the closing timeout
+ *   reset         by the client's RST, as in nat.h
+ *
+ * Nothing here proves a client's address, so these flows share the room of UDP, see flow/capacity.h. A packet without a record still
+ * goes to the target that the hash names on every node.
+ */
+#ifndef WEIR_MODE_DSR_H
+#define WEIR_MODE_DSR_H
+
+#include "mode/nat.h"
+#include "packet/tunnel.h"
+
+#define FIRST_WINDOW 65536 /* a client's first packets may be lost, but it sends no more than this before an answer */
+
+static __always_inline bool is_dsr(const struct flow *flow)
+{
+	return flow->mode & MODE_DSR;
+}
+
+/* Gives a new flow this mode. tcp is the header of its first packet, if that has one. */
+static __always_inline void dsr_begin(struct flow *flow, __u32 flags, const struct tcphdr *tcp)
+{
+	flow->mode = flags & SERVICE_IPIP ? MODE_DSR | MODE_IPIP : MODE_DSR;
+	/* With a source but no source port, the flow has the key of no reply and conflicts with no flow to another VIP. */
+	flow->source = SOURCE_VIP;
+	flow->answered = ANSWERED_UNPROVEN; /* a missing answer is no timeout */
+	flow->syn_time = 0;
+	if (tcp && flow->state == FLOW_SYN_SENT)
+		flow->acknowledgment = bpf_ntohl(tcp->seq) + 1;
+}
+
+/* Whether a client's packet follows the SYN of its half-open flow. */
+static __always_inline bool dsr_follows_syn(hook_context *context, const struct packet *packet, const struct flow *flow)
+{
+	const struct tcphdr *tcp = tcp_header(context, packet);
+
+	return tcp && flow->state == FLOW_SYN_SENT && (packet->tcp_flags & (TCP_ACK | TCP_SYN | TCP_RST)) == TCP_ACK &&
+	       bpf_ntohl(tcp->seq) - flow->acknowledgment < FIRST_WINDOW;
+}
+
+/* Applies a client's TCP packet to its half-open flow, and returns whether it confirms the flow. */
+static __always_inline bool dsr_request_confirms(hook_context *context, const struct packet *packet,
+						 struct flow_entry *entry, const struct settings *settings)
+{
+	if (packet->tcp_flags & (TCP_RST | TCP_SYN))
+		return nat_request_confirms(context, packet, entry, settings);
+	if (!dsr_follows_syn(context, packet, &entry->flow))
+		return entry->flow.state == FLOW_GUEST || is_a_second_old(&entry->flow, settings);
+	entry_apply(entry, ON_SYN_ACK, 0); /* the client has had one */
+	return true;
+}
+
+static __always_inline struct closing dsr_closing(__u8 tcp_flags)
+{
+	return (struct closing){ ON_CLOSE, tcp_flags & TCP_RST ? FLOW_RESET : BOTH_FINS };
+}
+
+/* This host's address on the route to a target, or NULL. */
+static __always_inline const __be32 *tunnel_source(__u32 index)
+{
+	const struct target *target = bpf_map_lookup_elem(&targets, &index);
+	const struct own_address *source;
+
+	index = target ? target->source : SOURCE_NONE;
+	source = index ? bpf_map_lookup_elem(&sources, &index) : NULL;
+	return source ? source->address : NULL;
+}
+
+/* Makes a packet ready for a hop, in place of rewrite_packet(). The rewrite's destination is only the address that leads there. */
+static __always_inline bool dsr_forward(hook_context *context, const struct packet *packet,
+					const struct rewrite *rewrite, const struct hop *hop)
+{
+	const struct end_rewrite unchanged = {};
+	const __be32 *source;
+
+	if (!rewrite_macs(context, hop) ||
+	    !rewrite_network(context, packet->family, packet->network, &unchanged, &unchanged, true))
+		return false;
+	if (!(rewrite->mode & MODE_IPIP))
+		return true;
+	source = tunnel_source(rewrite->target);
+	return source && tunnel_wrap(context, packet, source, rewrite->destination.address);
+}
+
+#endif

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.bench;
+
+import java.util.List;
+import java.util.Map;
+import io.weir.model.Plural;
+import java.util.Optional;
+import io.weir.dataplane.abi.Reason;
+import java.util.function.Consumer;
+/** Measures {@code :mode :dsr} by MAC address beside {@code :nat}. */
+final class DirectReturn implements Part {
+
+    private static final int CONNECTIONS = 1 << 20;
+    private static final int NAT_PROGRAM = 1;
+    private static final int DIRECT_PROGRAM = 2;
+
+    @Override
+    public String name() {
+        return "dsr";
+    }
+
+    @Override
+    public String method() {
+        return "ns a packet of an established connection, as in 'packets'.";
+    }
+
+    @Override
+    public void run(Effort effort, Consumer<Row> rows) throws Exception {
+        try (Router router = new Router()) {
+            router.inside(Router.BALANCER, () -> {
+                try (Driver driver = new Driver()) {
+                    List.of(Addresses.V4, Addresses.V6).forEach(net -> measure(driver, router.wire(driver), net, effort, rows));
+                }
+                return true;
+            });
+        }
+    }
+
+    private static void measure(Driver driver, WeirTables.Wire wire, Addresses net, Effort effort, Consumer<Row> rows) {
+        try (WeirTables nat = new WeirTables(CONNECTIONS, wire);
+                WeirTables direct = new WeirTables(CONNECTIONS, wire);
+                FlowTable natFlows = new FlowTable(nat::map, Optional.empty());
+                FlowTable directFlows = new FlowTable(direct::map, Optional.empty())) {
+            driver.install(NAT_PROGRAM, nat.xdp());
+            driver.install(DIRECT_PROGRAM, direct.xdp());
+            nat.installFlows(net, CONNECTIONS, driver.jiffies());
+            direct.installDirectFlows(net, CONNECTIONS, driver.jiffies());
+            for (int flows : List.of(1, 1 << 10, 1 << 17, 1 << 20)) {
+                Map<String, Turns.Turn> turns = Map.of(
+                        "nat", Packets.segment(net, NAT_PROGRAM, Packets.Way.TO_TARGET, flows, () -> natFlows.age(net)),
+                        "by MAC", Packets.segment(net, DIRECT_PROGRAM, Packets.Way.TO_TARGET, flows, () -> directFlows.age(net)));
+                Row row = new Turns(driver, effort).take((net.v4() ? "v4, " : "v6, ") + Plural.of(flows, "flow"), turns, Packets.XDP_REDIRECT);
+                rows.accept(row.with(Goal.atMost("by MAC / nat", row.ratio("by MAC", "nat"), 0.9)));
+            }
+            nat.requireOnly(Reason.NONE);
+            direct.requireOnly(Reason.NONE);
+        }
+    }
+}

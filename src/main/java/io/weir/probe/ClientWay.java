@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.probe;
+
+import io.weir.model.Encapsulation;
+import io.weir.model.IpAddress;
+import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
+import io.weir.model.ProxyProtocol;
+import java.util.Optional;
+
+/**
+ * What a check must do to reach its target as a proxy's clients do.
+ *
+ * @param header what the connection begins with
+ * @param detour in direct server return
+ */
+record ClientWay(Optional<ProxyProtocol> header, Optional<Detour> detour) {
+
+    static final ClientWay PLAIN = new ClientWay(Optional.empty(), Optional.empty());
+
+    record Detour(IpAddress vip, Encapsulation encapsulation) {
+
+        /** What is wrong with a target that answers at its own address, but not by this way. */
+        String lack() {
+            return "it answers at its own address, but not at the VIP " + vip + ": it lacks that address"
+                    + (encapsulation == Encapsulation.IPIP ? " or the tunnel" : "")
+                    + ", or does not listen on it; see weir backend";
+        }
+    }
+
+    static ClientWay of(Proxy proxy) {
+        return new ClientWay(
+                proxy.option(ProxyOption.PROXY_PROTOCOL),
+                proxy.directReturn()
+                        .flatMap(encapsulation -> proxy.listen().address().map(vip -> new Detour(vip, encapsulation))));
+    }
+}

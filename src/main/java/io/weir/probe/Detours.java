@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.probe;
+
+import io.weir.model.Encapsulation;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+
+/** Makes the data path send a check's connection to the VIP at its target, as it sends the clients' packets in direct server return. */
+public interface Detours {
+
+    /** For checks without a data path. They ask the target's own address. */
+    Detours NONE = (_, _, _, _) -> {};
+
+    /** Applies to the next connection from this port to the target. */
+    void put(int ownPort, Endpoint target, IpAddress vip, Encapsulation encapsulation);
+}

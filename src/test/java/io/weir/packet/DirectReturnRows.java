@@ -1,0 +1,230 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.packet;
+
+import static io.weir.packet.Role.CLIENT;
+import static io.weir.packet.Role.FAR_CLIENT;
+import static io.weir.packet.Role.NARROW_TARGET;
+import static io.weir.packet.Role.OTHER_CLIENT;
+import static io.weir.packet.Role.OTHER_TARGET;
+import static io.weir.packet.Role.ROUTER;
+import static io.weir.packet.Role.TARGET;
+import static io.weir.packet.Role.VIP;
+import static io.weir.packet.Story.CLIENT_ISN;
+import static io.weir.packet.Transport.ACK;
+import static io.weir.packet.Transport.FIN;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.dataplane.abi.Reason;
+import io.weir.dataplane.abi.ServiceAbi;
+import io.weir.flow.FlowRecord;
+import io.weir.model.Encapsulation;
+import io.weir.packet.Counters.Count;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+
+/** Direct server return, by MAC and through a tunnel. Only the client's packets pass. */
+final class DirectReturnRows {
+
+    private DirectReturnRows() {}
+
+    /** The packets of a story in this mode. */
+    private record Direct(Story story, Encapsulation encapsulation) {
+
+        static Direct of(Story story, Encapsulation encapsulation) {
+            story.forwardBy(Modes.of(
+                    ServiceAbi.SERVICE_DSR | (encapsulation == Encapsulation.IPIP ? ServiceAbi.SERVICE_IPIP : 0)));
+            return new Direct(story, encapsulation);
+        }
+
+        void reaches(Role target, Packet packet) {
+            reaches(target, packet, step -> step);
+        }
+
+        void reaches(Role target, Packet packet, UnaryOperator<Step> counted) {
+            Step step = counted.apply(story.client(packet));
+            byte[] plain = packet.routed(target.side(), target).frame();
+            step.sentTo(
+                    target,
+                    packet,
+                    encapsulation == Encapsulation.NONE ? plain : wrapped(plain, target, step.result()));
+        }
+
+        /** Takes what the data path may choose, the identification or the flow label, from the frame that it has sent. */
+        private byte[] wrapped(byte[] plain, Role target, byte[] sent) {
+            int inner = plain.length - 14;
+            ByteBuffer frame =
+                    ByteBuffer.allocate(plain.length + (story.v4() ? 20 : 40)).put(plain, 0, 14);
+            if (story.v4()) {
+                frame.putShort((short) 0x4500)
+                        .putShort((short) (inner + 20))
+                        .put(sent, 18, 2)
+                        .putShort((short) (plain[20] << 8 & 0x4000));
+                frame.put((byte) 64).put((byte) 4).putShort((short) 0);
+            } else {
+                frame.putInt(6 << 28 | ByteBuffer.wrap(sent).getInt(14) & 0xfffff)
+                        .putShort((short) inner)
+                        .put((byte) 41)
+                        .put((byte) 64);
+            }
+            frame.put(Modes.HOST.address(story.family()).bytes())
+                    .put(target.address(story.family()).bytes())
+                    .put(plain, 14, inner);
+            return story.v4()
+                    ? frame.putShort(24, (short)
+                                    new Checksum().add(frame.array(), 14, 34).value())
+                            .array()
+                    : frame.array();
+        }
+
+        void connects(Role client, Role target) {
+            reaches(target, story.syn(client, VIP), step -> step.counting(target, Count.SYNS));
+            reaches(
+                    target,
+                    story.tcp(client, VIP, ACK),
+                    step -> step.counting(target, Count.HANDSHAKES).confirming(target));
+        }
+    }
+
+    static List<Row> all() {
+        return Stream.of(Encapsulation.values())
+                .flatMap(way -> Stream.concat(connections(way).stream(), others(way).stream()))
+                .toList();
+    }
+
+    private static Row row(Encapsulation way, String name, Consumer<Direct> tell) {
+        return Row.of("direct return, " + way + ": " + name, story -> tell.accept(Direct.of(story, way)));
+    }
+
+    private static List<Row> connections(Encapsulation way) {
+        return List.of(
+                row(
+                        way,
+                        "the ACK after a SYN establishes a connection, which keeps its target and its mode",
+                        direct -> {
+                            Story story = direct.story();
+                            direct.connects(CLIENT, TARGET);
+                            story.weights(OTHER_TARGET);
+                            direct.connects(OTHER_CLIENT, OTHER_TARGET);
+                            story.forwardBy(Modes.of(0));
+                            for (int i = 0; i < 2; i++) { // the second one by the fast path
+                                direct.reaches(TARGET, story.tcp(CLIENT, VIP, ACK));
+                            }
+                        }),
+                row(way, "an ACK that does not follow the SYN establishes nothing", direct -> {
+                    Story story = direct.story();
+                    direct.reaches(TARGET, story.syn(CLIENT, VIP), step -> step.counting(Count.SYNS));
+                    direct.reaches(TARGET, story.tcp(CLIENT, VIP, ACK, CLIENT_ISN + 100_000, 1));
+                }),
+                row(
+                                way,
+                                "a packet without a record reaches the target of its hash, and one a second later establishes it",
+                                direct -> {
+                                    Story story = direct.story();
+                                    direct.reaches(
+                                            TARGET, story.tcp(CLIENT, VIP, ACK), step -> step.noting(Reason.PICKED_UP));
+                                    direct.reaches(TARGET, story.tcp(CLIENT, VIP, ACK));
+                                    story.later(2);
+                                    direct.reaches(
+                                            TARGET, story.tcp(CLIENT, VIP, ACK), step -> step.confirming(TARGET));
+                                })
+                        .counting(Reason.PICKED_UP),
+                row(
+                        way,
+                        "after the client's FIN its packets go on, and the port's next connection gets a target of its own",
+                        direct -> {
+                            Story story = direct.story();
+                            direct.connects(CLIENT, TARGET);
+                            direct.reaches(TARGET, story.tcp(CLIENT, VIP, FIN | ACK));
+                            story.weights(OTHER_TARGET);
+                            direct.reaches(TARGET, story.tcp(CLIENT, VIP, ACK));
+                            direct.reaches(
+                                    OTHER_TARGET,
+                                    story.syn(CLIENT, VIP),
+                                    step -> step.counting(OTHER_TARGET, Count.SYNS));
+                            direct.reaches(
+                                    OTHER_TARGET,
+                                    story.tcp(CLIENT, VIP, ACK),
+                                    step -> step.ending(TARGET)
+                                            .counting(OTHER_TARGET, Count.HANDSHAKES)
+                                            .confirming(OTHER_TARGET));
+                        }),
+                row(
+                                way,
+                                "connections that nothing proves get half of the table, and leave the rest to other modes",
+                                direct -> {
+                                    Story story = direct.story();
+                                    story.node(setup -> setup.withHighWatermark(3)); // of four flows
+                                    direct.connects(CLIENT, TARGET);
+                                    direct.connects(OTHER_CLIENT, TARGET);
+                                    direct.reaches(
+                                            TARGET, story.syn(FAR_CLIENT, VIP), step -> step.counting(Count.SYNS));
+                                    direct.reaches(
+                                            TARGET,
+                                            story.tcp(FAR_CLIENT, VIP, ACK),
+                                            step -> step.counting(Count.HANDSHAKES)
+                                                    .noting(Reason.TABLE_FULL));
+                                    story.forwardBy(Modes.of(0));
+                                    story.handshake(ROUTER, VIP, TARGET);
+                                    direct.reaches(TARGET, story.tcp(CLIENT, VIP, ACK));
+                                })
+                        .counting(Reason.TABLE_FULL),
+                row(way, "a peer's connection goes on in its mode, whatever the listener's is", direct -> {
+                            Story story = direct.story();
+                            story.forwardBy(Modes.of(0));
+                            FlowRecord flow = Translated.usual(story)
+                                    .to(OTHER_TARGET)
+                                    .asPeerHasIt()
+                                    .withSource(Optional.empty())
+                                    .withDirectReturn(Optional.of(way));
+                            assertThat(story.path()
+                                            .shadows()
+                                            .put(PeerFlows.PEER, List.of(flow))
+                                            .stored())
+                                    .isEqualTo(1);
+                            direct.reaches(
+                                    OTHER_TARGET, story.tcp(CLIENT, VIP, ACK), step -> step.promoting(OTHER_TARGET));
+                        })
+                        .counting(Reason.PROMOTED));
+    }
+
+    private static List<Row> others(Encapsulation way) {
+        return List.of(
+                row(way, "what the target's own address sends to the client is left alone", direct -> {
+                            direct.connects(CLIENT, TARGET);
+                            direct.story()
+                                    .target(direct.story().tcp(TARGET, CLIENT, ACK))
+                                    .passed(Reason.NOT_SERVICE);
+                        })
+                        .counting(Reason.NOT_SERVICE),
+                row(
+                        way,
+                        "fragments follow their first",
+                        direct -> direct.story()
+                                .udp(CLIENT, VIP, 100)
+                                .pieces(64)
+                                .forEach(piece -> direct.reaches(TARGET, piece))),
+                row(way, "an error reaches the target of the quoted connection, also without a record", direct -> {
+                    Story story = direct.story();
+                    direct.connects(CLIENT, TARGET);
+                    story.weights(OTHER_TARGET);
+                    direct.reaches(TARGET, FullNatRows.error(story, ROUTER, VIP, story.tcp(VIP, CLIENT, ACK)));
+                    direct.reaches(
+                            OTHER_TARGET, FullNatRows.error(story, ROUTER, VIP, story.tcp(VIP, FAR_CLIENT, ACK)));
+                }),
+                row(way, "the sender of a packet that does not fit is told how much does", direct -> {
+                            Story story = direct.story();
+                            story.weights(NARROW_TARGET);
+                            int mtu = way == Encapsulation.NONE ? 1400 : story.v4() ? 1380 : 1360;
+                            Packet large = story.udp(CLIENT, VIP, mtu + 1 - (story.v4() ? 28 : 48));
+                            FullNatRows.told(story, large, NARROW_TARGET)
+                                    .answered(
+                                            Reason.TOO_BIG,
+                                            FullNatRows.icmp(large, story.v4() ? 3 : 2, story.v4() ? 4 : 0, mtu));
+                        })
+                        .counting(Reason.TOO_BIG));
+    }
+}

@@ -1,0 +1,106 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Direct server return to a real Linux server: a Debian kernel in qemu unpacks the tunnels, prepared by what "weir backend" prints.
+# The router before it takes packets of 1,400 bytes. Fails unless the server's checks pass and every byte comes back, in both families.
+#
+#   tunnels.sh [MEGABYTES [KERNEL]]      20; a kernel as for cards.sh
+set -euo pipefail
+
+HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+ROOT=$(cd "$HERE/../../.." && pwd)
+TARGET=$ROOT/target ARCHITECTURE=amd64 MEGABYTES=${1:-20}
+LAB=$TARGET/tunnels
+say() { echo "tunnels: $*" >&2; }
+die() {
+    say "$*"
+    exit 2
+}
+# shellcheck source-path=SCRIPTDIR source=../../launcher/host.sh
+source "$ROOT/src/launcher/host.sh"
+# shellcheck source-path=SCRIPTDIR source=kernel.sh
+source "$HERE/kernel.sh"
+
+# The lab has namespaces of its own, so the kernel removes all of it when this script ends.
+if (($$ != 1)); then
+    ((EUID == 0)) || die "needs root, for network namespaces and a tap"
+    need_packages "${KERNEL_PACKAGES[@]}" qemu-system-x86_64=qemu-system-x86 busybox-static socat=socat
+    "$ROOT/weir" --version
+    mkdir -p "$LAB"
+    KERNEL=$(kernel_directory "${2:-}") exec unshare --net --mount --pid --fork --mount-proc --kill-child bash "$0" "$MEGABYTES"
+fi
+mount -t tmpfs run /run
+mount -t tmpfs lab "$LAB"
+mount -t bpf bpf /sys/fs/bpf
+
+await() { # WHAT COMMAND...
+    for ((tries = 0; tries < 240; tries++)); do
+        "${@:2}" && return
+        sleep 0.5
+    done
+    die "waited in vain until $1: $(tail -n 5 "$LAB/console" "$LAB/weir.log")"
+}
+
+# This namespace is the router, and has the switch of the client and the load balancer.
+sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1 net.ipv6.conf.default.accept_dad=0
+ip link add switch up type bridge
+ip address add 192.0.2.254/24 dev switch
+ip address add 2001:db8::254/64 dev switch
+for host in lb:1 client:9; do
+    ip netns add "${host%:*}"
+    ip link add "${host%:*}" up master switch type veth peer name eth0 netns "${host%:*}"
+    ip -n "${host%:*}" -batch - <<<"link set lo up
+        link set eth0 up
+        address add 192.0.2.${host#*:}/24 dev eth0
+        address add 2001:db8::${host#*:}/64 dev eth0 nodad
+        route add default via 192.0.2.254
+        route add ::/0 via 2001:db8::254"
+done
+ip -n lb address add 192.0.2.80/32 dev eth0
+ip -n lb address add 2001:db8::80/128 dev eth0 nodad preferred_lft 0
+ip -batch - <<<"tuntap add server mode tap
+    link set server up mtu 1400
+    address add 10.80.1.1/24 dev server
+    address add fd80:1::1/64 dev server"
+
+cat >"$LAB/weir.edn" <<-'EDN'
+	{:proxies [{:name "v4" :mode :dsr :encapsulation :ipip :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 7}
+	            :default-target {:ip "10.80.1.2" :port 7}}
+	           {:name "v6" :mode :dsr :encapsulation :ipip :listen {:interfaces ["eth0"] :address "2001:db8::80" :port 7}
+	            :default-target {:ip "fd80:1::2" :port 7}}]
+	 :settings {:health-check-enabled true :health-check-defaults {:type :tcp :interval-ms 2000 :timeout-ms 2000} :admin-api {:enabled true}}}
+EDN
+{
+    echo "export PATH=$PATH; modprobe virtio_net; ip link set lo up; ip link set eth0 up"
+    echo "ip address add 10.80.1.2/24 dev eth0; ip address add fd80:1::2/64 dev eth0 nodad"
+    echo "ip route add default via 10.80.1.1; ip route add ::/0 via fd80:1::1"
+    for proxy in v4 v6; do
+        "$ROOT/weir" backend "$proxy" -c "$LAB/weir.edn" | sed '/^# The same at each boot/,$d'
+    done
+    echo "exec socat -b 65536 TCP6-LISTEN:7,ipv6only=0,fork,reuseaddr EXEC:cat,nofork"
+} >"$LAB/server.sh"
+
+guest=$LAB/guest-root
+install -D "$(command -v busybox)" "$guest/bin/busybox"
+install "$HERE/cards/init.sh" "$guest/init"
+install "$HERE/enter-host.sh" "$guest"
+install_modules "$KERNEL" "$guest" "${HOST_MODULES[@]}"
+echo "$KERNEL"/lib/modules/* >"$guest/modules/directory"
+echo "$LAB/server.sh" >"$guest/guest-script"
+touch "$guest/weir-lab"
+pack_initramfs "$guest" >"$LAB/initramfs"
+qemu-system-x86_64 -accel tcg -cpu max -m 512 -display none -serial "file:$LAB/console" -monitor none -no-reboot \
+    -netdev tap,id=card,ifname=server,script=no,downscript=no -device virtio-net-pci,netdev=card \
+    -virtfs local,path=/,mount_tag=host,security_model=none,readonly=on,multidevs=remap \
+    -kernel "$KERNEL"/boot/vmlinuz-* -initrd "$LAB/initramfs" \
+    -append 'console=ttyS0 quiet panic=-1 mitigations=off net.ifnames=0 rdinit=/init' </dev/null &
+nsenter --net=/run/netns/lb "$ROOT/weir" run -c "$LAB/weir.edn" >"$LAB/weir.log" 2>&1 &
+
+# shellcheck disable=SC2317 # await calls it
+are_healthy() { (($(ip netns exec lb curl -s http://127.0.0.1:8081/api/v1/health | grep -o '"status":"healthy"' | wc -l) == 2)); }
+await "both targets pass their checks" are_healthy
+head -c "${MEGABYTES}M" /dev/urandom >"$LAB/sent"
+for vip in 192.0.2.80 '[2001:db8::80]'; do
+    # shellcheck disable=SC2094 # both only read it
+    ip netns exec client socat -t 60 -T 60 - "TCP:$vip:7" <"$LAB/sent" | cmp - "$LAB/sent"
+    say "$MEGABYTES MB came back from $vip; the client has learnt $(ip -n client route get "${vip//[][]/}" | grep -o 'mtu [0-9]*')"
+done
