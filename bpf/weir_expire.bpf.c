@@ -42,6 +42,12 @@ static __always_inline bool is_above_high_watermark(const struct expiry *expiry,
 	return expiry->flows - expiry->datagrams >= settings->high_watermark;
 }
 
+/* Whether the client has closed a flow whose target's packets do not pass here. The target may go on answering for a long time. */
+static __always_inline bool is_closed_unseen(const struct flow *flow, __u64 word)
+{
+	return flow->mode & MODE_DSR && flags_of(word) & FLOW_FIN_CLIENT;
+}
+
 /*
  * How long the record of an idle flow is kept. Under pressure, that is the configured timeout. Otherwise it is as long as RFC 5382
  * and RFC 4787 ask, because a target may work on its answer for longer than the timeout.
@@ -58,17 +64,20 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 
 	if (flags_of(word) & FLOW_RESET)
 		return is_above_high_watermark(expiry, settings) ? settings->closing_timeout : timeout;
+	if (is_closed_unseen(flow, word)) /* these leave half of their share of the table to open ones */
+		return expiry->datagrams >= settings->high_watermark / 3 ? settings->closing_timeout : timeout;
 	return state_of(word) == FLOW_CLOSING || retention < timeout || is_under_pressure(expiry, flow, settings) ?
 		       timeout :
 		       retention;
 }
 
 /* How long an idle flow counts as active. A client's RST shortens this, which does no harm if it was forged. */
-static __always_inline __u32 active_timeout(__u64 word, __u8 protocol, const struct settings *settings)
+static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word, const struct settings *settings)
 {
-	__u32 timeout = flow_timeout(settings, state_of(word), protocol);
+	__u32 timeout = flow_timeout(settings, state_of(word), flow->protocol);
+	bool seems_over = flags_of(word) & FLOW_RESET || is_closed_unseen(flow, word);
 
-	return flags_of(word) & FLOW_RESET && settings->closing_timeout < timeout ? settings->closing_timeout : timeout;
+	return seems_over && settings->closing_timeout < timeout ? settings->closing_timeout : timeout;
 }
 
 /* Frees a half-open flow that has timed out. An incomplete handshake is counted against its target. */
@@ -124,7 +133,7 @@ __noinline int flow_examine(__u32 id)
 		    idle > settings->tcp_retention)
 			flow_expire(id, flow, word, expiry);
 	} else if (is_in(CONFIRMED, state_of(word))) {
-		active_for = active_timeout(word, protocol, settings);
+		active_for = active_timeout(flow, word, settings);
 		if (idle > retention_of(flow, word, settings, expiry))
 			flow_expire(id, flow, word, expiry);
 		else if (idle <= active_for)

@@ -4,7 +4,7 @@
  * answers past this host. So only the client's packets tell what becomes of a connection:
  *
  *   established   by the ACK that follows its SYN, or without a SYN by a packet a second after the first, as a UDP flow is
- *   closing       from the client's FIN; the record stays while the client sends, and then for the closing timeout
+ *   closed        by the client's FIN; the target may still answer, so expiry only stops counting it after the closing timeout
  *   reset         by the client's RST, as in nat.h
  *
  * Nothing here proves a client's address, so these flows share the room of UDP, see flow/capacity.h. A packet without a record still
@@ -58,7 +58,7 @@ static __always_inline bool dsr_request_confirms(hook_context *context, const st
 
 static __always_inline struct closing dsr_closing(__u8 tcp_flags)
 {
-	return (struct closing){ ON_CLOSE, tcp_flags & TCP_RST ? FLOW_RESET : BOTH_FINS };
+	return tcp_flags & TCP_RST ? (struct closing){ ON_CLOSE, FLOW_RESET } : (struct closing){ ON_FLAGS, BOTH_FINS };
 }
 
 /* This host's address on the route to a target, or NULL. */

@@ -179,7 +179,7 @@ static __always_inline bool mode_is_single_use(const struct flow *flow)
 static __always_inline bool mode_reopens(const struct flow *flow, const struct service *service)
 {
 	return mode_proxies_handshake(flow) || mode_is_single_use(flow) ||
-	       (is_dsr(flow) && flow->state == FLOW_CLOSING) ||
+	       (is_dsr(flow) && flow->flags & FLOW_FIN_CLIENT) ||
 	       (service && service->flags & (SERVICE_FULL_NAT | SERVICE_PROXY_V1 | SERVICE_PROXY_V2));
 }
 

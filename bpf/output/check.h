@@ -56,6 +56,8 @@ __noinline bool check_translate(hook_context *context, struct scratch *scratch)
 		end_rewrite_set(&rewrite->source, 4, key->source, key->source_port, check->target, key->source_port);
 		return rewrite_packet(context, packet, rewrite, NULL, 0);
 	}
+	if (!context->ingress_ifindex && same_address(key->destination, check->vip))
+		check->mode = MODE_NAT; /* another program of this host uses the port now */
 	if (context->ingress_ifindex || !same_address(key->destination, check->target) ||
 	    !check_owns(context, packet, check))
 		return false;

@@ -89,7 +89,7 @@ class DirectReturnTest {
         Tenant.start(office.neighbour, "unprepared", 7003);
         office.run(
                 proxies(),
-                ":health-check-enabled true :health-check-defaults {:type :tcp :interval-ms 1000 :timeout-ms 1000} :admin-api {:enabled true}");
+                ":health-check-enabled true :health-check-defaults {:type :tcp :interval-ms 1000 :timeout-ms 1000} :admin-api {:enabled true} ");
     }
 
     private static String proxies() {

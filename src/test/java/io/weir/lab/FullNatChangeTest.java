@@ -15,6 +15,7 @@ import java.net.SocketTimeoutException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Test;
 
 /** What connections with a translated source go through: other modes, other processes, other tables, and a lack of ports. */
@@ -121,6 +122,44 @@ class FullNatChangeTest {
                         "the target sees the new address",
                         () -> office.client.in(udp::seen).address().equals("172.17.0.9"));
             }
+        }
+    }
+
+    @Test
+    void ranges_source_routes_drains_and_limits_apply_as_in_nat() throws IOException {
+        try (Office office = new Office(XdpMode.TC)) {
+            List.of(office.near, office.far, office.container).forEach(host -> Backend.start(host, host.role(), 8085));
+            office.run("""
+                    {:name "range" :mode :full-nat :listen {:interfaces ["eth0"] :address "192.0.2.80" :port "8080-8089"}
+                     :default-target [{:ip "192.0.2.21" :weight 50} {:ip "10.80.1.2" :weight 50}]
+                     :source-routes [{:source "192.0.2.11/32" :target {:ip "172.17.0.2"}}]}
+                    """, ":admin-api {:enabled true} :rate-limits {:per-source {:requests-per-sec 1 :burst 41}}");
+            Callable<Conversation> connect =
+                    () -> office.lab.closes(Conversation.tcp(office.client, Site.VIP_V4, 8085));
+            Map<Conversation, Seen> all = new HashMap<>();
+            for (Conversation one : Crowd.repeat(30, connect)) {
+                all.put(one, one.seen());
+            }
+            assertThat(all.values()).extracting(Seen::server).containsOnly("near", "far");
+            try (Conversation routed = Conversation.tcp(office.neighbour, Site.VIP_V4, 8085)) {
+                assertThat(routed.seen().server()).isEqualTo("container");
+            }
+
+            office.weir
+                    .start(
+                            List.of(),
+                            "drain",
+                            "192.0.2.21:any",
+                            "-c",
+                            office.lab.file("weir.edn").toString())
+                    .finish();
+            for (Conversation one : Crowd.repeat(10, connect)) {
+                assertThat(one.seen().server()).isEqualTo("far");
+            }
+            assertUnchanged(all);
+
+            office.client.run("for i in $(seq 100); do echo | socat -u - UDP:192.0.2.80:8085; done");
+            assertThat(office.weir.verdict("source_limited")).isPositive();
         }
     }
 

@@ -17,6 +17,7 @@ import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.abi.Reason;
+import io.weir.dataplane.abi.ServiceAbi;
 import io.weir.libbpf.MappedArray;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;
@@ -27,6 +28,8 @@ import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -88,6 +91,29 @@ class ExpiryTest extends SurroundedTest {
             assertThat(story.path().active(Setup.PROXY, target)).isEqualTo(1);
             assertThat(story.flow(CLIENT, VIP, TCP).orElseThrow().state()).isEqualTo(State.ESTABLISHED);
             story.asks(story.tcp(CLIENT, VIP, ACK));
+        });
+    }
+
+    @Test
+    void with_direct_return_a_closed_flow_counts_no_more_but_keeps_its_target_for_a_late_answer() {
+        tell(Family.V4, story -> {
+            story.forwardBy(Modes.of(ServiceAbi.SERVICE_DSR));
+            Stream.of(story.syn(CLIENT, VIP), story.tcp(CLIENT, VIP, ACK), story.tcp(CLIENT, VIP, FIN | ACK))
+                    .forEach(packet -> story.path().pass(Hook.XDP, Side.CLIENTS, packet.frame(), 0));
+            int target = Setup.index(TARGET, Family.V4);
+            assertThat(story.path().active(Setup.PROXY, target)).isEqualTo(1);
+            story.later(Setup.CLOSING_SECONDS + 1);
+            story.path().objects().startExpiry();
+            await(story, () -> story.path().active(Setup.PROXY, target) == 0);
+            passAll(story);
+
+            story.weights(OTHER_TARGET);
+            Packet late = story.tcp(CLIENT, VIP, ACK);
+            assertThat(story.path()
+                            .pass(Hook.XDP, Side.CLIENTS, late.frame(), 0)
+                            .frame())
+                    .isEqualTo(late.routed(TARGET.side(), TARGET).frame());
+            assertThat(story.path().active(Setup.PROXY, target)).isEqualTo(1);
         });
     }
 
