@@ -10,6 +10,8 @@ import io.weir.model.Encapsulation;
 import io.weir.model.Proxy;
 import io.weir.setup.BackendDraft;
 import java.nio.file.Path;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -35,8 +37,9 @@ final class BackendCommand extends PrintingCommand {
     @Option(
             names = {"-c", "--config"},
             paramLabel = "FILE",
-            description = "The configuration file (default: /etc/weir/weir.edn)")
-    private Path config = RunOptions.DEFAULT_CONFIG;
+            description =
+                    "The configuration file (or WEIR_CONFIG, which the package sets to /etc/weir/weir.edn; default: config.edn)")
+    private @Nullable Path given;
 
     BackendCommand(CommandServices services) {
         this.services = services;
@@ -44,7 +47,8 @@ final class BackendCommand extends PrintingCommand {
 
     @Override
     public Integer call() {
-        Proxy proxy = services.check(config).desired().proxies().stream()
+        Path config = RunOptions.config(Optional.ofNullable(given), services);
+        Proxy proxy = services.load(config).desired().proxies().stream()
                 .filter(one -> one.name().equals(name))
                 .findFirst()
                 .orElseThrow(() -> new CommandFailure(

@@ -47,11 +47,7 @@ final class DoctorCommand extends PrintingCommand {
 
     @Override
     public Integer call() {
-        Path path = file.or(config)
-                .or(() -> services.environment("WEIR_CONFIG")
-                        .filter(name -> !name.isBlank())
-                        .map(Path::of))
-                .orElse(RunOptions.DEFAULT_CONFIG);
+        Path path = RunOptions.config(file.or(config), services);
         List<Finding> findings = services.examine(path);
         ArrayNode json = JsonNodeFactory.instance.arrayNode();
         findings.forEach(finding -> json.addObject()

@@ -115,4 +115,12 @@ final class RunOptions {
                 interfaces, port == null ? DEFAULT_PORT : port, target == null ? DEFAULT_TARGET : target);
         return new Configuration(desired, List.of(), List.of(), List.of(), List::of);
     }
+
+    /** The file that the command line names, else that of the environment, else the default. */
+    static Path config(Optional<Path> given, CommandServices services) {
+        return given.or(() -> services.environment("WEIR_CONFIG")
+                        .filter(name -> !name.isBlank())
+                        .map(Path::of))
+                .orElse(DEFAULT_CONFIG);
+    }
 }
