@@ -21,14 +21,19 @@ public record BackendDraft(String proxy, IpAddress vip, Encapsulation encapsulat
     private List<String> settings() {
         List<String> settings = new ArrayList<>();
         if (isV4()) {
-            settings.addAll(List.of("net.ipv4.conf.all.arp_ignore=1", "net.ipv4.conf.all.arp_announce=2"));
+            settings.addAll(List.of(setting("all/arp_ignore", 1), setting("all/arp_announce", 2)));
         }
         if (isV4() && encapsulation == Encapsulation.IPIP) {
             // The higher of this and the setting for all interfaces counts, and 2 accepts every source that has a
             // route.
-            settings.add("net.ipv4.conf.tunl0.rp_filter=2");
+            settings.add(setting("tunl0/rp_filter", 2));
         }
         return settings;
+    }
+
+    /** A small server may lack the command sysctl. */
+    private static String setting(String name, int value) {
+        return "echo " + value + " >/proc/sys/net/ipv4/conf/" + name;
     }
 
     /** The settings come before the address, so that the server never answers ARP for it. */
@@ -41,7 +46,7 @@ public record BackendDraft(String proxy, IpAddress vip, Encapsulation encapsulat
                             ? List.of("modprobe ipip", "ip link set tunl0 up")
                             : List.of("modprobe ip6_tunnel", "ip link set ip6tnl0 up"));
         }
-        settings().forEach(setting -> commands.add("sysctl -qw " + setting));
+        commands.addAll(settings());
         commands.add("ip address replace " + vip + "/" + vip.family().bits()
                 + (isV4() ? hasTunnel ? " dev tunl0" : " dev lo" : " dev lo nodad preferred_lft 0"));
         return commands;
@@ -69,7 +74,7 @@ public record BackendDraft(String proxy, IpAddress vip, Encapsulation encapsulat
                         vip,
                         proxy,
                         commands().stream()
-                                .map(command -> "ExecStart=" + command + "\n")
+                                .map(command -> "ExecStart=sh -c '" + command + "'\n")
                                 .collect(Collectors.joining()));
     }
 }
