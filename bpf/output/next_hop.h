@@ -10,7 +10,7 @@
 #include "flow/word.h"
 #include "packet/hash.h"
 #include "packet/interface.h"
-#include "packet/tunnel.h"
+#include "packet/rewrite.h"
 
 #define ADDRESS_FAMILY_INET 2
 #define ADDRESS_FAMILY_INET6 10

@@ -37,6 +37,12 @@ static __always_inline __u32 rewrite_port_delta(const struct rewrite *rewrite)
 	return rewrite->source.port_delta + rewrite->destination.port_delta;
 }
 
+/* How many bytes a packet of a flow in this mode grows by. */
+static __always_inline __u32 tunnel_overhead(__u8 mode, __u8 family)
+{
+	return !(mode & MODE_IPIP) ? 0 : family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr);
+}
+
 /* Writes the addresses into the IP header at an offset. A routed packet also loses one from its TTL. */
 static __always_inline bool rewrite_network(hook_context *context, __u8 family, __u32 offset,
 					    const struct end_rewrite *source, const struct end_rewrite *destination,

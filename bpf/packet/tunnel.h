@@ -10,12 +10,6 @@
 #define TUNNEL_TTL 64
 #define FLOW_LABEL 0xfffff
 
-/* How many bytes a packet of a flow in this mode grows by. */
-static __always_inline __u32 tunnel_overhead(__u8 mode, __u8 family)
-{
-	return !(mode & MODE_IPIP) ? 0 : family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr);
-}
-
 /* The outer header takes the inner one's type of service and "don't fragment". */
 static __always_inline bool tunnel_write_ipv4(hook_context *context, const struct packet *packet, __be32 from,
 					      __be32 to)
