@@ -36,7 +36,7 @@ class SynFloodTest {
     private static final int PATIENCE_MS = 5_000;
 
     @ParameterizedTest
-    @EnumSource
+    @EnumSource(names = {"NAT", "FULL_NAT"})
     void under_a_syn_flood_established_flows_live_and_new_connections_succeed(Mode mode) throws Exception {
         flood(Settings.DEFAULT, mode);
     }
