@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What connections with a translated source go through: other modes, other processes, other tables, and a lack of ports. */
@@ -116,8 +117,9 @@ class FullNatChangeTest {
                 udp.seen();
                 assertThat(udp.seen().address()).isEqualTo("172.17.0.1");
 
-                office.balancer.run(
-                        "ip address del 172.17.0.1/24 dev container; ip address add 172.17.0.9/24 dev container");
+                office.balancer.run("sysctl -qw net.ipv4.conf.container.promote_secondaries=1");
+                office.balancer.run("ip address add 172.17.0.9/24 dev container");
+                office.balancer.run("ip address del 172.17.0.1/24 dev container");
                 Await.until(
                         "the target sees the new address",
                         () -> office.client.in(udp::seen).address().equals("172.17.0.9"));
@@ -126,6 +128,7 @@ class FullNatChangeTest {
     }
 
     @Test
+    @Tag("slow")
     void ranges_source_routes_drains_and_limits_apply_as_in_nat() throws IOException {
         try (Office office = new Office(XdpMode.TC)) {
             List.of(office.near, office.far, office.container).forEach(host -> Backend.start(host, host.role(), 8085));
@@ -185,6 +188,7 @@ class FullNatChangeTest {
     }
 
     @Test
+    @Tag("slow")
     void when_the_ports_run_out_the_node_says_to_add_an_address_and_that_helps() throws IOException {
         try (Office office = new Office(XdpMode.TC)) {
             Backend.start(office.near, "near", Site.SERVER_PORT);
