@@ -169,35 +169,44 @@ static __always_inline void account_change(__u32 id, struct flow *flow, __u8 fro
 #define CHANGE_TRIES 4 /* a try fails only if another CPU has changed the same flow meanwhile */
 
 /*
+ * The exchange of flow_change(). Returns the state after << 8 | the state before, or 0 if nothing changed. It is a global function, so
+ * that the verifier checks the accounting once and not for each event.
+ */
+__noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 added)
+{
+	struct flow *flow = flow_at(id);
+	__u64 current, next;
+
+#pragma clang loop unroll(disable)
+	for (int i = 0; flow && i < CHANGE_TRIES; i++) {
+		barrier_var(event); /* or the compiler prepares all cases before the loop, on the stack */
+		barrier_var(added);
+		current = flow_word(flow);
+		next = flow_next(current, event, added);
+		if (next == current || !same_client(current, word) || !is_in(CONFIRMED | REPLACED, state_of(current)))
+			break;
+		if (event == ON_ACTIVE) /* first, or expiry could see the old time and make the flow silent again */
+			flow->seen = jiffies();
+		if (__sync_val_compare_and_swap((__u64 *)flow, current, next) == current)
+			return state_of(next) << 8 | state_of(current);
+	}
+	return 0;
+}
+
+/*
  * Applies an event to a confirmed flow. word is the record's first word as the caller's lookup saw it. If the record has been reused
  * for another client since, nothing changes. If several CPUs end a flow at once, only one counts the end. Returns the previous
  * state, or FLOW_NONE if nothing changed.
  */
 __noinline enum flow_state flow_change(__u32 id, __u64 word, enum flow_event event, __u32 added)
 {
-	struct flow *flow = flow_at(id);
-	__u64 current, next;
+	__u32 states = flow_exchange(id, word, event, added);
+	__u8 before = states, after = states >> 8;
+	struct flow *flow = before == after ? NULL : flow_at(id);
 
-	if (!flow)
-		return FLOW_NONE;
-#pragma clang loop unroll(disable)
-	for (int i = 0;; i++) {
-		barrier_var(event); /* or the compiler prepares all cases before the loop, on the stack */
-		barrier_var(added);
-		current = flow_word(flow);
-		next = flow_next(current, event, added);
-		if (i == CHANGE_TRIES || next == current || !same_client(current, word) ||
-		    !is_in(CONFIRMED | REPLACED, state_of(current)))
-			return FLOW_NONE;
-		if (event == ON_ACTIVE) /* first, or expiry could see the old time and make the flow silent again */
-			flow->seen = jiffies();
-		if (__sync_val_compare_and_swap((__u64 *)flow, current, next) == current)
-			break;
-	}
-	if (state_of(next) != state_of(current))
-		account_change(id, flow, state_of(current), state_of(next),
-			       event != ON_ADOPT_ENDED && event != ON_MOVED_TO_PEER);
-	return state_of(current);
+	if (flow)
+		account_change(id, flow, before, after, event != ON_ADOPT_ENDED && event != ON_MOVED_TO_PEER);
+	return before;
 }
 
 /* Whether an operator has ended this TCP flow while it was still open. The record stays, so that the next packet is not picked up. */

@@ -17,6 +17,7 @@
 #define DESTINATION_MAC { 0 }
 #define VIP 0
 #define PORT 0
+#define WITH_ACKS 0
 #endif
 
 struct syn {
@@ -24,6 +25,8 @@ struct syn {
 	struct iphdr ip;
 	struct tcphdr tcp;
 } __attribute__((packed));
+
+static struct syn last;
 
 static __always_inline __sum16 checksum(const __be16 *words, int count, __u32 sum)
 {
@@ -59,6 +62,13 @@ int flood(struct xdp_md *context)
 
 	if ((void *)(frame + 1) > (void *)(long)context->data_end)
 		return XDP_DROP;
+	if (WITH_ACKS && last.tcp.syn) {
+		syn = last;
+		syn.tcp.syn = 0;
+		syn.tcp.ack = 1;
+		syn.tcp.seq = bpf_htonl(bpf_ntohl(syn.tcp.seq) + 1);
+	}
+	last = syn;
 	syn.ip.check = checksum((void *)&syn.ip, sizeof(syn.ip) / 2, 0);
 	pseudo += (syn.ip.saddr & 0xffff) + (syn.ip.saddr >> 16) + (syn.ip.daddr & 0xffff) + (syn.ip.daddr >> 16);
 	syn.tcp.check = checksum((void *)&syn.tcp, sizeof(syn.tcp) / 2, pseudo);

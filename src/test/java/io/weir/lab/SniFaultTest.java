@@ -137,7 +137,13 @@ class SniFaultTest {
             established.greet(HELLO);
             CompletableFuture<SynFlood.Sent> flood = CompletableFuture.supplyAsync(
                     () -> SynFlood.run(
-                            sni.client, sni.site.balancer(), "front", Site.VIP_V4, SniSite.PORT, Duration.ofSeconds(2)),
+                            sni.client,
+                            sni.site.balancer(),
+                            "front",
+                            Site.VIP_V4,
+                            SniSite.PORT,
+                            Duration.ofSeconds(2),
+                            false),
                     Thread.ofPlatform()::start);
             int handshakes = 0;
             for (; handshakes == 0 || !flood.isDone(); handshakes++) {

@@ -189,7 +189,11 @@ class SniTest {
 
     private void overBadWay(String vip, int megabytes) throws Exception {
         List<Host> ends = List.of(sni.client, sni.server);
+        // A server also discards right blocks: those of data that the client has dropped since, and of duplicates that
+        // it doubts.
+        sni.client.run("sysctl -qw net.ipv4.tcp_dsack=0 net.ipv4.tcp_rmem='4096 33554432 33554432'");
         long disordered = counted(sni.client, "TcpExtTCPOFOQueue");
+        long discarded = counted(sni.server, "TcpExtTCPSACKDiscard");
         ends.forEach(end -> end.run(BAD_WAY));
         try (Visit visit = sni.open(vip)) {
             assertThat(visit.greet(hello("exact.a.test", 1700))).isEqualTo("exact");
@@ -201,7 +205,7 @@ class SniTest {
         assertThat(disordered)
                 .as("segments that the client has told of by SACK")
                 .isPositive();
-        assertThat(counted(sni.server, "TcpExtTCPSACKDiscard"))
+        assertThat(counted(sni.server, "TcpExtTCPSACKDiscard") - discarded)
                 .as("SACK blocks that made no sense")
                 .isZero();
         ends.forEach(end -> assertThat(counted(end, "TcpInCsumErrors")).isZero());

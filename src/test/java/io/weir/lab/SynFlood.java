@@ -3,6 +3,7 @@ package io.weir.lab;
 import io.weir.libbpf.BpfObject;
 import io.weir.libbpf.BpfProgram;
 import io.weir.testing.Clang;
+import io.weir.testing.Run;
 import io.weir.traffic.FrameSource;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -26,9 +27,17 @@ final class SynFlood {
      */
     record Sent(long syns, String way) {}
 
-    static Sent run(Host from, Host to, String device, String vip, int port, Duration duration) {
-        byte[] program = program(from, to, device, vip, port);
+    /** @param withAcks whether an ACK follows each SYN, as if the handshake were complete */
+    static Sent run(Host from, Host to, String device, String vip, int port, Duration duration, boolean withAcks) {
+        byte[] program = program(from, to, device, vip, port, withAcks);
         return from.beside(() -> {
+            // A flood has a machine of its own, and would here be one among a hundred busy threads.
+            Run.command(
+                    "renice",
+                    "-n",
+                    "-10",
+                    "-p",
+                    Path.of("/proc/thread-self").toRealPath().getFileName().toString());
             try (BpfObject object = BpfObject.open("flood", program)) {
                 object.load();
                 try (BpfProgram flood = object.program("flood").loaded();
@@ -45,7 +54,7 @@ final class SynFlood {
         });
     }
 
-    private static byte[] program(Host from, Host to, String device, String vip, int port) {
+    private static byte[] program(Host from, Host to, String device, String vip, int port, boolean withAcks) {
         try {
             return Clang.object(
                     Files.readString(Path.of("src", "test", "bpf", "flood.bpf.c")),
@@ -53,7 +62,8 @@ final class SynFlood {
                     "-DSOURCE_MAC=" + mac(from, "eth0"),
                     "-DDESTINATION_MAC=" + mac(to, device),
                     "-DVIP=0x" + hex(vip) + "u",
-                    "-DPORT=" + port);
+                    "-DPORT=" + port,
+                    "-DWITH_ACKS=" + (withAcks ? 1 : 0));
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.lab.Site.Frames;
 import io.weir.model.Desired;
+import io.weir.model.Endpoint;
+import io.weir.model.Group;
+import io.weir.model.Listen;
 import io.weir.model.Mode;
 import io.weir.model.ProxyOption;
 import io.weir.model.Settings;
@@ -13,6 +16,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -48,17 +52,69 @@ class SynFloodTest {
         flood(Settings.DEFAULT.withMaxConnections(1_000_000), Mode.NAT);
     }
 
+    @Test
+    @Tag("slow")
+    void forged_handshakes_in_direct_return_push_out_no_connection_of_either_mode() throws Exception {
+        try (Site site = Site.twoArm(2, Frames.WHOLE)) {
+            Host flooder = flooder(site);
+            site.balancer().run("sysctl -qw net.ipv4.conf.all.accept_local=1"); // it is the servers' router too
+            for (int number = 1; number <= 2; number++) {
+                site.serverHost(number).address("lo", Site.VIP_V4 + "/32");
+                Backend.start(site.serverHost(number), Site.name(number), Site.PORT);
+            }
+            Weir weir = new Weir(site.balancer(), "weir");
+            weir.run(directAndNat(site, 50, 50));
+            List<Conversation> idle = new ArrayList<>(open(site, IDLE));
+            idle.addAll(Crowd.open(IDLE, () -> Conversation.tcp(site.client(), Site.VIP_V6, Site.PORT)));
+            List<Conversation.Seen> servers = new ArrayList<>();
+            for (Conversation conversation : idle) {
+                servers.add(conversation.seen());
+            }
+            assertThat(weir.reload(weir.text(directAndNat(site, 1, 99))).status())
+                    .isZero(); // now only its record keeps a connection
+
+            SynFlood.Sent sent = SynFlood.run(flooder, site.balancer(), "flood", Site.VIP_V4, Site.PORT, FLOOD, true);
+
+            assertThat(weir.verdict("table_full")).isPositive();
+            for (int i = 0; i < idle.size(); i++) {
+                assertThat(idle.get(i).seen()).as("idle flow %d", i).isEqualTo(servers.get(i));
+            }
+            for (String vip : List.of(Site.VIP_V4, Site.VIP_V6)) {
+                assertThat(Crowd.ask(BUSY, () -> Conversation.tcp(site.client(), vip, Site.PORT)).values().stream()
+                                .mapToInt(count -> count)
+                                .sum())
+                        .isEqualTo(BUSY);
+            }
+            Proof.say(
+                    "direct return: %,d forged SYNs and ACKs, %,d found the table full; %d flows live",
+                    sent.syns(), weir.verdict("table_full"), idle.size());
+            idle.forEach(Conversation::close);
+        }
+    }
+
+    private static Desired directAndNat(Site site, int... weights) {
+        Group direct = Site.group(
+                number -> new Endpoint(site.serverV4(number).address(), Optional.empty(), Site.PORT), weights);
+        return new Desired(
+                List.of(
+                        Site.proxy("direct", bothCables(Site.listen(Optional.of(Site.VIP_V4))), direct)
+                                .with(ProxyOption.MODE, Mode.DSR),
+                        Site.proxy("nat", Site.VIP_V6, Site.group(site::serverV6, weights))),
+                Settings.DEFAULT.withXdpMode(XdpMode.NATIVE));
+    }
+
     private static void flood(Settings settings, Mode mode) throws Exception {
         try (Site site = Site.twoArm(2, Frames.WHOLE);
                 // Busy clients on virtual threads would keep the servers' virtual threads from taking new connections.
                 ExecutorService clients =
                         Executors.newThreadPerTaskExecutor(Thread.ofPlatform().factory())) {
-            site.balancer().route("10.64.0.0/10", Site.CLIENT_V4);
+            Host flooder = flooder(site);
             Weir weir = new Weir(site.balancer(), "weir");
             Desired desired = site.desired(settings.withXdpMode(XdpMode.NATIVE), 50, 50);
             weir.run(new Desired(
                     desired.proxies().stream()
-                            .map(proxy -> proxy.with(ProxyOption.MODE, mode))
+                            .map(proxy -> Site.proxy(proxy.name(), bothCables(proxy.listen()), proxy.defaultGroup())
+                                    .with(ProxyOption.MODE, mode))
                             .toList(),
                     desired.settings()));
             List<Conversation> idle = open(site, IDLE);
@@ -81,7 +137,7 @@ class SynFloodTest {
             }
             SynFlood.Sent sent;
             try {
-                sent = SynFlood.run(site.client(), site.balancer(), "front", Site.VIP_V4, Site.PORT, FLOOD);
+                sent = SynFlood.run(flooder, site.balancer(), "flood", Site.VIP_V4, Site.PORT, FLOOD, false);
             } finally {
                 over.set(true);
             }
@@ -113,6 +169,20 @@ class SynFloodTest {
             idle.forEach(Conversation::close);
             busy.forEach(Conversation::close);
         }
+    }
+
+    /** On the clients' cable, the flood would fill the queue, and their packets would be lost before they reach Weir. */
+    private static Host flooder(Site site) {
+        Host flooder = site.lab().host("flooder");
+        site.lab().link(site.balancer(), "flood", flooder, "eth0").withoutOffloads();
+        site.balancer().address("flood", "10.63.0.1/24");
+        flooder.address("eth0", "10.63.0.2/24");
+        site.balancer().route("10.64.0.0/10", "10.63.0.2");
+        return flooder;
+    }
+
+    private static Listen bothCables(Listen listen) {
+        return new Listen(List.of("front", "flood"), listen.port(), listen.address(), listen.protocols());
     }
 
     private static List<Conversation> open(Site site, int count) {
