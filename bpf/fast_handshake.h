@@ -53,8 +53,18 @@ static __always_inline int send_request(hook_context *context, const struct pack
 {
 	struct rewrite rewrite;
 
-	mode_rewrite(&rewrite, &entry->flow, &entry->addresses, packet->family, DIRECTION_FORWARD, false);
+	mode_rewrite(&rewrite, &entry->flow, &entry->addresses, packet->family, DIRECTION_FORWARD, MODE_NAT);
 	return translate_and_send(context, packet, &rewrite, &counters->hop, 0, counters);
+}
+
+static __always_inline int send_unchanged(hook_context *context, const struct packet *packet,
+					  const struct flow_entry *entry, struct target_counters *counters)
+{
+	struct rewrite rewrite;
+
+	mode_rewrite(&rewrite, &entry->flow, &entry->addresses, packet->family, DIRECTION_FORWARD, MODE_DSR);
+	return count_and_send(mode_forward_fast(context, packet, &rewrite, &counters->hop), packet, &rewrite,
+			      &counters->hop, counters);
 }
 
 __noinline int forward_syn(hook_context *context, struct flow_entry *entry)
@@ -70,18 +80,22 @@ __noinline int forward_syn(hook_context *context, struct flow_entry *entry)
 		return SLOW_PATH;
 	prefetch_home_bucket(entry, &packet, DIRECTION_FORWARD, settings);
 	service = listener_find(&packet);
-	if (!service || !mode_is_plain_listener(service) || is_multicast(context, &packet) ||
+	if (!service || !mode_opens_simply(service) || is_multicast(context, &packet) ||
 	    select_target(&packet, service, settings, &index))
 		return SLOW_PATH;
 	target = target_at(index);
 	counters = reachable_target(&packet, index, settings);
-	if (!target || !counters || target->family != packet.family || !mode_can_answer(0, target, packet.key.source))
+	if (!counters || !mode_reaches(service->flags, target, packet.family) ||
+	    !mode_can_answer(0, target, packet.key.source))
 		return SLOW_PATH;
 	entry_assign(entry, index, target);
 	entry_begin(context, &packet, entry, service->proxy, settings);
-	if (!record_insert_first(entry))
+	mode_choose_simply(context, &packet, &entry->flow, service, target);
+	if (packet.bytes + tunnel_overhead(tunnel_of(&entry->flow)) > counters->hop.mtu || !record_insert_first(entry))
 		return SLOW_PATH;
 	counters->syns++;
+	if (mode_keeps_addresses(entry->flow.mode))
+		return send_unchanged(context, &packet, entry, counters);
 	return send_request(context, &packet, entry, counters);
 }
 
@@ -153,7 +167,7 @@ __noinline int forward_syn_ack(hook_context *context, struct flow_entry *entry)
 	/* Reverse path check: it must arrive by the interface of the target's cached hop. balance() decides all other cases. */
 	if (!counters || !hop_is_current(&counters->hop, settings) || counters->hop.interface != packet.interface)
 		return SLOW_PATH;
-	mode_rewrite(&rewrite, &entry->flow, &entry->addresses, packet.family, DIRECTION_REPLY, false);
+	mode_rewrite(&rewrite, &entry->flow, &entry->addresses, packet.family, DIRECTION_REPLY, MODE_NAT);
 	hop_resolve(context, &packet, &rewrite, settings);
 	if (must_defer_to_tc(&packet, &rewrite.hop))
 		return SLOW_PATH;

@@ -152,11 +152,10 @@ static __always_inline int forward_found(hook_context *context, const struct pac
 	if (!hop || must_defer_to_tc(packet, hop))
 		return SLOW_PATH;
 
-	mode_rewrite(&rewrite, found->flow, (const void *)(found->flow + 1), packet->family, direction,
-		     way == MODE_FULL_NAT);
+	mode_rewrite(&rewrite, found->flow, (const void *)(found->flow + 1), packet->family, direction, way);
 	if (!flow_is_unchanged(found->flow, found->word, rewrite_dependency(&rewrite)))
 		return SLOW_PATH;
-	if (mode_keeps_addresses(way) ? packet->bytes + tunnel_overhead(rewrite.mode, packet->family) > hop->mtu :
+	if (mode_keeps_addresses(way) ? packet->bytes + tunnel_overhead(rewrite.tunnel) > hop->mtu :
 					!mode_translate_fast(context, packet, &rewrite, &mode_delta))
 		return SLOW_PATH;
 

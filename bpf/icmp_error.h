@@ -28,6 +28,15 @@ static __always_inline bool quote_find_flow(struct scratch *scratch, enum direct
 	return true;
 }
 
+/* Whether the quoted packet may be a tunnel's. The host's own datagrams have a checksum. */
+static __always_inline bool quotes_tunnel(hook_context *context, const struct quote *quote)
+{
+	const struct udphdr *udp = packet_at(context, quoted_transport(quote), sizeof(*udp));
+
+	return quote->key.protocol == IPPROTO_IPIP || quote->key.protocol == IPPROTO_IPV6 ||
+	       (quote->key.protocol == IPPROTO_UDP && udp && !udp->check);
+}
+
 /*
  * Lets the kernel learn the MTU of a tunnel's path. It ignores "too big" about a protocol for which it has no socket or device, but not
  * about an echo reply. So the quote becomes one. Clients are then told by obstacle_without_stack().
@@ -42,8 +51,7 @@ __noinline int learn_tunnel_mtu(hook_context *context, struct packet *packet, st
 	if (!icmp || !quote || packet->egress)
 		return 0;
 	v4 = packet->family == FAMILY_V4;
-	if (quote->key.protocol != (v4 ? IPPROTO_IPIP : IPPROTO_IPV6) ||
-	    !is_target_host(packet->family, quote->key.source) ||
+	if (!quotes_tunnel(context, quote) || !is_target_host(packet->family, quote->key.source) ||
 	    !(v4 ? icmp->type == ICMP_DESTINATION_UNREACHABLE && icmp->code == ICMP_FRAGMENTATION_NEEDED :
 		   icmp->type == ICMPV6_PACKET_TOO_BIG))
 		return 0;
@@ -53,7 +61,7 @@ __noinline int learn_tunnel_mtu(hook_context *context, struct packet *packet, st
 	if (!protocol || !type)
 		return 0;
 	delta = (__u16) ~*protocol + (__u16) ~*type;
-	*protocol = v4 ? bpf_htons(TUNNEL_TTL << 8 | IPPROTO_ICMP) : bpf_htons(IPPROTO_ICMPV6 << 8 | TUNNEL_TTL);
+	*protocol = v4 ? bpf_htons(FRESH_TTL << 8 | IPPROTO_ICMP) : bpf_htons(IPPROTO_ICMPV6 << 8 | FRESH_TTL);
 	*type = 0;
 	return icmp_fix_checksum(context, packet, delta + *protocol, 0);
 }
@@ -92,16 +100,14 @@ __noinline enum step icmp_find_flow(hook_context *context, struct scratch *scrat
 	__builtin_memset(quote, 0, sizeof(*quote));
 	reason = icmp_is_error(context, &scratch->packet) ? parse_quote(context, &scratch->packet, quote) :
 							    REASON_PROTOCOL;
-	if (reason == REASON_ICMP_UNMATCHED)
-		learn_tunnel_mtu(context, &scratch->packet, quote);
-	if (reason)
+	if (reason && reason != REASON_ICMP_UNMATCHED)
 		return refuse(scratch, reason);
-	if (!to_listener_port(&quote->key) && !from_target_port(&quote->key))
-		return refuse(scratch, REASON_ICMP_UNMATCHED);
-	if (quote_find_flow(scratch, DIRECTION_REPLY) ||
-	    (!scratch->packet.egress &&
-	     (quote_find_flow(scratch, DIRECTION_FORWARD) || quote_select_target(context, scratch))))
+	if (!reason && (to_listener_port(&quote->key) || from_target_port(&quote->key)) &&
+	    (quote_find_flow(scratch, DIRECTION_REPLY) ||
+	     (!scratch->packet.egress &&
+	      (quote_find_flow(scratch, DIRECTION_FORWARD) || quote_select_target(context, scratch)))))
 		return STEP_TRANSLATE;
+	learn_tunnel_mtu(context, &scratch->packet, quote);
 	return refuse(scratch, REASON_ICMP_UNMATCHED);
 }
 
@@ -133,7 +139,7 @@ __noinline enum step icmp_translate(hook_context *context, struct scratch *scrat
 	packet = &scratch->packet;
 	if (!packet->egress)
 		hop_lookup(context, scratch);
-	hop_leave_room(&scratch->rewrite, packet->family);
+	hop_leave_room(&scratch->rewrite);
 	obstacle = obstacle_of(context, packet, &scratch->rewrite);
 	scratch->obstacle = obstacle;
 	if (is_drop(obstacle) || stays_untranslated(obstacle))

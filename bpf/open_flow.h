@@ -69,7 +69,7 @@ static __always_inline enum reason assign_target(struct scratch *scratch, const 
 			return REASON_OWN_CLIENT;
 		target = target_at(index);
 	}
-	if (!target || target->family != scratch->packet.family)
+	if (!mode_reaches(scratch->service.flags, target, scratch->packet.family))
 		return REASON_NO_TARGET;
 	entry_assign(&scratch->entry, index, target);
 	return REASON_NONE;
@@ -157,7 +157,7 @@ static __always_inline bool assignment_conflicts(struct scratch *scratch, __u32 
 	const struct flow *other;
 	int id;
 
-	if (!target || target->family != entry->flow.family ||
+	if (!mode_reaches(scratch->service.flags, target, entry->flow.family) ||
 	    !mode_can_answer(scratch->service.flags, target, entry->addresses.client))
 		return true;
 	entry_assign(entry, index, target);

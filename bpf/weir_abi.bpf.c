@@ -10,6 +10,7 @@ struct abi {
 	struct flow_key flow_key;
 	struct hop hop;
 	struct client_hop client_hop;
+	struct tunnel tunnel;
 	struct flow flow;
 	struct flow_addresses flow_addresses;
 	struct packet packet;

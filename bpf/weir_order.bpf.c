@@ -33,15 +33,17 @@ static __always_inline void entry_from_order(struct flow_entry *entry, const str
 	flow->mode = order->mode | (order->scales ? MODE_SPLICED : 0);
 	flow->source = order->source;
 	flow->source_port = order->source_port;
+	flow->tunnel = order->tunnel;
 	flow->scales = order->scales;
 	flow->sequence_offset = order->scales ? order->sequence_offset : 0;
 	__builtin_memcpy(flow->proxy, order->proxy, sizeof(order->proxy));
 }
 
-/* Whether two flows have the same splice and source port, if any. Otherwise they are different connections. */
+/* Whether two flows have the same splice, source port and tunnel, if any. Otherwise they are different connections. */
 static __always_inline bool has_same_translation(const struct flow *one, const struct flow *other)
 {
-	return one->source_port == other->source_port && !((one->mode ^ other->mode) & (MODE_DSR | MODE_IPIP)) &&
+	return one->source_port == other->source_port && !((one->mode ^ other->mode) & MODE_DSR) &&
+	       tunnel_of(one).family == tunnel_of(other).family && tunnel_of(one).port == tunnel_of(other).port &&
 	       one->scales == other->scales && (!one->scales || one->sequence_offset == other->sequence_offset);
 }
 
@@ -274,7 +276,7 @@ static __always_inline enum order_result order_adopt(struct flow_order *order, s
 	entry->flow.seen -= order->idle;
 	if (is_in(HALF_OPEN, order->state)) {
 		target = bpf_map_lookup_elem(&targets, &index);
-		if (!target || target->family != order->family)
+		if (!target || target->family != target_family(&entry->flow))
 			return ORDER_UNKNOWN;
 		entry_assign(entry, order->index, target);
 		set_first_sequence(&entry->flow, order->first_sequence);

@@ -81,7 +81,9 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 		if (step == STEP_SEND)
 			return hook_send(context, scratch);
 	}
-	if (step != STEP_REFUSE || (scratch->reason == REASON_NOT_SERVICE && check_translate(context, scratch)))
+	if (step == STEP_REFUSE && scratch->reason == REASON_NOT_SERVICE)
+		step = check_translate(context, scratch);
+	if (step != STEP_REFUSE)
 		return TC_ACT_UNSPEC;
 	if (!egress && is_drop(scratch->reason) && is_rejected(&scratch->packet, scratch->reason))
 		return reject(context, scratch);

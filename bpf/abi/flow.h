@@ -48,7 +48,6 @@ enum flow_mode {
 	MODE_DSR = 2,	   /* nothing is translated, and the target answers the client directly */
 
 	/* Flags that are added to a mode. */
-	MODE_IPIP = 4,		 /* packets of MODE_DSR reach the target through a tunnel */
 	MODE_PROXY_V1 = 8,	 /* the target gets a header of the PROXY protocol first */
 	MODE_PROXY_V2 = 16,
 	MODE_NO_TIMESTAMPS = 32, /* the SYN loses its timestamp, see mode/source_port.h */
@@ -66,6 +65,14 @@ struct flow_key {
 	__u8 pad[3];
 };
 WEIR_ASSERT_SIZE(struct flow_key, 40);
+
+/* How a packet is wrapped for its target in MODE_DSR, see packet/tunnel.h. All zeros: it is not. */
+struct tunnel {
+	__u16 port;  /* of GUE, in host order; 0: IP in IP */
+	__u8 family; /* of the outer header, and so of the target */
+	__u8 source; /* of the outer header, as an index in the map sources; 0: this host's address on the route */
+};
+WEIR_ASSERT_SIZE(struct tunnel, 4);
 
 /*
  * The record of a flow, for both directions. It fills one cache line. For IPv6 each address here is the XOR of its four words,
@@ -93,7 +100,10 @@ struct flow {
 	};
 	__u8 proxy[3];	  /* low byte first */
 	__u8 owner;	  /* the number of the peer that carries the flow; 0: this node */
-	__u64 client_hop; /* names the next hop to the client in client_hops, see output/next_hop.h */
+	union {
+		__u64 client_hop;     /* names the next hop to the client in client_hops, see output/next_hop.h */
+		struct tunnel tunnel; /* MODE_DSR */
+	};
 	union {
 		__u64 recent_totals; /* confirmed: packets and bytes that are not in the map totals yet, see flow/totals.h; before that, its upper half is first_sequence() of mode/proxy_protocol.h */
 		__u32 syn_time;	     /* FLOW_SYN_SENT: when the SYN passed, in microseconds; 0: not measured */
@@ -114,7 +124,7 @@ WEIR_ASSERT_SIZE(struct flow, 64);
 #define ANSWERED_RESET 4    /* the client has reset an earlier connection of the source port, see mode/full_nat.h */
 #define ANSWERED_HEADER 8   /* the handshake is complete, and the PROXY header was sent */
 
-/* The cache line behind the record of an IPv6 flow. */
+/* The cache line behind the record of a flow that has an IPv6 address. */
 struct flow_addresses {
 	__u64 none; /* always 0, so that this line looks like a free record */
 	__be32 client[4];
@@ -167,11 +177,16 @@ WEIR_ASSERT_SIZE(struct check_key, 4);
 struct check {
 	__be32 vip[4];
 	__be32 target[4];
-	__be32 sequence; /* of its SYN */
-	__u16 has_begun; /* that SYN has passed */
-	__u16 mode;	 /* enum flow_mode */
+	__be32 client[4]; /* if those two differ in their family: an address of this host in the VIP's */
+	struct tunnel tunnel;
+	__u32 family; /* of the VIP */
+	/* The data path writes the rest. */
+	__be32 source[4]; /* of the socket */
+	__be32 sequence;  /* of its SYN */
+	__u16 has_begun;  /* that SYN has passed */
+	__u16 has_ended;  /* another connection uses the port */
 };
-WEIR_ASSERT_SIZE(struct check, 40);
+WEIR_ASSERT_SIZE(struct check, 80);
 
 /* Only a datagram's first fragment has ports. They are stored under this key for the later ones. */
 struct fragment_key {

@@ -126,7 +126,7 @@ struct event {
 	__u8 mode;
 	__be16 source_port;
 	__be32 source[4]; /* with a source port: the address that the target sees */
-	__u32 pad;
+	struct tunnel tunnel;
 };
 WEIR_ASSERT_SIZE(struct event, 128);
 

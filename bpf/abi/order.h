@@ -76,7 +76,7 @@ struct flow_order {
 		__u32 sequence_offset; /* if scales is not 0, in orders of any kind */
 	};
 	__u32 first_sequence; /* of a half-open flow, see mode/proxy_protocol.h */
-	__u32 pad2;
+	struct tunnel tunnel; /* as in struct flow, in orders of any kind */
 	__u64 packets[2]; /* as in struct flow_totals */
 	__u64 bytes[2];
 };

@@ -66,14 +66,16 @@ struct rewrite {
 	struct end_rewrite source;
 	struct end_rewrite destination;
 	struct hop hop;
-	__u32 sequence_offset; /* this and the next three are copies from struct flow */
+	__u32 sequence_offset; /* this and the next four are copies from struct flow */
 	__u16 target;
 	__u8 scales;
 	__u8 mode;
+	struct tunnel tunnel;
+	__u32 pad;
 	__u32 direction;       /* enum direction */
 	__u32 header_shift;    /* the target counts the client's bytes from so much lower, see mode/proxy_protocol.h */
 };
-WEIR_ASSERT_SIZE(struct rewrite, 104);
+WEIR_ASSERT_SIZE(struct rewrite, 112);
 
 /* The packet that an ICMP error quotes. */
 struct quote {
@@ -101,7 +103,7 @@ struct scratch {
 	struct quote quote;
 	struct port_choice ports;
 };
-WEIR_ASSERT_SIZE(struct scratch, 664);
+WEIR_ASSERT_SIZE(struct scratch, 672);
 
 /* clang-format on */
 

@@ -39,7 +39,7 @@ enum service_flag {
 	SERVICE_PROXY_V1 = 512, /* TCP with :proxy-protocol */
 	SERVICE_PROXY_V2 = 1024,
 	SERVICE_DSR = 2048,	/* :mode :dsr */
-	SERVICE_IPIP = 4096,	/* :encapsulation :ipip */
+	SERVICE_TUNNEL = 4096,	/* :encapsulation :ipip or :gue */
 };
 
 #define FAMILY_SOURCES 16
@@ -49,7 +49,8 @@ struct service {
 	__u32 group;
 	__u32 flags; /* enum service_flag */
 	__u32 hello_timeout_ms; /* with SERVICE_SNI; 0: the default */
-	__u32 source_counts[2]; /* of IPv4 and of IPv6; 0: the data path chooses the address */
+	__u16 source_counts[2]; /* of IPv4 and of IPv6; 0: the data path chooses the address */
+	__u32 gue_port;		/* with SERVICE_TUNNEL; 0: IP in IP */
 	__u8 sources[2 * FAMILY_SOURCES]; /* :source-addresses as indices in the map sources, one half for each family */
 };
 WEIR_ASSERT_SIZE(struct service, 56);

@@ -77,11 +77,12 @@ static __always_inline void entry_assign(struct flow_entry *entry, __u32 index, 
 static __always_inline void entry_load(struct flow_entry *entry, const struct flow_bucket *bucket, __u64 way)
 {
 	entry->flow = bucket->flows[way];
-	if (entry->flow.family == FAMILY_V6) {
+	if (record_family(&entry->flow) == FAMILY_V6) {
 		entry->addresses = *addresses_in(bucket, way);
 	} else {
 		entry->addresses.vip[0] = entry->flow.vip;
-		entry->addresses.target[0] = entry->flow.address;
+		__builtin_memcpy(entry->addresses.target, (__be32[4]){ entry->flow.address },
+				 sizeof(entry->addresses.target));
 	}
 }
 

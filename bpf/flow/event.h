@@ -36,6 +36,7 @@ static __always_inline void event_describe(struct event *event, const struct flo
 	event->flags = flow->flags;
 	event->scales = flow->scales;
 	event->mode = flow->mode;
+	event->tunnel = tunnel_of(flow);
 	event->source_port = flow->source_port;
 	if (flow->source_port)
 		source_address(event->source, flow, event->vip, 4);

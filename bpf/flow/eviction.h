@@ -75,8 +75,8 @@ static __always_inline bool is_free(const struct flow_bucket *bucket, __u64 way,
 /* The way for a new record: the home way or the second way, where the fast path looks first, or else the victim's. */
 static __always_inline int bucket_choose_way(const struct flow_bucket *bucket, const struct flow_entry *entry)
 {
-	const __u8 family = entry->flow.family;
-	__u64 way = way_of(entry->home.way);
+	const __u8 family = record_family(&entry->flow);
+	__u64 way = family == FAMILY_V6 ? pair_of(entry->home.way) : way_of(entry->home.way);
 
 	if (is_free(bucket, way, family))
 		return way;
@@ -140,7 +140,7 @@ static __always_inline void bucket_put(struct flow_bucket *bucket, __u64 way, co
 
 	__builtin_memcpy((__u64 *)flow + 1, (const __u64 *)&entry->flow + 1, sizeof(*flow) - sizeof(__u64));
 	bucket->tag[way] = entry->home.tag;
-	if (entry->flow.family == FAMILY_V6) {
+	if (record_family(&entry->flow) == FAMILY_V6) {
 		__u64 second = pair_of(way) + 1;
 
 		*(struct flow_addresses *)&bucket->flows[second] = entry->addresses;

@@ -188,7 +188,7 @@ static __always_inline void count_victim(struct victim victim)
 static __always_inline bool fill_vacancy(struct flow_bucket *bucket, struct flow_entry *entry, __u32 id, __u32 inserts,
 					 const struct settings *settings)
 {
-	const bool v6 = entry->flow.family == FAMILY_V6;
+	const bool v6 = record_family(&entry->flow) == FAMILY_V6;
 	struct victim first = {}, second = {};
 	__u64 way = way_of(id);
 	__u32 now = jiffies();

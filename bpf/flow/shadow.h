@@ -30,7 +30,7 @@ __noinline bool shadow_resolve_target(struct flow_entry *entry)
 	if (!entry)
 		return false;
 	key.port = entry->flow.port;
-	key.family = entry->flow.family;
+	key.family = target_family(&entry->flow);
 	__builtin_memcpy(key.address, entry->addresses.target, sizeof(key.address));
 	index = bpf_map_lookup_elem(&target_indices, &key);
 	if (key.port == entry->flow.vip_port && may_be_in_range(key.port)) {

@@ -90,6 +90,23 @@ static __always_inline const struct flow_addresses *addresses_in(const struct fl
 	return (const void *)&bucket->flows[pair_of(way) + 1];
 }
 
+static __always_inline struct tunnel tunnel_of(const struct flow *flow)
+{
+	return flow->mode & MODE_DSR ? flow->tunnel : (struct tunnel){};
+}
+
+/* Only a tunnel can lead to a target of another family than the client's. */
+static __always_inline __u8 target_family(const struct flow *flow)
+{
+	return tunnel_of(flow).family ?: flow->family;
+}
+
+/* FAMILY_V6 if a record has any IPv6 address, and so takes two ways. */
+static __always_inline __u8 record_family(const struct flow *flow)
+{
+	return flow->family == FAMILY_V6 ? FAMILY_V6 : target_family(flow);
+}
+
 /* Copies the address that the target of a flow with a source port sees. vip is the flow's, and has so many words. */
 static __always_inline void source_address(__be32 *address, const struct flow *flow, const __be32 *vip, int words)
 {

@@ -82,11 +82,13 @@ static __always_inline bool hook_fix_checksum(hook_context *context, const struc
 }
 
 /* The kernel must know of the tunnel, to split a merged packet into segments of the same size as before. */
-static __always_inline bool hook_make_room(hook_context *context, __u32 length)
+static __always_inline bool hook_make_room(hook_context *context, struct tunnel tunnel)
 {
-	__u64 outer = length == sizeof(struct iphdr) ? BPF_F_ADJ_ROOM_ENCAP_L3_IPV4 : BPF_F_ADJ_ROOM_ENCAP_L3_IPV6;
+	__u64 outer = (tunnel.family == FAMILY_V4 ? BPF_F_ADJ_ROOM_ENCAP_L3_IPV4 : BPF_F_ADJ_ROOM_ENCAP_L3_IPV6) |
+		      (tunnel.port ? BPF_F_ADJ_ROOM_ENCAP_L4_UDP : 0);
 
-	return !bpf_skb_adjust_room(context, length, BPF_ADJ_ROOM_MAC, outer | BPF_F_ADJ_ROOM_FIXED_GSO);
+	return !bpf_skb_adjust_room(context, tunnel_overhead(tunnel), BPF_ADJ_ROOM_MAC,
+				    outer | BPF_F_ADJ_ROOM_FIXED_GSO);
 }
 
 __noinline enum step tc_translate(hook_context *context, struct scratch *scratch)

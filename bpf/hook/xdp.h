@@ -80,17 +80,9 @@ static __always_inline void hook_update_checksum(hook_context *context, __u32 de
 	(void)delta;
 }
 
-static __always_inline bool hook_make_room(hook_context *context, __u32 length)
+static __always_inline bool hook_make_room(hook_context *context, struct tunnel tunnel)
 {
-	struct ethhdr *moved, *ethernet;
-
-	if (bpf_xdp_adjust_head(context, -(int)length))
-		return false;
-	moved = packet_at(context, 0, sizeof(*moved));
-	ethernet = packet_at(context, length, sizeof(*ethernet));
-	if (moved && ethernet)
-		__builtin_memcpy((__u16 *)moved, (const __u16 *)ethernet, sizeof(*ethernet));
-	return moved && ethernet;
+	return !bpf_xdp_adjust_head(context, -(int)tunnel_overhead(tunnel));
 }
 
 __noinline enum step xdp_translate(hook_context *context, struct scratch *scratch)

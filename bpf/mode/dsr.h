@@ -15,6 +15,7 @@
 
 #include "mode/nat.h"
 #include "packet/tunnel.h"
+#include "select/listener.h"
 
 #define FIRST_WINDOW 65536 /* a client's first packets may be lost, but it sends no more than this before an answer */
 
@@ -24,9 +25,17 @@ static __always_inline bool is_dsr(const struct flow *flow)
 }
 
 /* Gives a new flow this mode. tcp is the header of its first packet, if that has one. */
-static __always_inline void dsr_begin(struct flow *flow, __u32 flags, const struct tcphdr *tcp)
+static __always_inline void dsr_begin(struct flow *flow, const struct service *service, const struct target *target,
+				      const struct tcphdr *tcp)
 {
-	flow->mode = flags & SERVICE_IPIP ? MODE_DSR | MODE_IPIP : MODE_DSR;
+	flow->mode = MODE_DSR;
+	flow->client_hop = 0;
+	if (service->flags & SERVICE_TUNNEL)
+		flow->tunnel = (struct tunnel){
+			.port = service->gue_port,
+			.family = target->family,
+			.source = nth_source(service, target->family, tunnel_entropy(flow->client, flow->client_port)),
+		};
 	/* With a source but no source port, the flow has the key of no reply and conflicts with no flow to another VIP. */
 	flow->source = SOURCE_VIP;
 	flow->answered = ANSWERED_UNPROVEN; /* a missing answer is no timeout */
@@ -61,31 +70,48 @@ static __always_inline struct closing dsr_closing(__u8 tcp_flags)
 	return tcp_flags & TCP_RST ? (struct closing){ ON_CLOSE, FLOW_RESET } : (struct closing){ ON_FLAGS, BOTH_FINS };
 }
 
-/* This host's address on the route to a target, or NULL. */
-static __always_inline const __be32 *tunnel_source(__u32 index)
+/* The rewrite's destination is only the address that leads to the target. */
+static __always_inline void dsr_rewrite(struct rewrite *rewrite, const struct flow *flow,
+					const struct flow_addresses *addresses, __u8 family)
 {
-	const struct target *target = bpf_map_lookup_elem(&targets, &index);
-	const struct own_address *source;
-
-	index = target ? target->source : SOURCE_NONE;
-	source = index ? bpf_map_lookup_elem(&sources, &index) : NULL;
-	return source ? source->address : NULL;
+	rewrite->tunnel = flow->tunnel;
+	rewrite->destination.changes = true;
+	if ((rewrite->tunnel.family ?: family) == FAMILY_V6)
+		__builtin_memcpy(rewrite->destination.address, addresses->target, sizeof(addresses->target));
+	else
+		rewrite->destination.address[0] = flow->address;
 }
 
-/* Makes a packet ready for a hop, in place of rewrite_packet(). The rewrite's destination is only the address that leads there. */
+/* The source address of the rewrite's tunnel, or NULL. */
+static __always_inline const __be32 *tunnel_source(const struct rewrite *rewrite)
+{
+	const struct own_address *source;
+	const struct target *target;
+	__u32 index = rewrite->tunnel.source;
+
+	if (!index) {
+		target = bpf_map_lookup_elem(&targets, &(__u32){ rewrite->target });
+		index = target ? target->source : SOURCE_NONE;
+	}
+	source = index ? bpf_map_lookup_elem(&sources, &index) : NULL;
+	return source && source->family == rewrite->tunnel.family ? source->address : NULL;
+}
+
+/* Makes a packet ready for a hop, in place of rewrite_packet(). */
 static __always_inline bool dsr_forward(hook_context *context, const struct packet *packet,
 					const struct rewrite *rewrite, const struct hop *hop)
 {
 	const struct end_rewrite unchanged = {};
 	const __be32 *source;
 
-	if (!rewrite_macs(context, hop) ||
-	    !rewrite_network(context, packet->family, packet->network, &unchanged, &unchanged, true))
+	if (!rewrite_network(context, packet->family, packet->network, &unchanged, &unchanged, true))
 		return false;
-	if (!(rewrite->mode & MODE_IPIP))
-		return true;
-	source = tunnel_source(rewrite->target);
-	return source && tunnel_wrap(context, packet, source, rewrite->destination.address);
+	if (rewrite->tunnel.family) {
+		source = tunnel_source(rewrite);
+		if (!source || !tunnel_wrap(context, packet, rewrite->tunnel, source, rewrite->destination.address))
+			return false;
+	}
+	return rewrite_macs(context, hop);
 }
 
 #endif

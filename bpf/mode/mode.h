@@ -96,6 +96,18 @@ static __always_inline bool mode_is_plain_listener(const struct service *service
 				   SERVICE_PROXY_V2));
 }
 
+/* Whether the SYNs of a listener need no more than a target and a record. */
+static __always_inline bool mode_opens_simply(const struct service *service)
+{
+	return mode_is_plain_listener(service) || service->flags & SERVICE_DSR;
+}
+
+/* Whether a listener with these flags can send a packet of this family to a target. */
+static __always_inline bool mode_reaches(__u32 flags, const struct target *target, __u8 family)
+{
+	return target && (target->family == family || (flags & SERVICE_TUNNEL && target->family));
+}
+
 /* Whether a target's packets can reach a client of a listener with these flags. */
 static __always_inline bool mode_can_answer(__u32 flags, const struct target *target, const __be32 *client)
 {
@@ -113,6 +125,14 @@ static __always_inline void mode_begin(hook_context *context, const struct packe
 	if (hook_made_syn())
 		splice_begin(&entry->flow);
 	nat_note_early_fin(context, packet, entry);
+}
+
+/* Gives a new TCP flow the mode of a listener that opens simply. */
+static __always_inline void mode_choose_simply(hook_context *context, const struct packet *packet, struct flow *flow,
+					       const struct service *service, const struct target *target)
+{
+	if (service->flags & SERVICE_DSR)
+		dsr_begin(flow, service, target, tcp_header(context, packet));
 }
 
 /* Gives the new flow in scratch->entry the mode of its listener. Returns the reason if it cannot begin in that mode. */
@@ -133,7 +153,7 @@ __noinline enum reason mode_choose(hook_context *context, struct scratch *scratc
 		reason = full_nat_begin(&scratch->entry, &scratch->service, target);
 	tcp = is_udp(&scratch->packet) ? NULL : tcp_header(context, &scratch->packet);
 	if (flags & SERVICE_DSR) {
-		dsr_begin(flow, flags, tcp);
+		dsr_begin(flow, &scratch->service, target, tcp);
 		return REASON_NONE;
 	}
 	if (tcp && flags & (SERVICE_PROXY_V1 | SERVICE_PROXY_V2)) {
@@ -257,10 +277,16 @@ static __always_inline struct closing mode_close(hook_context *context, const st
 
 /* The rewrite. */
 
-/* Fills all of a rewrite but its hop. The addresses are read only for IPv6. The fast path passes mode_translates_source() as a constant. */
+/* A flow's way of forwarding, without its layers. */
+static __always_inline enum flow_mode mode_way(const struct flow *flow)
+{
+	return flow->mode & (MODE_FULL_NAT | MODE_DSR);
+}
+
+/* Fills all of a rewrite but its hop. The addresses are read only for IPv6. The fast path passes mode_way() as a constant. */
 static __always_inline void mode_rewrite(struct rewrite *rewrite, const struct flow *flow,
 					 const struct flow_addresses *addresses, __u8 family, enum direction direction,
-					 bool is_full)
+					 enum flow_mode way)
 {
 	*rewrite = (struct rewrite){
 		.direction = direction,
@@ -269,8 +295,11 @@ static __always_inline void mode_rewrite(struct rewrite *rewrite, const struct f
 		.sequence_offset = flow->sequence_offset,
 		.scales = flow->scales,
 	};
-	nat_rewrite(rewrite, flow, addresses, family, direction);
-	if (is_full)
+	if (way == MODE_DSR)
+		dsr_rewrite(rewrite, flow, addresses, family);
+	else
+		nat_rewrite(rewrite, flow, addresses, family, direction);
+	if (way == MODE_FULL_NAT)
 		full_nat_rewrite(rewrite, flow, addresses, family, direction);
 }
 
@@ -281,7 +310,7 @@ __noinline int mode_rewrite_entry(struct scratch *scratch, enum direction direct
 
 	if (entry)
 		mode_rewrite(&scratch->rewrite, &entry->flow, &entry->addresses, entry->flow.family, direction,
-			     is_full_nat(&entry->flow));
+			     mode_way(&entry->flow));
 	return 0;
 }
 
@@ -289,7 +318,8 @@ __noinline int mode_rewrite_entry(struct scratch *scratch, enum direction direct
 static __always_inline __u32 rewrite_dependency(const struct rewrite *rewrite)
 {
 	return rewrite_address_delta(rewrite) + rewrite_port_delta(rewrite) + rewrite->target + rewrite->mode +
-	       rewrite->sequence_offset + rewrite->scales;
+	       rewrite->sequence_offset + rewrite->scales + address_word(rewrite->destination.address) +
+	       rewrite->tunnel.port + rewrite->tunnel.family + rewrite->tunnel.source;
 }
 
 /* Erases the options that a SYN must not have. With Fast Open, a client would put data where the PROXY header belongs. */

@@ -112,11 +112,7 @@ static __always_inline __u32 port_draw(const struct settings *settings)
 /* The source address for a try, if the listener names any. A client keeps to one of them while that has ports. */
 static __always_inline __u8 listed_source(const struct service *service, const struct flow *flow, __u32 try)
 {
-	const bool v6 = flow->family == FAMILY_V6;
-	__u32 count = v6 ? service->source_counts[1] : service->source_counts[0];
-	__u32 index = (__u32)(hash_mix(0, flow->client) + try / ADDRESS_TRIES) % count + (v6 ? FAMILY_SOURCES : 0);
-
-	return count ? service->sources[at_most(index, 2 * FAMILY_SOURCES - 1)] : SOURCE_NONE;
+	return nth_source(service, flow->family, hash_mix(0, flow->client) + try / ADDRESS_TRIES);
 }
 
 /* Finds what the source in scratch->entry would cost. */

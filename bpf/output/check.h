@@ -2,7 +2,8 @@
 /*
  * Sends the health checks of direct server return the way that clients' packets take, so that a target without the VIP or the tunnel
  * fails them. The host cannot connect to the VIP, which may be its own. So a check connects to the target's own address, and its
- * packets get the VIP only here, when the kernel has chosen their MAC. The answers get the target's address back.
+ * packets get the VIP only here, when the kernel has chosen their MAC. The answers get the target's address back. If the VIP is of the
+ * other family, the packets change their family too.
  */
 #ifndef WEIR_OUTPUT_CHECK_H
 #define WEIR_OUTPUT_CHECK_H
@@ -24,47 +25,91 @@ static __always_inline bool check_owns(hook_context *context, const struct packe
 {
 	const struct tcphdr *tcp = tcp_header(context, packet);
 
-	if (tcp && is_syn(packet) && !check->has_begun++)
+	if (tcp && is_syn(packet) && !check->has_begun) {
+		__builtin_memcpy(check->source, packet->key.source, sizeof(check->source));
 		check->sequence = tcp->seq;
+		check->has_begun = true;
+	}
 	if (tcp && is_syn(packet) && check->sequence != tcp->seq)
-		check->mode = MODE_NAT;
-	return check->mode != MODE_NAT && check->has_begun;
+		check->has_ended = true;
+	return check->has_begun && !check->has_ended;
 }
 
-/* Rewrites a packet that no flow has taken, if it belongs to a check. Returns whether it does. */
-__noinline bool check_translate(hook_context *context, struct scratch *scratch)
+/* Replaces the IP header of a TCP packet with one of the other family, which has the addresses of the rewrite. */
+__noinline bool change_family(hook_context *context, struct packet *packet, struct rewrite *rewrite)
+{
+	struct ip_fields fields = { .protocol = IPPROTO_TCP };
+	const struct flow_key *key;
+	bool was_v6;
+
+	if (!packet || !rewrite || packet->transport != ETH_HLEN + ip_header_length(packet->family))
+		return false;
+	key = &packet->key;
+	was_v6 = packet->family == FAMILY_V6;
+	if (bpf_l4_csum_replace(context, packet->transport + offsetof(struct tcphdr, check), 0,
+				rewrite_address_delta(rewrite), BPF_F_PSEUDO_HDR) ||
+	    bpf_skb_change_proto(context, bpf_htons(was_v6 ? ETH_P_IP : ETH_P_IPV6), 0))
+		return false;
+	if (was_v6) /* the kernel has removed only the first half of the header */
+		hook_update_checksum(context, (__u16)~checksum_fold((__u64)key->source[3] + key->destination[0] +
+								    key->destination[1] + key->destination[2] +
+								    key->destination[3]));
+	fields.payload_length = packet->bytes - ip_header_length(packet->family);
+	packet->family = was_v6 ? FAMILY_V4 : FAMILY_V6;
+	packet->bytes = fields.payload_length + ip_header_length(packet->family);
+	return ip_write(context, packet->family, &fields, rewrite->source.address, rewrite->destination.address);
+}
+
+static __always_inline bool check_readdress(hook_context *context, struct scratch *scratch, __u8 family,
+					    const __be32 *from, const __be32 *to)
+{
+	const struct flow_key *key = &scratch->packet.key;
+	struct rewrite *rewrite = &scratch->rewrite;
+
+	end_rewrite_set(&rewrite->source, 4, key->source, key->source_port, from, key->source_port);
+	end_rewrite_set(&rewrite->destination, 4, key->destination, key->destination_port, to, key->destination_port);
+	return family == scratch->packet.family ? rewrite_packet(context, &scratch->packet, rewrite, NULL, 0) :
+						  change_family(context, &scratch->packet, rewrite);
+}
+
+/* The address from which the target sees the check. */
+static __always_inline const __be32 *check_client(const struct check *check)
+{
+	return check->tunnel.family && check->tunnel.family != check->family ? check->client : check->source;
+}
+
+/* Rewrites a packet that no flow has taken, if it belongs to a check. STEP_REFUSE leaves any other packet refused as it was. */
+__noinline enum step check_translate(hook_context *context, struct scratch *scratch)
 {
 	const struct flow_key *key;
-	struct rewrite *rewrite;
 	struct packet *packet;
 	struct check *check;
+	bool is_ready;
 
 	if (!scratch || scratch->packet.key.protocol != IPPROTO_TCP || scratch->packet.flags & PACKET_LATER_FRAGMENT)
-		return false;
+		return STEP_REFUSE;
 	packet = &scratch->packet;
 	key = &packet->key;
-	rewrite = &scratch->rewrite;
 	check = packet->egress ? check_find(key->source_port, key->destination_port) :
 				 check_find(key->destination_port, key->source_port);
-	if (!check)
-		return false;
-	*rewrite = (struct rewrite){};
-	if (!packet->egress) {
-		if (check->mode == MODE_NAT || !same_address(key->source, check->vip) ||
-		    !is_own_address(packet->family, key->destination))
-			return false;
-		end_rewrite_set(&rewrite->source, 4, key->source, key->source_port, check->target, key->source_port);
-		return rewrite_packet(context, packet, rewrite, NULL, 0);
+	if (!check || (packet->egress && context->ingress_ifindex))
+		return STEP_REFUSE;
+	if (packet->egress) {
+		if (same_address(key->destination, check->vip))
+			check->has_ended = true;
+		if (!same_address(key->destination, check->target) || !check_owns(context, packet, check))
+			return STEP_REFUSE;
+		is_ready = check_readdress(context, scratch, check->family, check_client(check), check->vip) &&
+			   (!check->tunnel.family ||
+			    tunnel_wrap(context, packet, check->tunnel, key->source, key->destination));
+	} else {
+		if (!check->has_begun || check->has_ended || !same_address(key->source, check->vip) ||
+		    !same_address(key->destination, check_client(check)))
+			return STEP_REFUSE;
+		is_ready = check_readdress(context, scratch, check->tunnel.family ?: check->family, check->target,
+					   check->source);
 	}
-	if (!context->ingress_ifindex && same_address(key->destination, check->vip))
-		check->mode = MODE_NAT; /* another program of this host uses the port now */
-	if (context->ingress_ifindex || !same_address(key->destination, check->target) ||
-	    !check_owns(context, packet, check))
-		return false;
-	end_rewrite_set(&rewrite->destination, 4, key->destination, key->destination_port, check->vip,
-			key->destination_port);
-	return rewrite_packet(context, packet, rewrite, NULL, 0) &&
-	       (!(check->mode & MODE_IPIP) || tunnel_wrap(context, packet, key->source, key->destination));
+	return is_ready ? STEP_DEFER : refuse(scratch, REASON_REWRITE_FAILED);
 }
 
 #endif

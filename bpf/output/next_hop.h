@@ -78,14 +78,21 @@ static __always_inline void hop_from_fib(hook_context *context, struct hop *hop,
 	hop->generation--; /* makes the hop stale, so the next packet looks it up again */
 }
 
+/* The family in which a packet leaves. */
+static __always_inline __u8 family_after(const struct packet *packet, const struct rewrite *rewrite)
+{
+	return rewrite->tunnel.family ?: packet->family;
+}
+
 /* Fills the parameters of the lookup for a packet as it will be after its rewrite. */
 static __always_inline void fib_parameters(struct bpf_fib_lookup *fib, const struct packet *packet,
 					   const struct rewrite *rewrite)
 {
 	fib->tot_len = 1; /* makes the lookup report the path's MTU, and never fail for it */
 	fib->ifindex = bond_of(packet->interface);
-	fib->family = packet->family == FAMILY_V4 ? ADDRESS_FAMILY_INET : ADDRESS_FAMILY_INET6;
-	end_address(fib->ipv6_src, &rewrite->source, packet->key.source);
+	fib->family = family_after(packet, rewrite) == FAMILY_V4 ? ADDRESS_FAMILY_INET : ADDRESS_FAMILY_INET6;
+	if (!rewrite->tunnel.family)
+		end_address(fib->ipv6_src, &rewrite->source, packet->key.source);
 	end_address(fib->ipv6_dst, &rewrite->destination, packet->key.destination);
 }
 
@@ -108,18 +115,19 @@ static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_loo
 static __always_inline void hop_resolve(hook_context *context, const struct packet *packet, struct rewrite *rewrite,
 					const struct settings *settings)
 {
+	const __u8 family = family_after(packet, rewrite);
 	struct bpf_fib_lookup fib = {};
 	long result;
 
 	rewrite->hop = (struct hop){ .generation = settings->generation };
 	fib_parameters(&fib, packet, rewrite);
-	if (rewrite->direction == DIRECTION_FORWARD && address_is_link_local(packet->family, fib.ipv6_dst)) {
+	if (rewrite->direction == DIRECTION_FORWARD && address_is_link_local(family, fib.ipv6_dst)) {
 		hop_to_link_local(context, rewrite->target, &rewrite->hop);
 		return;
 	}
 	/* On the loopback interface, the kernel would give the same answer for a local address as for no route. */
-	if (address_is_loopback(packet->family, fib.ipv6_dst) ||
-	    (packet->interface == LOOPBACK_INTERFACE && is_own_address(packet->family, fib.ipv6_dst))) {
+	if (address_is_loopback(family, fib.ipv6_dst) ||
+	    (packet->interface == LOOPBACK_INTERFACE && is_own_address(family, fib.ipv6_dst))) {
 		hop_to_stack(&rewrite->hop, REASON_LOCAL_TARGET);
 		return;
 	}
@@ -127,7 +135,7 @@ static __always_inline void hop_resolve(hook_context *context, const struct pack
 	if (result == BPF_FIB_LKUP_RET_SUCCESS || result == BPF_FIB_LKUP_RET_NO_NEIGH)
 		hop_from_fib(context, &rewrite->hop, &fib, result == BPF_FIB_LKUP_RET_SUCCESS);
 	else if (result >= 0) /* after an error it stays HOP_UNRESOLVED */
-		hop_to_stack(&rewrite->hop, fib_failure_reason(result, &fib, packet->family));
+		hop_to_stack(&rewrite->hop, fib_failure_reason(result, &fib, family));
 }
 
 /* hop_resolve() as a global function, for the packet in the scratch memory. */
@@ -154,10 +162,10 @@ static __always_inline bool target_hop_is_fresh(const struct target_counters *co
 }
 
 /* Takes the room for the rewrite's tunnel, if it has one, from the MTU of its hop. */
-static __always_inline void hop_leave_room(struct rewrite *rewrite, __u8 family)
+static __always_inline void hop_leave_room(struct rewrite *rewrite)
 {
 	if (rewrite->hop.mtu)
-		rewrite->hop.mtu -= tunnel_overhead(rewrite->mode, family);
+		rewrite->hop.mtu -= tunnel_overhead(rewrite->tunnel);
 }
 
 /* Gives the rewrite of a client's packet its hop. */
@@ -178,7 +186,7 @@ static __always_inline void route_to_target(hook_context *context, struct scratc
 			counters->hop_arrival = scratch->packet.interface;
 		}
 	}
-	hop_leave_room(&scratch->rewrite, scratch->packet.family);
+	hop_leave_room(&scratch->rewrite);
 }
 
 /*

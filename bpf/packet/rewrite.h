@@ -37,10 +37,15 @@ static __always_inline __u32 rewrite_port_delta(const struct rewrite *rewrite)
 	return rewrite->source.port_delta + rewrite->destination.port_delta;
 }
 
-/* How many bytes a packet of a flow in this mode grows by. */
-static __always_inline __u32 tunnel_overhead(__u8 mode, __u8 family)
+static __always_inline __u32 ip_header_length(__u8 family)
 {
-	return !(mode & MODE_IPIP) ? 0 : family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr);
+	return family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr);
+}
+
+/* How many bytes a packet grows by. */
+static __always_inline __u32 tunnel_overhead(struct tunnel tunnel)
+{
+	return tunnel.family ? ip_header_length(tunnel.family) + (tunnel.port ? sizeof(struct udphdr) : 0) : 0;
 }
 
 /* Writes the addresses into the IP header at an offset. A routed packet also loses one from its TTL. */

@@ -1,74 +1,67 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Wraps a packet into an outer IP header of its own family (RFC 2003, RFC 2473). */
+/*
+ * Wraps a packet of either family into an outer header of either: directly (RFC 2003, RFC 2473, RFC 4213), or by GUE. That is its
+ * variant 1, in which the packet follows the UDP header (draft-ietf-intarea-gue-09 section 4). The UDP checksum is 0, as
+ * RFC 6935 allows for tunnels also in IPv6: the inner packet has its own.
+ *
+ * The UDP source port and the flow label differ from flow to flow, so that routers and the target's card can spread them.
+ */
 #ifndef WEIR_PACKET_TUNNEL_H
 #define WEIR_PACKET_TUNNEL_H
 
 #include "packet/hash.h"
-#include "packet/parse.h"
-#include "packet/rewrite.h"
+#include "packet/ip_header.h"
 
-#define TUNNEL_TTL 64
-#define FLOW_LABEL 0xfffff
+#define DYNAMIC_PORTS 0xc000
 
-/* The outer header takes the inner one's type of service and "don't fragment". */
-static __always_inline bool tunnel_write_ipv4(hook_context *context, const struct packet *packet, __be32 from,
-					      __be32 to)
+/* Twenty bits, each of which depends on the whole of a client's address and port. */
+static __always_inline __u32 tunnel_entropy(__be32 client, __be16 client_port)
 {
-	struct iphdr *outer = packet_at(context, ETH_HLEN, 2 * sizeof(*outer));
-	const __u32 *words = (const __u32 *)outer;
-	__be16 is_whole;
+	return hash_mix(0, (__u64)client << 16 | client_port) >> 44;
+}
 
-	if (!outer)
+/* The outer header takes the inner one's traffic class and "don't fragment". */
+static __always_inline bool tunnel_inherit(hook_context *context, const struct packet *packet, struct ip_fields *outer)
+{
+	const struct iphdr *inner = packet_at(context, ETH_HLEN, sizeof(*inner));
+	const bool v4 = packet->family == FAMILY_V4;
+
+	if (!inner)
 		return false;
-	is_whole = outer[1].frag_off & IPV4_DONT_FRAGMENT;
-	*outer = (struct iphdr){
-		.version = 4,
-		.ihl = sizeof(*outer) / 4,
-		.tos = outer[1].tos,
-		.tot_len = bpf_htons(packet->bytes + sizeof(*outer)),
-		.id = is_whole ? 0 : bpf_get_prandom_u32(),
-		.frag_off = is_whole,
-		.ttl = TUNNEL_TTL,
-		.protocol = IPPROTO_IPIP,
-		.saddr = from,
-		.daddr = to,
+	outer->protocol = v4 ? IPPROTO_IPIP : IPPROTO_IPV6;
+	outer->traffic_class = v4 ? inner->tos : bpf_ntohs(*(const __be16 *)inner) >> 4;
+	outer->may_fragment = v4 && !(inner->frag_off & IPV4_DONT_FRAGMENT);
+	outer->payload_length = packet->bytes;
+	outer->label = tunnel_entropy(address_word(packet->key.source), packet->key.source_port);
+	return true;
+}
+
+static __always_inline bool gue_write(hook_context *context, struct tunnel tunnel, struct ip_fields *outer)
+{
+	struct udphdr *udp = packet_at(context, ETH_HLEN + ip_header_length(tunnel.family), sizeof(*udp));
+
+	if (!udp)
+		return false;
+	outer->protocol = IPPROTO_UDP;
+	outer->payload_length += sizeof(*udp);
+	*udp = (struct udphdr){
+		.source = bpf_htons(outer->label | DYNAMIC_PORTS),
+		.dest = bpf_htons(tunnel.port),
+		.len = bpf_htons(outer->payload_length),
 	};
-	outer->check = ~checksum_fold((__u64)words[0] + words[1] + words[2] + words[3] + words[4]);
+	hook_update_checksum(context, udp->source + udp->dest + udp->len);
 	return true;
 }
 
-/* The flow label differs from flow to flow, so that routers and the target's card can spread them (RFC 6438). */
-static __always_inline bool tunnel_write_ipv6(hook_context *context, const struct packet *packet, const __be32 *from,
-					      const __be32 *to)
+/* The frame must have no VLAN tag. At XDP it has no MACs afterwards. Returns false if the packet must not leave. */
+static __always_inline bool tunnel_wrap(hook_context *context, const struct packet *packet, struct tunnel tunnel,
+					const __be32 *from, const __be32 *to)
 {
-	struct ipv6hdr *outer = packet_at(context, ETH_HLEN, 2 * sizeof(*outer));
-	__u32 label = hash_mix(address_word(packet->key.source), (__u64)packet->key.source_port << 32) & FLOW_LABEL;
-	__be32 *words = (__be32 *)outer;
-	__u64 sum = 0;
+	struct ip_fields outer;
 
-	if (!outer)
-		return false;
-	words[0] = (*(__be32 *)(outer + 1) & ~bpf_htonl(FLOW_LABEL)) | bpf_htonl(label);
-	outer->payload_len = bpf_htons(packet->bytes);
-	outer->nexthdr = IPPROTO_IPV6;
-	outer->hop_limit = TUNNEL_TTL;
-	__builtin_memcpy(&outer->saddr, from, sizeof(outer->saddr));
-	__builtin_memcpy(&outer->daddr, to, sizeof(outer->daddr));
-#pragma unroll
-	for (__u32 i = 0; i < sizeof(*outer) / 4; i++)
-		sum += words[i];
-	hook_update_checksum(context, checksum_fold(sum));
-	return true;
-}
-
-/* The frame must have no VLAN tag. Returns false if the packet must not leave. */
-static __always_inline bool tunnel_wrap(hook_context *context, const struct packet *packet, const __be32 *from,
-					const __be32 *to)
-{
-	if (!hook_make_room(context, tunnel_overhead(MODE_IPIP, packet->family)))
-		return false;
-	return packet->family == FAMILY_V4 ? tunnel_write_ipv4(context, packet, from[0], to[0]) :
-					     tunnel_write_ipv6(context, packet, from, to);
+	return tunnel_inherit(context, packet, &outer) && hook_make_room(context, tunnel) &&
+	       (!tunnel.port || gue_write(context, tunnel, &outer)) &&
+	       ip_write(context, tunnel.family, &outer, from, to);
 }
 
 #endif

@@ -63,6 +63,16 @@ static __always_inline bool may_be_in_range(__be16 port)
 	return settings && settings->ranges >> (bpf_ntohs(port) >> 10) & 1;
 }
 
+/* One of a listener's :source-addresses of a family, wrapping around; SOURCE_NONE if it has none. */
+static __always_inline __u8 nth_source(const struct service *service, __u8 family, __u32 n)
+{
+	const bool v6 = family == FAMILY_V6;
+	__u32 count = v6 ? service->source_counts[1] : service->source_counts[0];
+
+	return count ? service->sources[at_most(n % count + (v6 ? FAMILY_SOURCES : 0), 2 * FAMILY_SOURCES - 1)] :
+		       SOURCE_NONE;
+}
+
 /* The listener that has this address as its VIP. */
 static __always_inline const struct service *listener_at(const __be32 *address, __be16 port, __u8 protocol, __u8 family)
 {

@@ -186,6 +186,22 @@ groups:
           summary: "The backup {{ $labels.instance }} carries traffic of a VIP"
           description: "That traffic would stop with it. weir doctor checks keepalived's announcements."
 
+      - alert: WeirBgpDown
+        expr: lb_outages{kind="bgp_down"} > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A router is not told of the VIPs of {{ $labels.instance }}"
+          description: "The other nodes carry its share. weir status says why."
+
+      - alert: WeirStandby
+        expr: lb_outages{kind="standby"} > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is still in standby"
+          description: "It protects no other node until weir standby --off."
+
       - alert: WeirRoleUnknown
         expr: lb_outages{kind="role_unknown"} > 0
         for: 1m

@@ -29,6 +29,8 @@ tests:
       - {series: 'lb_outages{instance="b", kind="health_disputed"}', values: '1x60'}
       - {series: 'lb_outages{instance="b", kind="state_not_stored"}', values: '1x60'}
       - {series: 'lb_outages{instance="b", kind="access_log_loss"}', values: '1x60'}
+      - {series: 'lb_outages{instance="b", kind="bgp_down"}', values: '1x60'}
+      - {series: 'lb_outages{instance="b", kind="standby"}', values: '1x60'}
       - {series: 'lb_outages{instance="c", kind="peer_dead"}', values: '1x60'}
       - {series: 'lb_outages{instance="c", kind="program_refused"}', values: '1x60'}
       - {series: 'lb_outages{instance="c", kind="no_source_port"}', values: '1x60'}
@@ -41,6 +43,8 @@ tests:
         exp_samples:
           - {labels: '{alertname="WeirAccessLogLoss"}', value: 1}
           - {labels: '{alertname="WeirAllTargetsFailed"}', value: 1}
+          - {labels: '{alertname="WeirBgpDown"}', value: 1}
+          - {labels: '{alertname="WeirStandby"}', value: 1}
           - {labels: '{alertname="WeirCircuitOpen"}', value: 1}
           - {labels: '{alertname="WeirConnectionsUnprotected"}', value: 1}
           - {labels: '{alertname="WeirDown"}', value: 1}

@@ -83,6 +83,7 @@ find_java
 build_program
 mkdir -p "$TARGET/cards/lab"
 if ((rates)); then
+    need_packages ipvsadm=ipvsadm
     run_lab "$(kernel_directory "${kernels[0]}")" 0 rates virtio
 fi
 

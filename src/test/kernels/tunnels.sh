@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Direct server return to a real Linux server: a Debian kernel in qemu unpacks the tunnels, prepared by what "weir backend" prints.
-# The router before it takes packets of 1,400 bytes. Fails unless the server's checks pass and every byte comes back, in both families.
+# The router before it takes packets of 1,400 bytes. Fails unless the server's checks pass and every byte comes back: by IPIP and GUE,
+# with each family inside either.
 #
-#   tunnels.sh [MEGABYTES [KERNEL]]      20; a kernel as for cards.sh
+#   tunnels.sh [MEGABYTES [KERNEL]]      20 through each of the eight tunnels; a kernel as for cards.sh
 set -euo pipefail
 
 HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -62,21 +63,27 @@ ip -batch - <<<"tuntap add server mode tap
     address add 10.80.1.1/24 dev server
     address add fd80:1::1/64 dev server"
 
-cat >"$LAB/weir.edn" <<-'EDN'
-	{:proxies [{:name "v4" :mode :dsr :encapsulation :ipip :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 7}
-	            :default-target {:ip "10.80.1.2" :port 7}}
-	           {:name "v6" :mode :dsr :encapsulation :ipip :listen {:interfaces ["eth0"] :address "2001:db8::80" :port 7}
-	            :default-target {:ip "fd80:1::2" :port 7}}]
-	 :settings {:health-check-enabled true :health-check-defaults {:type :tcp :interval-ms 2000 :timeout-ms 2000} :admin-api {:enabled true}}}
-EDN
+# Each line is a proxy: its port, its tunnel, its VIP and its target.
+PROXIES=$(port=7000; for tunnel in ipip gue; do for vip in 192.0.2.80 2001:db8::80; do for target in 10.80.1.2 fd80:1::2; do
+    echo "$((++port)) $tunnel $vip $target"
+done; done; done)
+{
+    echo '{:proxies ['
+    while read -r port tunnel vip target; do
+        echo "{:name \"p$port\" :mode :dsr :encapsulation :$tunnel :listen {:interfaces [\"eth0\"] :address \"$vip\" :port $port}"
+        echo " :default-target {:ip \"$target\" :port $port}}"
+    done <<<"$PROXIES"
+    echo '] :settings {:health-check-enabled true :health-check-defaults {:type :tcp :interval-ms 4000 :timeout-ms 4000} :admin-api {:enabled true}}}'
+} >"$LAB/weir.edn"
 {
     echo "export PATH=$PATH; modprobe virtio_net; ip link set lo up; ip link set eth0 up"
     echo "ip address add 10.80.1.2/24 dev eth0; ip address add fd80:1::2/64 dev eth0 nodad"
     echo "ip route add default via 10.80.1.1; ip route add ::/0 via fd80:1::1"
-    for proxy in v4 v6; do
-        "$ROOT/weir" backend "$proxy" -c "$LAB/weir.edn" | sed '/^# The same at each boot/,$d'
-    done
-    echo "exec socat -b 65536 TCP6-LISTEN:7,ipv6only=0,fork,reuseaddr EXEC:cat,nofork"
+    while read -r port _; do # each twice, because an operator may do that
+        "$ROOT/weir" backend "p$port" -c "$LAB/weir.edn" | sed -n '/^# The same at each boot/q; p; p'
+        echo "socat -b 65536 TCP6-LISTEN:$port,ipv6only=0,fork,reuseaddr EXEC:cat,nofork &"
+    done <<<"$PROXIES"
+    echo wait
 } >"$LAB/server.sh"
 
 guest=$LAB/guest-root
@@ -96,11 +103,12 @@ qemu-system-x86_64 -accel tcg -cpu max -m 512 -display none -serial "file:$LAB/c
 nsenter --net=/run/netns/lb "$ROOT/weir" run -c "$LAB/weir.edn" >"$LAB/weir.log" 2>&1 &
 
 # shellcheck disable=SC2317 # await calls it
-are_healthy() { (($(ip netns exec lb curl -s http://127.0.0.1:8081/api/v1/health | grep -o '"status":"healthy"' | wc -l) == 2)); }
-await "both targets pass their checks" are_healthy
+are_healthy() { (($(ip netns exec lb curl -s http://127.0.0.1:8081/api/v1/health | grep -o '"status":"healthy"' | wc -l) == 8)); }
+await "all targets pass their checks" are_healthy
 head -c "${MEGABYTES}M" /dev/urandom >"$LAB/sent"
-for vip in 192.0.2.80 '[2001:db8::80]'; do
+while read -r port tunnel vip target; do
+    ip netns exec client sh -c 'ip route flush cache; ip -6 route flush cache'
     # shellcheck disable=SC2094 # both only read it
-    ip netns exec client socat -t 60 -T 60 - "TCP:$vip:7" <"$LAB/sent" | cmp - "$LAB/sent"
-    say "$MEGABYTES MB came back from $vip; the client has learnt $(ip -n client route get "${vip//[][]/}" | grep -o 'mtu [0-9]*')"
-done
+    ip netns exec client socat -t 60 -T 60 - "TCP:${vip/*:*/[$vip]}:$port" <"$LAB/sent" | cmp - "$LAB/sent"
+    say "$MEGABYTES MB came back from $vip by $tunnel to $target; the client has learnt $(ip -n client route get "$vip" | grep -o 'mtu [0-9]*')"
+done <<<"$PROXIES"

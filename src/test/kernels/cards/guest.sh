@@ -198,8 +198,17 @@ rest() {
 
 # Has one of the benchmark's contenders carry the clients' packets. What is still on the wire from the one before must not reach the
 # kernel as its own: a connection that it tracks without a translation keeps its port from being translated for half a minute.
-carry_by() { # native, tc, nftables or routing
+carry_by() { # native, tc, nftables, routing, or for direct server return dsr or ipvs
+    ipvsadm --clear
+    sysctl -qw net.ipv4.conf.all.accept_local=1 # direct answers have the VIP as their source, and this is their router
     case $1 in
+        dsr)
+            sed 's/:mode :nat/:mode :dsr/; s/:port 80}/:port 8080}/; 2q' "$PROXIES" >/run/direct.edn
+            balance native /run/direct.edn ;;
+        ipvs)
+            ipvsadm --add-service --udp-service 192.0.2.80:8080 --scheduler rr
+            ipvsadm --add-server --udp-service 192.0.2.80:8080 --real-server 10.0.0.2:8080 --gatewaying
+            rest ;;
         nftables)
             nft 'add table ip lab; add chain ip lab nat { type nat hook prerouting priority dstnat; }
                 add rule ip lab nat ip daddr 192.0.2.80 udp dport 80 dnat to 10.0.0.2:8080'

@@ -178,6 +178,7 @@ try() { # ARRANGEMENT MODE...
     echo "$2" >"$LAB/tried"
     [[ $2 == shell ]] || in_guest rest
     in_guest arrange "${words[@]}"
+    [[ $2 != rates ]] || ip -n backends address add 192.0.2.80/32 dev lo # for direct server return
     start_servers
     [[ $2 != shell ]] || command_line
     for mode in "${@:2}"; do

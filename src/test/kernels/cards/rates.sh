@@ -13,7 +13,7 @@ measure_rates() {
     # What has a flood's length is counted at the load balancer, and ends before the server.
     on backends nft "add table ip lab; add chain ip lab in { type filter hook prerouting priority -300; udp length $((8 + FLOOD_BYTES)) drop; }"
     for ((round = 0; round < ROUNDS; round++)); do
-        for contender in native tc nftables routing; do
+        for contender in native tc nftables routing dsr ipvs; do
             measure_rate "$contender" "$port" >&"$ROWS"
             port=$((port + FLOWS)) # a port used again would meet what the guest's conntrack remembers of the turn before
         done
@@ -24,6 +24,7 @@ measure_rates() {
 measure_rate() { # CONTENDER FIRST-PORT
     local address=192.0.2.80 port=80 flood tries
     [[ $1 != routing ]] || address=10.0.0.2 port=8080
+    [[ $1 != dsr && $1 != ipvs ]] || port=8080
     in_guest carry_by "$1" >&2
     rm -f "$LAB/flood"
     # By exec: what is killed must be the flood itself.

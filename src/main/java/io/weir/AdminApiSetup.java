@@ -26,7 +26,8 @@ final class AdminApiSetup {
         }
     }
 
-    static ManagedNode managedNode(LoadBalancer loadBalancer, Optional<ManagedNode.Reload> reload) {
+    static ManagedNode managedNode(
+            LoadBalancer loadBalancer, Participation participation, Optional<ManagedNode.Reload> reload) {
         return new ManagedNode(
                 loadBalancer,
                 loadBalancer.connections(),
@@ -36,6 +37,8 @@ final class AdminApiSetup {
                 loadBalancer::notices,
                 reload,
                 loadBalancer::vipRoles,
+                participation::bgp,
+                participation,
                 () -> HostObstacles.of(loadBalancer.status()),
                 () -> SourceUses.of(loadBalancer.status()),
                 loadBalancer.outages()::all,

@@ -8,7 +8,6 @@ import io.weir.config.ConfigException;
 import io.weir.host.HeapWatch;
 import io.weir.host.HostObstacles;
 import io.weir.host.NodeSummary;
-import io.weir.host.ReadyFile;
 import io.weir.host.SystemdNotifier;
 import io.weir.metrics.MetricsServer;
 import io.weir.metrics.ReloadCounts.Result;
@@ -20,7 +19,6 @@ import io.weir.reload.ManagementServers;
 import io.weir.reload.Reload;
 import io.weir.reload.ReloadRecord;
 import io.weir.reload.ReloadRequests;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -42,8 +40,7 @@ final class Daemon implements CommandServices.RunningNode {
     private final ReloadRecord record;
     private final ReloadRequests requests;
     private final Optional<ConfigWatch> watch;
-    private final ReadyFile ready;
-    private final Path pinPath;
+    private final Participation participation;
     private final HeapWatch heap;
 
     /** Set last, because it says that the node is ready. Reloads can come before. */
@@ -53,11 +50,12 @@ final class Daemon implements CommandServices.RunningNode {
     Daemon(LoadBalancer loadBalancer, RunRequest request) {
         Settings settings = request.desired().settings();
         this.loadBalancer = loadBalancer;
-        this.pinPath = settings.pinPath();
+        this.participation = new Participation(loadBalancer, settings.pinPath());
         this.source = request.file().map(file -> new ConfigSource(file, request.statistics()));
-        this.record = ReloadRecord.open(ReloadRecord.of(pinPath));
+        this.record = ReloadRecord.open(ReloadRecord.of(settings.pinPath()));
         this.servers = new ManagementServers(
-                admin -> AdminServer.start(admin, AdminApiSetup.managedNode(loadBalancer, adminReload())),
+                admin ->
+                        AdminServer.start(admin, AdminApiSetup.managedNode(loadBalancer, participation, adminReload())),
                 page -> MetricsServer.start(page, loadBalancer.allMetrics()));
         this.reload = new Reload(
                 loadBalancer,
@@ -75,7 +73,7 @@ final class Daemon implements CommandServices.RunningNode {
             loadBalancer.undoStart();
             throw failed;
         }
-        this.ready = new ReadyFile(pinPath, loadBalancer::status, loadBalancer::starting, loadBalancer::standstill);
+        participation.start();
         this.heap = HeapWatch.start();
         record.recordConfiguration(request.desired());
         requests.start();
@@ -157,11 +155,8 @@ final class Daemon implements CommandServices.RunningNode {
         watch.ifPresent(ConfigWatch::close);
         requests.close();
         servers.close();
-        ready.close();
+        participation.close();
         record.remove();
-        if (loadBalancer.detachesOnStop()) {
-            ReadyFile.remove(pinPath);
-        }
         loadBalancer.close();
     }
 }

@@ -32,6 +32,7 @@ import io.weir.engine.Snapshot.Purpose;
 import io.weir.engine.image.Image;
 import io.weir.engine.loop.Engine;
 import io.weir.engine.loop.Outbox;
+import io.weir.host.CheckDetours;
 import io.weir.host.HeldVips;
 import io.weir.host.HostView;
 import io.weir.host.HostWatch;
@@ -134,7 +135,8 @@ public final class LoadBalancer implements Operations {
                         HostWatch::close)
                 .start(targets(desired));
         this.probes = resources.add(
-                TargetProbes.over(engine, desired.settings().control(), dataplane.checks()::put), TargetProbes::close);
+                TargetProbes.over(engine, desired.settings().control(), new CheckDetours(dataplane.checks())::put),
+                TargetProbes::close);
         this.operations = new EngineOperations(engine, probes, keeper::flush);
         SnapshotLookup names = new SnapshotLookup(engine::snapshot);
         clusterService.ifPresent(
@@ -183,6 +185,7 @@ public final class LoadBalancer implements Operations {
     public static LoadBalancer start(Desired desired) {
         LoadBalancer loadBalancer = start(desired, Optional.empty());
         loadBalancer.awaitFirstChecks();
+        loadBalancer.peers().ifPresent(peers -> peers.tellPeers(() -> false));
         return loadBalancer;
     }
 
@@ -252,6 +255,10 @@ public final class LoadBalancer implements Operations {
         NodeOutages.connect(
                 outages, this, vips, counts, forwarding, new VipHoldings(HeldVips.holdings(pinPath), pins.isAdopted()));
         resources.add(outages, OutageWatch::close).start();
+    }
+
+    Optional<ClusterService> peers() {
+        return clusterService;
     }
 
     OutageWatch outages() {

@@ -1,6 +1,7 @@
 package io.weir;
 
 import io.weir.admin.server.AdminServer;
+import io.weir.bgp.Announcements;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import io.weir.cli.Configuration;
@@ -33,6 +34,7 @@ import io.weir.metrics.ReloadCounts;
 import io.weir.model.Change;
 import io.weir.model.Desired;
 import io.weir.model.Flow;
+import io.weir.model.IpAddress;
 import io.weir.model.NodeLocation;
 import io.weir.model.TranslatedSource;
 import io.weir.outage.VipHoldings;
@@ -54,6 +56,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -260,6 +263,7 @@ final class Wiring implements CommandServices {
                 if (!force) {
                     requireNoVips(pinPath);
                 }
+                new Announcements(pinPath).withdraw();
                 List<String> done = Detach.everythingUnder(pinPath);
                 ReloadRecord.open(ReloadRecord.of(pinPath)).remove(); // left by a node that was killed
                 ReadyFile.remove(pinPath);
@@ -274,8 +278,15 @@ final class Wiring implements CommandServices {
         List<String> vips = HeldVips.under(pinPath);
         if (!vips.isEmpty()) {
             throw new IllegalStateException("this host has VIPs by VRRP (" + String.join(", ", vips)
-                    + "), and their connections would end with the data path: stop keepalived before, so that they"
+                    + "), and their connections would end with the data path: run 'weir standby' or stop keepalived before, so that they"
                     + " go on at another node; --force ends them");
+        }
+        List<IpAddress> announced = new Announcements(pinPath).vips();
+        if (!announced.isEmpty()) {
+            throw new IllegalStateException(
+                    "this host announces VIPs by BGP ("
+                            + announced.stream().map(IpAddress::toString).collect(Collectors.joining(", "))
+                            + "), and their packets would be lost with the data path: run 'weir standby' before; --force withdraws them");
         }
     }
 

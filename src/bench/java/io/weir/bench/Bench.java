@@ -51,8 +51,7 @@ public final class Bench {
                 new Sync(),
                 new ManyConnections(),
                 new ClusterNodes(),
-                failover,
-                new Cards());
+                failover, new Bgp(), new Cards());
         List<String> known = parts.stream().map(Part::name).toList();
         List<String> words = options.rest();
         if (!known.containsAll(words)) {

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Measures with the driver of a real card in an emulated machine: Weir with native XDP and with TC, nftables, and plain routing.
+ * Measures with the driver of a real card in an emulated machine: Weir with native XDP and with TC, nftables, and plain routing; and direct server return beside IPVS.
  */
 final class Cards implements Part {
 
@@ -42,7 +42,7 @@ final class Cards implements Part {
             throw new IllegalStateException("the lab measured nothing");
         }
         Row rate = row("packets carried", "pps", 0);
-        rows.accept(rate.with(Goal.atLeast("weir native / nftables", rate.ratio(NATIVE, NFTABLES), 1)));
+        rows.accept(rate.with(Goal.atLeast("weir native / nftables", rate.ratio(NATIVE, NFTABLES), 1)).with(Goal.atLeast("weir dsr / ipvs", rate.ratio("dsr", "ipvs"), 1.5)));
         Row cost = row("processor time", "ns a packet", 1);
         rows.accept(cost.with(Goal.atMost("weir native / nftables", cost.ratio(NATIVE, NFTABLES), 1)));
     }

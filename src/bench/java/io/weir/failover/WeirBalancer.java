@@ -143,7 +143,7 @@ public final class WeirBalancer implements Balancer {
                 .sum();
     }
 
-    private List<String> metrics() {
+    public List<String> metrics() {
         return rack.in(place.role(), "curl -s http://127.0.0.1:9090/metrics || true").lines().toList();
     }
 
@@ -177,9 +177,14 @@ public final class WeirBalancer implements Balancer {
 
     /** @return the exit code */
     public int detach(String... options) {
-        List<String> words = new ArrayList<>(List.of("nsenter", "--net=" + rack.path(place.role()), "--"));
-        words.addAll(BuiltProgram.words("detach", "--pin-path", pins.toString()));
-        words.addAll(List.of(options));
+        return command("detach", options);
+}
+
+/** Runs a verb with the node's file, and returns the exit code. */
+public int command(String verb, String... options) {
+List<String> words = new ArrayList<>(List.of("nsenter", "--net=" + rack.path(place.role()), "--"));
+words.addAll(BuiltProgram.words(verb, "-c", file.toString()));
+words.addAll(List.of(options));
         return Run.status(words.toArray(String[]::new));
     }
 }

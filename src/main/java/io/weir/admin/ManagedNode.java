@@ -5,6 +5,7 @@ import io.weir.api.Connections;
 import io.weir.api.Operations;
 import io.weir.api.Stats;
 import io.weir.engine.Notice;
+import io.weir.model.BgpStatus;
 import io.weir.model.Change;
 import io.weir.model.IpAddress;
 import io.weir.model.Outage;
@@ -29,6 +30,8 @@ import java.util.function.Supplier;
  * @param notices subscribes to changes of targets, VIPs and peers, with a queue of this size
  * @param reload reloads the configuration; empty without a configuration file
  * @param vips roles by VRRP instance
+ * @param bgp what the node announces, and to whom
+ * @param standby takes the node out
  * @param obstacles settings of the host that stop traffic, one line each; takes some time to find
  * @param sources the source addresses that targets see
  * @param outages what is wrong at present
@@ -46,6 +49,8 @@ public record ManagedNode(
         IntFunction<Subscription<Notice>> notices,
         Optional<Reload> reload,
         Supplier<Map<String, VipRole>> vips,
+        Supplier<BgpStatus> bgp,
+        Standby standby,
         Supplier<List<String>> obstacles,
         Supplier<List<SourceUse>> sources,
         Supplier<List<Outage.Ongoing>> outages,
@@ -53,6 +58,22 @@ public record ManagedNode(
         Predicate<IpAddress> isOwn,
         RefusedCalls refused,
         String version) {
+
+    /** A node in standby takes no VIP, also after a reboot. */
+    public interface Standby {
+
+        boolean isOn();
+
+        /**
+         * Waits until other nodes can carry the connections on, and hands over. Refused with NOT_NOW if they cannot.
+         *
+         * @param force whether to hand over without that wait
+         * @return why traffic may still arrive although the node is in standby now; empty if the VIPs have left
+         */
+        Optional<String> begin(boolean force);
+
+        void end();
+    }
 
     /** Replaces the whole running configuration. Both methods throw {@link Refusal}; nothing has changed then. */
     public interface Reload {

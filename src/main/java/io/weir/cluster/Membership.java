@@ -29,6 +29,7 @@ import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -69,6 +70,7 @@ public final class Membership implements AutoCloseable {
     private final GossipQueue gossips = new GossipQueue();
     private final LinkTransport transport;
     private final IsolationAlarm isolation;
+    private volatile Supplier<Identity.Standing> standing = () -> Identity.Standing.UNKNOWN;
     private volatile Optional<PeerAddress> older = Optional.empty();
     private volatile BiConsumer<NodeId, byte[]> facts = (_, _) -> {};
 
@@ -134,7 +136,20 @@ public final class Membership implements AutoCloseable {
 
     private Identity identity() {
         return new Identity(
-                self, boot, address, Duration.ofNanos(System.nanoTime() - started), true, hostName, true, true);
+                self,
+                boot,
+                address,
+                Duration.ofNanos(System.nanoTime() - started),
+                true,
+                hostName,
+                true,
+                true,
+                standing.get());
+    }
+
+    /** @param present what this node tells each caller; must not block */
+    public void tellCallers(Supplier<Identity.Standing> present) {
+        standing = present;
     }
 
     /** Searches for peers in another thread: a node without peers works alone. */

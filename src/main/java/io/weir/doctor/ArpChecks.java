@@ -42,6 +42,7 @@ final class ArpChecks {
                     .listen()
                     .address()
                     .filter(address -> address.family() == IpAddress.Family.V4
+                            && backend.endpoint().address().family() == IpAddress.Family.V4
                             && backend.proxy().directReturn().isPresent());
             Optional<String> link = backend.interfaceIn(network);
             if (vip.isEmpty() || link.isEmpty()) {

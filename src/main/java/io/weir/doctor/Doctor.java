@@ -10,6 +10,7 @@ import io.weir.cli.Finding;
 import io.weir.dataplane.TrialLoad;
 import io.weir.host.HostObstacles;
 import io.weir.host.PinLock;
+import io.weir.host.StandbyFile;
 import io.weir.libbpf.KernelClock;
 import io.weir.model.Desired;
 import io.weir.setup.Network;
@@ -113,7 +114,14 @@ public final class Doctor {
             check("the service", () -> new ServiceChecks().examine(file, desired.settings()));
             check("keepalived", () -> vips.keepalived(Vrrp.of(desired)));
         }
-        check("addresses", () -> vips.addresses(seesAll));
+        if (desired.settings().bgp().enabled()) {
+            check("BIRD", vips::announcements);
+        } else {
+            check("addresses", () -> vips.addresses(seesAll));
+        }
+        if (StandbyFile.of(desired.settings().pinPath()).exists()) {
+            findings.add(warning(StandbyFile.REASON));
+        }
         check("backends", backends::answers);
         if (seesAll) {
             check("routes back", () -> backends.routesBack(Vrrp.of(desired)));

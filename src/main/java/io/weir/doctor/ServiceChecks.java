@@ -104,6 +104,15 @@ public final class ServiceChecks {
         control.vrrpNotifyFifo()
                 .flatMap(_ -> notAtBoot("keepalived", "this host takes no VIP"))
                 .ifPresent(findings::add);
+        if (settings.bgp().enabled()) {
+            notAtBoot("bird", "no VIP is announced").ifPresent(findings::add);
+            commands.run("id", "-nG", property("weir", "User"))
+                    .filter(groups -> Stream.of(groups.strip().split(" ")).noneMatch(List.of("bird", "root")::contains))
+                    .ifPresent(
+                            _ -> findings.add(
+                                    warning(
+                                            "the service may not ask BIRD for its sessions: usermod -aG bird weir, then systemctl restart weir")));
+        }
         return findings.isEmpty() ? List.of(good("the service can read its files, and starts at boot")) : findings;
     }
 

@@ -4,14 +4,17 @@ import static io.weir.cli.Finding.good;
 import static io.weir.cli.Finding.problem;
 import static io.weir.cli.Finding.warning;
 
+import io.weir.bgp.Announcements;
 import io.weir.cli.Finding;
 import io.weir.host.HeldVips;
 import io.weir.host.HostAddresses;
 import io.weir.host.Obstacles;
 import io.weir.host.PinLock;
+import io.weir.host.StandbyFile;
 import io.weir.host.UnansweredAddresses;
 import io.weir.libbpf.BpfException;
 import io.weir.libbpf.Interfaces;
+import io.weir.model.BgpStatus;
 import io.weir.model.Desired;
 import io.weir.model.IpAddress;
 import io.weir.model.Proxy;
@@ -70,6 +73,28 @@ public final class VipChecks {
                         + proxy.listen().interfaces().getFirst()));
             }
         });
+        return findings;
+    }
+
+    /** Whether routers are told of the VIPs. */
+    public List<Finding> announcements() {
+        List<IpAddress> announced = new Announcements(desired.settings().pinPath()).vips();
+        BgpStatus status = Announcements.status(
+                desired.settings().bgp(),
+                announced.stream()
+                        .map(vip -> new BgpStatus.Vip(vip, Optional.empty()))
+                        .toList());
+        List<Finding> findings = new ArrayList<>();
+        status.outages()
+                .forEach(outage -> findings.add(status.exports() ? warning(outage.text()) : problem(outage.text())));
+        status.sessions().stream()
+                .filter(BgpStatus.Session::isEstablished)
+                .forEach(session -> findings.add(
+                        good("the BGP session " + session.name() + " with " + session.neighbor() + " is established")));
+        vips().forEach((vip, proxy) -> findings.add(
+                announced.contains(vip)
+                        ? good("BIRD is to announce " + vip + " of " + proxy.name())
+                        : warning(vip + " of " + proxy.name() + " is not announced: 'weir status' says why")));
         return findings;
     }
 
@@ -138,7 +163,8 @@ public final class VipChecks {
                 return;
             }
             misplaced(address, instance, role).ifPresent(findings::add);
-            if (role instanceof VipRole.Fault) {
+            if (role instanceof VipRole.Fault
+                    && !StandbyFile.of(desired.settings().pinPath()).exists()) {
                 findings.add(
                         problem(
                                 "the VRRP instance " + instance

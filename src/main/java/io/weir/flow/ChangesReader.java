@@ -1,7 +1,7 @@
 package io.weir.flow;
 
 import io.weir.flow.ChangesWriter.Listener;
-import io.weir.model.Encapsulation;
+import io.weir.model.DirectReturn;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
@@ -87,10 +87,10 @@ final class ChangesReader {
                         millis(frame),
                         (bits & ChangesWriter.SPLICED) == 0 ? Optional.empty() : Optional.of(splice(frame, listener)),
                         (bits & ChangesWriter.TRANSLATED) == 0 ? Optional.empty() : Optional.of(source(frame, client)),
-                        directReturn(bits)));
+                        directReturn(frame, bits)));
     }
 
-    private static Optional<Encapsulation> directReturn(int bits) {
+    private static Optional<DirectReturn> directReturn(ByteBuffer frame, int bits) {
         if ((bits & (ChangesWriter.DIRECT | ChangesWriter.TUNNEL)) == 0) {
             return Optional.empty();
         }
@@ -98,7 +98,10 @@ final class ChangesReader {
                 != ChangesWriter.DIRECT) {
             throw new MalformedFlowFrameException("a flow has parts of two modes");
         }
-        return Optional.of((bits & ChangesWriter.TUNNEL) == 0 ? Encapsulation.NONE : Encapsulation.IPIP);
+        return Optional.of(
+                (bits & ChangesWriter.TUNNEL) == 0
+                        ? DirectReturn.BY_MAC
+                        : DirectReturn.tunnel(unsigned(frame.getShort())));
     }
 
     private static TranslatedSource source(ByteBuffer frame, IpAddress client) {

@@ -1,6 +1,5 @@
 package io.weir.flow;
 
-import io.weir.model.Encapsulation;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
@@ -22,7 +21,7 @@ import java.util.function.Consumer;
  * flows (2), then each: bits (1; 1: carried no more, 2: spliced, 4: translated, 8: direct return, 16: through a tunnel),
  *         listener (2), target (2), client's address (4 or 16), port (2),
  *         age (4) and idle time (4) in milliseconds; if spliced, offset (4) and scales (1); if translated,
- *         the source address (4 or 16) and port (2)
+ *         the source address (4 or 16) and port (2); through a tunnel, the port of GUE or 0 (2)
  * </pre>
  */
 final class ChangesWriter {
@@ -104,6 +103,9 @@ final class ChangesWriter {
             Flow.Peer source = flow.source().get().peer();
             write(flowBytes, source.address()).putShort((short) source.port());
         }
+        if ((directBits(flow) & TUNNEL) != 0) {
+            flowBytes.putShort((short) flow.directReturn().orElseThrow().guePort());
+        }
         version = (byte) Math.max(version, FlowFrameWriter.versionFor(flow));
         flows++;
         return true;
@@ -158,9 +160,7 @@ final class ChangesWriter {
     }
 
     private static int directBits(FlowRecord flow) {
-        return flow.directReturn().isEmpty()
-                ? 0
-                : flow.directReturn().get() == Encapsulation.IPIP ? DIRECT | TUNNEL : DIRECT;
+        return flow.directReturn().isEmpty() ? 0 : flow.directReturn().get().isTunnel() ? DIRECT | TUNNEL : DIRECT;
     }
 
     private void write(Flow.Splice splice) {

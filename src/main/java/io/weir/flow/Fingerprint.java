@@ -1,5 +1,6 @@
 package io.weir.flow;
 
+import io.weir.model.DirectReturn;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
@@ -49,7 +50,8 @@ final class Fingerprint {
     /** Zero without a translated source and without direct return, for the same reason. */
     private static long mode(FlowRecord flow) {
         if (flow.directReturn().isPresent()) {
-            return mix(-1L - flow.directReturn().get().ordinal());
+            DirectReturn way = flow.directReturn().get();
+            return mix(way.isTunnel() ? -2L - way.guePort() : -1L);
         }
         return flow.source().isPresent() ? mix(flow.source().get().peer().port()) : 0;
     }

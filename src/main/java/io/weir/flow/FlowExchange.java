@@ -289,6 +289,13 @@ final class FlowExchange {
                 .orElseGet(own::count); // during the first sync it is unknown which flows a peer has
     }
 
+    /** How many flows of this node a peer will never hold; empty until it was sent all others. */
+    Optional<Long> unheld(NodeId peer) {
+        return Optional.ofNullable(outgoing.get(peer))
+                .filter(OutgoingStream::hasSentAll)
+                .map(OutgoingStream::unheld);
+    }
+
     ReplicationStatus status(long now) {
         Map<NodeId, ReplicationStatus.Peer> peers = new TreeMap<>();
         Set<NodeId> known = new TreeSet<>(links.keySet());

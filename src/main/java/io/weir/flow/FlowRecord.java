@@ -1,6 +1,6 @@
 package io.weir.flow;
 
-import io.weir.model.Encapsulation;
+import io.weir.model.DirectReturn;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.Protocol;
@@ -31,7 +31,7 @@ public record FlowRecord(
         Duration idle,
         Optional<Flow.Splice> splice,
         Optional<TranslatedSource> source,
-        Optional<Encapsulation> directReturn) {
+        Optional<DirectReturn> directReturn) {
 
     /** A flow whose target sees the client. */
     public FlowRecord(
@@ -66,7 +66,7 @@ public record FlowRecord(
         return new FlowRecord(protocol, client, vip, target, proxy, age, idle, splice, other, directReturn);
     }
 
-    public FlowRecord withDirectReturn(Optional<Encapsulation> other) {
+    public FlowRecord withDirectReturn(Optional<DirectReturn> other) {
         return new FlowRecord(protocol, client, vip, target, proxy, age, idle, splice, source, other);
     }
 

@@ -114,6 +114,11 @@ final class OutgoingStream {
         return state == State.LIVE || state == State.REPAIRING;
     }
 
+    /** Flows that this peer cannot hold. */
+    long unheld() {
+        return own.hidden();
+    }
+
     /** Flows opened since the start that this peer has not acknowledged, and those that it cannot hold. */
     long unacknowledged() {
         return own.hidden() + (underway.isEmpty() && batch.isEmpty() ? 0 : own.openings() - openingsAcknowledged);

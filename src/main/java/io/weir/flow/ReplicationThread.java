@@ -5,6 +5,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -137,6 +138,13 @@ public final class ReplicationThread implements Replication, AutoCloseable {
             begun.complete(null);
         });
         return begun;
+    }
+
+    /** See {@link FlowExchange#unheld}. */
+    public CompletableFuture<Optional<Long>> unheld(NodeId peer) {
+        CompletableFuture<Optional<Long>> answer = new CompletableFuture<>();
+        enqueue(_ -> answer.complete(exchange.unheld(peer)));
+        return answer;
     }
 
     private void enqueue(LongConsumer command) {

@@ -39,7 +39,7 @@ public final class ReadyFile implements AutoCloseable {
     private final Thread thread;
     private boolean wasInSync;
     private boolean failing;
-    private String written;
+    private volatile String written;
 
     /**
      * @param outOfSync the reason why the node is not in sync with its peers; empty if it is
@@ -105,7 +105,15 @@ public final class ReadyFile implements AutoCloseable {
         }
     }
 
-    private void update() {
+    /** Why this host may not have the VIPs, as the file says; empty if it may. */
+    public Optional<String> reason() {
+        return Optional.of(written)
+                .filter(text -> !text.equals(READY))
+                .map(text -> text.replaceFirst("^not-ready ", ""));
+    }
+
+    /** Updates the file now. */
+    public synchronized void update() {
         Optional<String> why = whyNot();
         String text =
                 why.map(reason -> "not-ready " + reason.replaceAll("\\s+", " ")).orElse(READY);

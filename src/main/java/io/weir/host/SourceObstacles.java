@@ -2,7 +2,7 @@
 package io.weir.host;
 
 import io.weir.dataplane.host.RoutesToTargets;
-import io.weir.model.Encapsulation;
+import io.weir.model.DirectReturn;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.Proxy;
@@ -65,7 +65,7 @@ record SourceObstacles(
     /** A router would send a packet that is addressed by MAC alone back to the VIP. */
     private Stream<String> offLink(Proxy proxy, Set<Endpoint> targets) {
         return targets.stream()
-                .filter(target -> proxy.directReturn().equals(Optional.of(Encapsulation.NONE))
+                .filter(target -> proxy.directReturn().equals(Optional.of(DirectReturn.BY_MAC))
                         && target.zone().isEmpty()
                         && routes.apply(target)
                                 .filter(route -> route.network().isEmpty())
@@ -116,13 +116,22 @@ record SourceObstacles(
     Stream<String> risks(Proxy proxy, Set<Endpoint> targets, Supplier<Optional<Set<IpAddress>>> moving) {
         boolean hasPeer = settings.control().cluster().enabled()
                 || settings.control().vrrpNotifyFifo().isPresent();
+        boolean isRouted = settings.bgp().enabled();
+        Stream<String> unshared = uses(proxy, targets)
+                .filter(use -> hasPeer && isRouted && use.origin() != Origin.LISTED)
+                .map(
+                        use -> "connections of " + proxy.name()
+                                + " end when routers send them to another node: write :source-addresses with an address that only this node has");
         Stream<String> fixed = uses(proxy, targets)
-                .filter(use ->
-                        hasPeer && !proxy.listen().address().equals(use.address()) && stays(use, targets, moving.get()))
+                .filter(use -> hasPeer
+                        && !isRouted
+                        && !proxy.listen().address().equals(use.address())
+                        && stays(use, targets, moving.get()))
                 .map(
                         use -> "the source address " + use.address().orElseThrow() + " of " + proxy.name()
                                 + " does not move with the VIP, so its connections end at a failover: write :source-addresses with an address that keepalived moves");
-        return Stream.concat(fixed, missingHairpin(proxy, targets).stream());
+        return Stream.of(fixed, unshared, missingHairpin(proxy, targets).stream())
+                .flatMap(lines -> lines);
     }
 
     private boolean stays(SourceUse use, Set<Endpoint> targets, Optional<Set<IpAddress>> moving) {

@@ -40,9 +40,16 @@ public final class Routes {
      * @param priority its metric; the lowest one of a prefix applies
      * @param isLocal whether it leads to an address of this host
      * @param hops empty unless it forwards
+     * @param protocol names its maker
      */
     public record Route(
-            int table, byte[] destination, int prefixLength, int priority, boolean isLocal, List<Hop> hops) {}
+            int table,
+            byte[] destination,
+            int prefixLength,
+            int priority,
+            boolean isLocal,
+            List<Hop> hops,
+            int protocol) {}
 
     /** @param gateway 4 or 16 bytes; empty if the destination is on this link */
     public record Hop(int interfaceIndex, byte[] gateway) {}
@@ -70,7 +77,8 @@ public final class Routes {
                 message.body().get(1) & 0xff,
                 attributes.number(RTA_PRIORITY),
                 type == RTN_LOCAL,
-                type == RTN_UNICAST ? hops(attributes) : List.of());
+                type == RTN_UNICAST ? hops(attributes) : List.of(),
+                message.body().get(5) & 0xff);
     }
 
     private static List<Hop> hops(NetlinkMessage.Attributes attributes) {

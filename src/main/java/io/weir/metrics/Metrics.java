@@ -4,6 +4,7 @@ import io.prometheus.client.Collector;
 import io.prometheus.client.exporter.common.TextFormat;
 import io.weir.api.ClusterStatus;
 import io.weir.engine.Snapshot;
+import io.weir.model.BgpStatus;
 import io.weir.model.Outage;
 import io.weir.policy.VipRole;
 import io.weir.stats.DataPathCounts;
@@ -50,6 +51,7 @@ public final class Metrics {
     private final ClusterMetrics cluster;
     private final Supplier<Map<String, Long>> refusedCalls;
     private final Supplier<List<Outage.Ongoing>> outages;
+    private volatile Supplier<BgpStatus> bgp = () -> BgpStatus.NONE;
 
     /**
      * @param snapshots supplies the engine's latest snapshot
@@ -86,6 +88,11 @@ public final class Metrics {
         this.outages = outages;
     }
 
+    /** Adds the metrics of BGP. */
+    public void follow(Supplier<BgpStatus> status) {
+        bgp = status;
+    }
+
     /** All metrics as text. For one caller at a time; others wait. */
     public String text(Format format) {
         return MetricsText.of(families(), format);
@@ -110,6 +117,7 @@ public final class Metrics {
         families.add(hellos.of(snapshot));
         families.addAll(SourcePortMetrics.of(snapshot, backends, counts));
         families.addAll(cluster.all());
+        families.addAll(BgpMetrics.of(bgp.get()));
         families.add(refused());
         families.add(OutageMetrics.of(outages.get()));
         families.addAll(HeapMetrics.all());

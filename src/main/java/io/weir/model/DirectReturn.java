@@ -4,10 +4,23 @@ package io.weir.model;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What cannot work when packets reach their targets unchanged. */
-public final class DirectReturn {
+/**
+ * How packets reach targets that answer their clients directly.
+ *
+ * @param guePort the targets' UDP port for {@link Encapsulation#GUE}; else 0
+ */
+public record DirectReturn(Encapsulation encapsulation, int guePort) {
 
-    private DirectReturn() {}
+    public static final DirectReturn BY_MAC = new DirectReturn(Encapsulation.NONE, 0);
+
+    /** GUE to this port, or IPIP if it is 0. */
+    public static DirectReturn tunnel(int guePort) {
+        return new DirectReturn(guePort == 0 ? Encapsulation.IPIP : Encapsulation.GUE, guePort);
+    }
+
+    public boolean isTunnel() {
+        return encapsulation != Encapsulation.NONE;
+    }
 
     /** Why a proxy cannot be in {@link Mode#DSR}, each with what to do; nothing for a proxy in another mode. */
     public static List<String> obstacles(Proxy proxy) {

@@ -5,6 +5,8 @@ package io.weir.model;
 public enum Encapsulation {
     /** By their MAC addresses, so targets must be on a link of the balancer. */
     NONE,
-    /** Inside an outer header of the packet's own family. */
-    IPIP
+    /** Inside an outer IP header of the target's family. */
+    IPIP,
+    /** Inside a UDP datagram: Generic UDP Encapsulation. */
+    GUE
 }

@@ -20,6 +20,8 @@ public record Outage(Kind kind, String subject, String text, boolean unready) {
         NO_TARGET(true, 3),
         PROGRAM_REFUSED(true, 0),
         NO_SOURCE_PORT(true, 0),
+        BGP_DOWN(false, 5),
+        STANDBY(false, 0),
         TRAFFIC_ON_BACKUP(false, 0),
         ROLE_UNKNOWN(false, 3),
         PEER_DEAD(false, 0),

@@ -112,14 +112,25 @@ public record Proxy(
     }
 
     /** How its packets reach targets that answer directly; empty in the other modes. */
-    public Optional<Encapsulation> directReturn() {
-        return Optional.of(option(ProxyOption.ENCAPSULATION)).filter(_ -> option(ProxyOption.MODE) == Mode.DSR);
+    public Optional<DirectReturn> directReturn() {
+        if (option(ProxyOption.MODE) != Mode.DSR) {
+            return Optional.empty();
+        }
+        Encapsulation encapsulation = option(ProxyOption.ENCAPSULATION);
+        return Optional.of(
+                new DirectReturn(encapsulation, encapsulation == Encapsulation.GUE ? option(ProxyOption.GUE_PORT) : 0));
+    }
+
+    /** Whether packets reach its targets through a tunnel. Then a client can go to a target of either family. */
+    public boolean hasTunnel() {
+        return directReturn().filter(DirectReturn::isTunnel).isPresent();
     }
 
     /** The source addresses that it has under these settings, sorted. Weir chooses the address for a family that has none here. */
     public List<IpAddress> sourceAddresses(Settings settings) {
-        return translatesSource()
-                ? option(ProxyOption.SOURCE_ADDRESSES).orElseGet(settings::sourceAddresses).stream()
+        List<IpAddress> common = translatesSource() ? settings.sourceAddresses() : List.of();
+        return translatesSource() || hasTunnel()
+                ? option(ProxyOption.SOURCE_ADDRESSES).orElse(common).stream()
                         .sorted()
                         .toList()
                 : List.of();

@@ -44,6 +44,16 @@ public final class ProxyOption<T> {
     public static final ProxyOption<Encapsulation> ENCAPSULATION =
             new ProxyOption<>("encapsulation", Encapsulation.NONE, _ -> {});
 
+    /** The targets' UDP port for {@link Encapsulation#GUE}. */
+    public static final ProxyOption<Integer> GUE_PORT = new ProxyOption<>("guePort", 6080, port -> {
+        if (port < 1 || port > 65_535) {
+            throw new IllegalArgumentException("a port is 1 to 65535, not " + port);
+        }
+    });
+
+    /** When the VIP is announced by BGP. */
+    public static final ProxyOption<Announce> ANNOUNCE = new ProxyOption<>("announce", Announce.ALWAYS, _ -> {});
+
     /** {@code FAMILY_SOURCES} of {@code bpf/abi/service.h}. */
     private static final int SOURCES_OF_FAMILY = 16;
 

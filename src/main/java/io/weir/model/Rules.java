@@ -29,6 +29,8 @@ public final class Rules {
     /** Whether the listener of the proxy that is being checked has several ports. */
     private boolean hasPorts;
 
+    private boolean hasTunnel;
+
     private Rules(Consumer<Contradiction> found) {
         this.found = found;
     }
@@ -69,6 +71,7 @@ public final class Rules {
 
     private static boolean hasSameClients(Proxy one, Proxy other) {
         return vip(one).equals(vip(other))
+                && one.hasTunnel() == other.hasTunnel()
                 && one.listen().hasPorts() == other.listen().hasPorts();
     }
 
@@ -78,6 +81,7 @@ public final class Rules {
 
     private void parts(int number, Proxy proxy, Optional<Proxy> known) {
         hasPorts = proxy.listen().hasPorts();
+        hasTunnel = proxy.hasTunnel();
         if (known.filter(last -> last.defaultGroup() == proxy.defaultGroup()).isEmpty()) {
             group(number, new GroupPlace.Default(), proxy.defaultGroup(), vip(proxy));
         }
@@ -194,7 +198,7 @@ public final class Rules {
         if (!hasPorts) {
             AnyPortTargets.checkListenerPort(proxy, group, found);
         }
-        clients.filter(family -> targets.stream().noneMatch(target -> mayServe(target, family)))
+        clients.filter(family -> !hasTunnel && targets.stream().noneMatch(target -> mayServe(target, family)))
                 .ifPresent(family -> found.accept(new Contradiction.FamilyUnserved(proxy, place, family)));
     }
 

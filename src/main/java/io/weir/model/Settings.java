@@ -219,24 +219,41 @@ public record Settings(
     }
 
     public Settings withControl(ControlPlane other) {
-        return with(other, sourceAddresses());
+        return with(other, attached());
     }
 
-    /** The source addresses of proxies without their own; none if Weir chooses. They are attached to {@link #control()}. */
+    /** The settings that are younger than this record's release. They are attached to {@link #control()}, see {@link AnnotatedList}. */
+    private record Attached(List<IpAddress> sourceAddresses, Bgp bgp) {
+        static final Attached NONE = new Attached(List.of(), Bgp.DEFAULT);
+    }
+
+    private Attached attached() {
+        return AnnotatedList.note(control.cluster().seeds(), Attached.NONE);
+    }
+
+    /** The source addresses of proxies without their own; none if Weir chooses. */
     public List<IpAddress> sourceAddresses() {
-        return AnnotatedList.note(control.cluster().seeds(), List.of());
+        return attached().sourceAddresses();
     }
 
     /** @throws IllegalArgumentException if they cannot be source addresses */
     public Settings withSourceAddresses(List<IpAddress> addresses) {
         ProxyOption.checkSourceAddresses(addresses);
-        return with(control, List.copyOf(addresses));
+        return with(control, new Attached(List.copyOf(addresses), bgp()));
     }
 
-    private Settings with(ControlPlane plain, List<IpAddress> sources) {
+    public Bgp bgp() {
+        return attached().bgp();
+    }
+
+    public Settings withBgp(Bgp other) {
+        return with(control, new Attached(sourceAddresses(), other));
+    }
+
+    private Settings with(ControlPlane plain, Attached attached) {
         Cluster cluster = plain.cluster();
         ControlPlane other =
-                plain.withCluster(cluster.withSeeds(AnnotatedList.of(cluster.seeds(), sources, List.of())));
+                plain.withCluster(cluster.withSeeds(AnnotatedList.of(cluster.seeds(), attached, Attached.NONE)));
         return new Settings(
                 statsEnabled,
                 timeouts,
@@ -274,7 +291,7 @@ public record Settings(
         return values().hashCode();
     }
 
-    /** The components and the source addresses, which the generated methods of a record would leave out. */
+    /** The components and what is attached, which the generated methods of a record would leave out. */
     private List<Object> values() {
         return List.of(
                 statsEnabled,
@@ -287,6 +304,6 @@ public record Settings(
                 onStop,
                 guards,
                 control,
-                sourceAddresses());
+                attached());
     }
 }

@@ -58,6 +58,12 @@ public final class MissingVips {
 
     /** @param reported the roles by VRRP instance */
     public List<Outage> find(Snapshot snapshot, Map<String, VipRole> reported, HostAddresses host) {
+        if (reported.isEmpty()
+                && snapshot.settings()
+                        .filter(settings -> settings.bgp().enabled())
+                        .isPresent()) {
+            return List.of(); // routers lead all of them here
+        }
         boolean speaks = speaksVrrp.getAsBoolean();
         hasSpokenVrrp |= speaks;
         areRolesStale = hasSpokenVrrp

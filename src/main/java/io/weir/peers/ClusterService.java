@@ -5,7 +5,9 @@ import io.weir.cluster.Membership;
 import io.weir.cluster.NodeIdFile;
 import io.weir.cluster.NodeNames;
 import io.weir.cluster.SharedFacts;
+import io.weir.cluster.link.Identity.Standing;
 import io.weir.cluster.link.Keyring;
+import io.weir.cluster.link.LinkSecurity;
 import io.weir.dataplane.KernelDataplane;
 import io.weir.dataplane.flows.ShadowTable;
 import io.weir.engine.Snapshot;
@@ -20,14 +22,18 @@ import io.weir.model.Change;
 import io.weir.model.Cluster;
 import io.weir.model.Endpoint;
 import io.weir.model.NodeId;
+import io.weir.model.Plural;
 import io.weir.model.Settings;
 import io.weir.stats.FlowStream;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -35,6 +41,9 @@ import java.util.function.Supplier;
 public final class ClusterService implements AutoCloseable {
 
     private static final Duration LOOK = Duration.ofSeconds(1);
+    private static final long ASK_AGAIN_MILLIS = 250;
+    private static final Optional<String> NOT_ASKED =
+            Optional.of("the peers are not asked yet whose connections they hold");
 
     private final Membership membership;
     private final SharedFacts facts;
@@ -49,6 +58,11 @@ public final class ClusterService implements AutoCloseable {
     private final InitialSync initialSync;
     private Optional<Thread> configurationWatch = Optional.empty();
 
+    /** These two are used under the lock of {@link #initialSync}. */
+    private CompletableFuture<Optional<String>> orphans = CompletableFuture.completedFuture(NOT_ASKED);
+
+    private Optional<String> lastOrphans = NOT_ASKED;
+
     private ClusterService(NodeId self, Cluster settings, boolean resumed) {
         this.settings = settings;
         this.keys = keyring(settings);
@@ -56,6 +70,7 @@ public final class ClusterService implements AutoCloseable {
         this.membership = new Membership(self, NodeNames.ofThisHost().filter(_ -> isGenerated), settings, keys);
         this.facts = new SharedFacts(self, settings);
         this.initialSync = new InitialSync(resumed, System::nanoTime, this::exclusion, this::missing, this::progress);
+        tellPeers(() -> true);
     }
 
     /**
@@ -153,6 +168,43 @@ public final class ClusterService implements AutoCloseable {
         return flows.map(ReplicationThread::compareNow).orElseGet(() -> CompletableFuture.completedFuture(null));
     }
 
+    /** Asks each peer whether it can take the VIPs, and returns those that can. */
+    public List<NodeId> peersInService() {
+        return askPeers().inService();
+    }
+
+    private PeerStandings askPeers() {
+        return PeerStandings.ask(
+                membership, settings.bindAddress(), new LinkSecurity(keys, settings.requireForwardSecrecy()));
+    }
+
+    /** @param out whether this node could take no VIP now; must not block */
+    public void tellPeers(BooleanSupplier out) {
+        membership.tellCallers(() -> new Standing(out.getAsBoolean(), owners()));
+    }
+
+    private List<Integer> owners() {
+        return flows.stream()
+                .flatMap(thread -> thread.status().peers().entrySet().stream())
+                .filter(peer -> peer.getValue().shadows() > 0)
+                .map(peer -> Standing.mark(peer.getKey()))
+                .toList();
+    }
+
+    /** Why a peer could not carry all of this node's connections on; empty if it could. */
+    public Optional<String> unheld(NodeId peer) {
+        Optional<Long> unheld = flows.flatMap(thread -> thread.unheld(peer)
+                .completeOnTimeout(Optional.empty(), 1, TimeUnit.SECONDS)
+                .join());
+        if (unheld.isEmpty()) {
+            return Optional.of(membership.nameOf(peer)
+                    + " does not hold this node's connections: both need :sync-conntrack, see 'weir cluster'");
+        }
+        return unheld.filter(count -> count > 0)
+                .map(count -> membership.nameOf(peer) + " cannot hold " + Plural.of(count, "connection")
+                        + " of this node: upgrade it, or give full NAT :source-addresses");
+    }
+
     /** Joins the cluster. */
     public void start(Engine engine, TargetProbes probes) {
         facts.start(membership, engine, probes);
@@ -210,7 +262,28 @@ public final class ClusterService implements AutoCloseable {
                                 .map(known -> known.linked() && known.inSync())
                                 .orElse(false))
                 .findFirst()
-                .map(peer -> "the connections of " + membership.nameOf(peer) + " are not drawn yet");
+                .map(peer -> "the connections of " + membership.nameOf(peer) + " are not drawn yet")
+                .or(this::orphans);
+    }
+
+    /** Never waits for the peers: their last answer counts, and they are asked again while it is in the way. */
+    private Optional<String> orphans() {
+        if (flows.isEmpty() || membership.present().size() == 1) {
+            return Optional.empty();
+        }
+        if (orphans.isDone() && orphans.join().isPresent()) {
+            lastOrphans = orphans.join();
+            orphans = CompletableFuture.supplyAsync(
+                    () -> askPeers()
+                            .holderOfOrphans(membership.self(), replication())
+                            .map(peer -> membership.nameOf(peer)
+                                    + " holds connections of an absent node, which are not divided yet"),
+                    CompletableFuture.delayedExecutor(
+                            lastOrphans.equals(NOT_ASKED) ? 0 : ASK_AGAIN_MILLIS,
+                            TimeUnit.MILLISECONDS,
+                            Thread.ofVirtual()::start));
+        }
+        return orphans.getNow(lastOrphans);
     }
 
     /**

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.probe;
 
-import io.weir.model.Encapsulation;
-import io.weir.model.IpAddress;
+import io.weir.model.DirectReturn;
+import io.weir.model.Listen;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
 import io.weir.model.ProxyProtocol;
@@ -18,12 +18,13 @@ record ClientWay(Optional<ProxyProtocol> header, Optional<Detour> detour) {
 
     static final ClientWay PLAIN = new ClientWay(Optional.empty(), Optional.empty());
 
-    record Detour(IpAddress vip, Encapsulation encapsulation) {
+    record Detour(Listen listen, DirectReturn way) {
 
         /** What is wrong with a target that answers at its own address, but not by this way. */
         String lack() {
-            return "it answers at its own address, but not at the VIP " + vip + ": it lacks that address"
-                    + (encapsulation == Encapsulation.IPIP ? " or the tunnel" : "")
+            return "it answers at its own address, but not at the VIP "
+                    + listen.address().orElseThrow() + ": it lacks that address"
+                    + (way.isTunnel() ? " or the tunnel" : "")
                     + ", or does not listen on it; see weir backend";
         }
     }
@@ -32,6 +33,7 @@ record ClientWay(Optional<ProxyProtocol> header, Optional<Detour> detour) {
         return new ClientWay(
                 proxy.option(ProxyOption.PROXY_PROTOCOL),
                 proxy.directReturn()
-                        .flatMap(encapsulation -> proxy.listen().address().map(vip -> new Detour(vip, encapsulation))));
+                        .filter(_ -> proxy.listen().address().isPresent())
+                        .map(way -> new Detour(proxy.listen(), way)));
     }
 }

@@ -125,8 +125,8 @@ public final class HealthChecks implements AutoCloseable {
             detours.put(
                     connection.bind(),
                     probe.place(),
-                    way.detour().get().vip(),
-                    way.detour().get().encapsulation());
+                    way.detour().get().listen(),
+                    way.detour().get().way());
         }
         Socket socket = connection.connect(probe.place());
         if (way.header().isPresent()) {

@@ -1,55 +1,93 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.setup;
 
-import io.weir.model.Encapsulation;
+import io.weir.model.Destination;
+import io.weir.model.DirectReturn;
 import io.weir.model.IpAddress;
+import io.weir.model.IpAddress.Family;
+import io.weir.model.Proxy;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * What a Linux server needs to be a target in direct server return: the VIP as an address of its own, for which it answers no neighbour,
  * and perhaps the end of a tunnel.
+ *
+ * @param tunnels the families in which tunnels lead to the servers
  */
-public record BackendDraft(String proxy, IpAddress vip, Encapsulation encapsulation) {
+public record BackendDraft(String proxy, IpAddress vip, DirectReturn way, List<Family> tunnels) {
 
-    private boolean isV4() {
-        return vip.family() == IpAddress.Family.V4;
+    /** Empty for a proxy in another mode. A host name may have addresses of both families. */
+    public static Optional<BackendDraft> of(Proxy proxy) {
+        List<Family> tunnels = proxy.groups()
+                .flatMap(group -> group.targets().stream())
+                .flatMap(target -> target.destination() instanceof Destination.Fixed fixed
+                        ? Stream.of(fixed.endpoint().address().family())
+                        : Stream.of(Family.values()))
+                .filter(_ -> proxy.hasTunnel())
+                .distinct()
+                .sorted()
+                .toList();
+        return proxy.directReturn()
+                .map(way ->
+                        new BackendDraft(proxy.name(), proxy.listen().address().orElseThrow(), way, tunnels));
     }
 
-    /** Neighbour discovery needs no setting: IPv6 answers only for the addresses of the interface that is asked. */
-    private List<String> settings() {
-        List<String> settings = new ArrayList<>();
+    /** Why a proxy has none. */
+    public static String needless(String proxy) {
+        return proxy + " is not in :mode :dsr, so its servers need neither the VIP nor a tunnel";
+    }
+
+    private boolean isV4() {
+        return vip.family() == Family.V4;
+    }
+
+    /**
+     * The settings come before the address, so that the server never answers ARP for it. Neighbour discovery needs none: IPv6 answers
+     * only for the addresses of the interface that is asked.
+     */
+    public List<String> commands() {
+        List<String> commands = new ArrayList<>();
         if (isV4()) {
-            settings.addAll(List.of(setting("all/arp_ignore", 1), setting("all/arp_announce", 2)));
+            commands.addAll(List.of(setting("all/arp_ignore", 1), setting("all/arp_announce", 2)));
         }
-        if (isV4() && encapsulation == Encapsulation.IPIP) {
-            // The higher of this and the setting for all interfaces counts, and 2 accepts every source that has a
-            // route.
-            settings.add(setting("tunl0/rp_filter", 2));
+        tunnels.forEach(outer -> commands.addAll(tunnel(outer)));
+        if (!isV4() || tunnels.isEmpty()) {
+            commands.add(address(isV4() ? "lo" : "lo nodad preferred_lft 0"));
         }
-        return settings;
+        return commands;
+    }
+
+    /** Each module makes a device that takes packets from any address. */
+    private List<String> tunnel(Family outer) {
+        boolean inV4 = outer == Family.V4;
+        String device = inV4 ? isV4() ? "tunl0" : "sit0" : "ip6tnl0";
+        List<String> commands = new ArrayList<>(List.of("modprobe " + (inV4 ? isV4() ? "ipip" : "sit" : "ip6_tunnel")));
+        if (!inV4 && isV4()) {
+            commands.add("ip -6 tunnel change ip6tnl0 mode any");
+        }
+        commands.add("ip link set " + device + " up");
+        if (way.guePort() != 0) {
+            String port = "port " + way.guePort() + " gue" + (inV4 ? "" : " -6");
+            commands.add("modprobe " + (inV4 ? "fou" : "fou6"));
+            commands.add("ip fou show | grep -qx \"" + port + " *\" || ip fou add " + port);
+        }
+        if (isV4()) { // the higher of this and the setting for all interfaces counts, and 2 needs an address here
+            commands.addAll(List.of(setting(device + "/rp_filter", 2), address(device)));
+        }
+        return commands;
+    }
+
+    private String address(String device) {
+        return "ip address replace " + vip + "/" + vip.family().bits() + " dev " + device;
     }
 
     /** A small server may lack the command sysctl. */
     private static String setting(String name, int value) {
         return "echo " + value + " >/proc/sys/net/ipv4/conf/" + name;
-    }
-
-    /** The settings come before the address, so that the server never answers ARP for it. */
-    public List<String> commands() {
-        boolean hasTunnel = encapsulation == Encapsulation.IPIP;
-        List<String> commands = new ArrayList<>();
-        if (hasTunnel) {
-            commands.addAll(
-                    isV4()
-                            ? List.of("modprobe ipip", "ip link set tunl0 up")
-                            : List.of("modprobe ip6_tunnel", "ip link set ip6tnl0 up"));
-        }
-        commands.addAll(settings());
-        commands.add("ip address replace " + vip + "/" + vip.family().bits()
-                + (isV4() ? hasTunnel ? " dev tunl0" : " dev lo" : " dev lo nodad preferred_lft 0"));
-        return commands;
     }
 
     public String unitName() {

@@ -31,7 +31,8 @@ final class ConfigurationDraft {
                   :dns-cache-path "/var/lib/weir/dns"
                   :access-log {:enabled false :path "/var/log/weir/access.log"}
                   :admin-api {:enabled true :api-key-file "/etc/weir/api-key"}%s}}
-                """.formatted(proxies(wish, place), checks(wish).strip().replace("\n", "\n  "), cluster(wish, place));
+                """.formatted(
+                proxies(wish, place), checks(wish).strip().replace("\n", "\n  "), mover(wish) + cluster(wish, place));
     }
 
     private static String proxies(Wish wish, Placement place) {
@@ -65,7 +66,12 @@ final class ConfigurationDraft {
                 .stream()
                         .filter(source -> source.family() == vip.family() && !source.isLinkLocal())
                         .toList();
-        List<IpAddress> sources = named.isEmpty() && wish.peer().isPresent() ? List.of(vip) : named;
+        List<IpAddress> usual = wish.routing().isPresent()
+                ? place.towardsTargets().stream()
+                        .filter(own -> own.family() == vip.family())
+                        .toList()
+                : wish.peer().map(_ -> List.of(vip)).orElse(List.of());
+        List<IpAddress> sources = named.isEmpty() ? usual : named;
         return (isFullNat ? "\n   :mode :full-nat" : "\n   :hairpin true")
                 + (sources.isEmpty()
                         ? ""
@@ -146,16 +152,25 @@ final class ConfigurationDraft {
                   :health-check-defaults {:type :tcp :interval-ms 2000 :timeout-ms 1000}""";
     }
 
+    /** The keys for the daemon that brings the VIPs here. */
+    private static String mover(Wish wish) {
+        if (wish.isPair()) {
+            return "\n  ;; Where keepalived says which node has the VIPs: its vrrp_notify_fifo.\n  :vrrp-notify-fifo \"/run/weir/vrrp\"";
+        }
+        return wish.routing().isPresent() ? "\n  :bgp {:enabled true}" : "";
+    }
+
     private static String cluster(Wish wish, Placement place) {
+        String seeds = wish.peers().stream()
+                .map(peer -> "\"" + peer.beforePort() + ":" + CLUSTER_PORT + "\"")
+                .collect(Collectors.joining(" "));
         return wish.peer()
-                .map(peer -> String.join(
+                .map(_ -> String.join(
                         "\n  ",
                         "",
-                        ";; Where keepalived says which node has the VIPs: its vrrp_notify_fifo.",
-                        ":vrrp-notify-fifo \"/run/weir/vrrp\"",
                         ":cluster {:enabled true",
                         "          :bind-address \"" + place.own().orElseThrow() + "\"",
-                        "          :seeds [\"" + peer.beforePort() + ":" + CLUSTER_PORT + "\"]",
+                        "          :seeds [" + seeds + "]",
                         "          :keyring-file \"/etc/weir/keyring\"}"))
                 .orElse("");
     }

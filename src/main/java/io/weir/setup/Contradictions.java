@@ -16,6 +16,7 @@ final class Contradictions {
     /** @throws SetupException naming the first one, and what to do */
     static void refuse(Wish wish) {
         wish.vips().forEach(vip -> requireTarget(vip, wish));
+        wish.routing().ifPresent(routing -> refuseRouting(routing, wish));
         if (wish.unicast()) {
             refuseUnicast(wish);
         }
@@ -78,6 +79,29 @@ final class Contradictions {
                 "a backend: --gateway is an address that moves between the load balancers",
                 Part.GATEWAYS,
                 Part.TARGETS);
+    }
+
+    private static void refuseRouting(Wish.Routing routing, Wish wish) {
+        if (wish.mode() == Mode.NAT) {
+            throw new SetupException(
+                    "with --bgp, answers would not find the node that was asked: add --mode dsr or --mode full-nat");
+        }
+        if (wish.unicast()) {
+            throw new SetupException("--unicast is for VRRP, and --bgp takes its place: leave it out");
+        }
+        wish.vips().stream()
+                .filter(vip -> routing.routers().stream().noneMatch(router -> router.family() == vip.family()))
+                .findFirst()
+                .ifPresent(vip -> {
+                    throw new SetupException(
+                            "no router would be told of " + vip + ": name one by its " + name(vip.family())
+                                    + " address with --bgp",
+                            Part.VIPS);
+                });
+        refuseShared(
+                wish.sources(),
+                wish.vips(),
+                "a VIP, which all nodes have: with --bgp, --source-address is an address of this node alone");
     }
 
     private static void refuseShared(List<IpAddress> some, List<IpAddress> others, String what, Part... parts) {

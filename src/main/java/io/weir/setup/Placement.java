@@ -26,6 +26,8 @@ import java.util.stream.Stream;
  * @param sources the same for the source addresses that were named, other than VIPs
  * @param hairpins the VIPs whose clients come in by a link that has backends
  * @param routed the VIPs that have a backend behind a router
+ * @param routerId with BGP, an address of this host, if possible of IPv4
+ * @param towardsTargets with BGP, this host's addresses that the backends answer
  */
 record Placement(
         Map<IpAddress, String> clients,
@@ -33,7 +35,9 @@ record Placement(
         Map<IpAddress, Held> gateways,
         Map<IpAddress, Held> sources,
         Set<IpAddress> hairpins,
-        Set<IpAddress> routed) {
+        Set<IpAddress> routed,
+        Optional<IpAddress> routerId,
+        List<IpAddress> towardsTargets) {
 
     private static final int LINK_LOCAL_PREFIX = 64;
     private static final int POINT_TO_POINT_PREFIX = 31;
@@ -65,7 +69,7 @@ record Placement(
                                                         held.interfaceName().equals(clients.get(vip)))
                                                 .isPresent()))
                 .collect(Collectors.toSet());
-        if (wish.peer().isPresent() && wish.mode() == Mode.FULL_NAT) {
+        if (wish.isPair() && wish.mode() == Mode.FULL_NAT) {
             clients.forEach((vip, name) -> requireMovingSource(vip, name, wish, network));
         }
         Set<IpAddress> routed = wish.vips().stream()
@@ -73,7 +77,36 @@ record Placement(
                         .anyMatch(target -> target.zone().isEmpty()
                                 && inNetworkOf(target.address(), network).isEmpty()))
                 .collect(Collectors.toSet());
-        return new Placement(clients, own, gateways, sources(wish, own, network), hairpins, routed);
+        Optional<IpAddress> routerId = wish.routing()
+                .flatMap(routing ->
+                        routing.routers().stream()
+                                .map(router -> besideRouter(router, network))
+                                .sorted()
+                                .toList()
+                                .stream()
+                                .findFirst());
+        List<IpAddress> towardsTargets = families(wish)
+                .flatMap(family -> targets(wish, family)
+                        .flatMap(target -> towards(target.address(), wish, network).stream())
+                        .limit(1))
+                .toList();
+        return new Placement(
+                clients,
+                own,
+                gateways,
+                sources(wish, own.filter(_ -> wish.isPair()), network),
+                hairpins,
+                routed,
+                routerId,
+                towardsTargets);
+    }
+
+    private static IpAddress besideRouter(IpAddress router, Network network) {
+        return inNetworkOf(router, network)
+                .map(Held::address)
+                .filter(own -> !own.equals(router))
+                .orElseThrow(() -> new SetupException("the router " + router
+                        + " is no neighbour of this host: name its address in one of this host's networks with --bgp"));
     }
 
     private static Stream<Endpoint> targets(Wish wish, Family family) {
@@ -205,22 +238,26 @@ record Placement(
             throw new SetupException(
                     peer + " is an address of this host: --peer is the other load balancer's own address", Part.PEER);
         }
+        return towards(peer, wish, network)
+                .orElseThrow(() -> new SetupException(
+                        "this host has no address of its own towards its peer " + peer
+                                + ": give its interface one, beside the VIPs",
+                        Part.PEER));
+    }
+
+    private static Optional<IpAddress> towards(IpAddress other, Wish wish, Network network) {
         List<Held> fixed = network.addresses().stream()
                 .filter(held -> !wish.vips().contains(held.address())
                         && !wish.gateways().contains(held.address()))
                 .toList();
         return fixed.stream()
-                .filter(held -> held.hasNeighbours() && held.network().contains(peer))
+                .filter(held -> held.hasNeighbours() && held.network().contains(other))
                 .findFirst()
                 .or(() -> fixed.stream()
-                        .filter(held -> held.address().family() == peer.family()
-                                && network.interfaceTo(peer).equals(Optional.of(held.interfaceName())))
+                        .filter(held -> held.address().family() == other.family()
+                                && network.interfaceTo(other).equals(Optional.of(held.interfaceName())))
                         .findFirst())
-                .map(Held::address)
-                .orElseThrow(() -> new SetupException(
-                        "this host has no address of its own towards its peer " + peer
-                                + ": give its interface one, beside the VIPs",
-                        Part.PEER));
+                .map(Held::address);
     }
 
     private static void requireGateway(Family family, Wish wish) {

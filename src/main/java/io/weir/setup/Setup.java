@@ -32,18 +32,24 @@ public final class Setup {
         return ConfigurationDraft.of(wish, place);
     }
 
-    /** Empty without a peer. */
+    /** Empty unless it is for a pair. */
     public Optional<String> keepalived() {
-        return wish.peer().map(_ -> KeepalivedDraft.of(wish, place, network));
+        return wish.peer().filter(_ -> wish.isPair()).map(_ -> KeepalivedDraft.of(wish, place, network));
+    }
+
+    /** Empty without routers. */
+    public Optional<String> bird() {
+        return wish.routing()
+                .map(routing -> BirdDraft.of(routing, place.routerId().orElseThrow()));
     }
 
     /** The VIPs and source addresses that this host lacks and nobody gives it. */
     public List<String> missingAddresses() {
-        Map<IpAddress, String> wanted = new LinkedHashMap<>(place.clients());
+        Map<IpAddress, String> wanted = new LinkedHashMap<>(wish.routing().isPresent() ? Map.of() : place.clients());
         place.sources().forEach((source, beside) -> wanted.put(source, beside.interfaceName()));
         network.addresses().forEach(held -> wanted.remove(held.address()));
         return wanted.entrySet().stream()
-                .filter(_ -> wish.peer().isEmpty())
+                .filter(_ -> !wish.isPair())
                 .map(address ->
                         address.getKey() + "/" + address.getKey().family().bits() + " dev " + address.getValue())
                 .toList();
@@ -63,9 +69,17 @@ public final class Setup {
             if (wish.mode() != Mode.NAT) {
                 options.add(wish.mode() == Mode.DSR ? "--mode dsr" : "--mode full-nat");
             }
-            wish.sources().forEach(source -> options.add("--source-address " + source));
+            wish.sources().stream()
+                    .filter(_ -> wish.isPair())
+                    .forEach(source -> options.add("--source-address " + source));
             options.add("--name " + wish.name());
             options.add("--peer " + own);
+            wish.routing().ifPresent(routing -> {
+                routing.morePeers().forEach(peer -> options.add("--peer " + peer));
+                routing.routers().forEach(router -> options.add("--bgp " + router));
+                options.add("--as " + routing.as());
+                routing.routerAs().ifPresent(as -> options.add("--router-as " + as));
+            });
             if (wish.unicast()) {
                 options.add("--unicast");
             }

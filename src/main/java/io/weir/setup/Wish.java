@@ -6,6 +6,7 @@ import io.weir.model.Mode;
 import io.weir.model.Protocol;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * What a load balancer is to serve, and with whom. What is named twice counts once.
@@ -18,6 +19,7 @@ import java.util.Optional;
  * @param gateways what the backends have as their default gateway: it moves with the VIPs. Needed with a peer in NAT
  * @param unicast whether VRRP goes to the peer's address, and not to a multicast group
  * @param sources the source addresses in full NAT; empty to choose them
+ * @param routing if routers spread the VIPs over the load balancers; empty for one alone or a pair
  */
 public record Wish(
         String name,
@@ -30,7 +32,28 @@ public record Wish(
         List<IpAddress> gateways,
         boolean unicast,
         Mode mode,
-        List<IpAddress> sources) {
+        List<IpAddress> sources,
+        Optional<Routing> routing) {
+
+    /**
+     * @param routers this host's BGP neighbours
+     * @param as the number of this host's autonomous system
+     * @param routerAs that of the routers; empty for any other
+     * @param morePeers the load balancers besides this host and its peer
+     */
+    public record Routing(List<IpAddress> routers, long as, Optional<Long> routerAs, List<IpAddress> morePeers) {}
+
+    /** Whether the VIPs move between this host and its peer by VRRP. */
+    public boolean isPair() {
+        return peer.isPresent() && routing.isEmpty();
+    }
+
+    /** All other load balancers. */
+    public List<IpAddress> peers() {
+        return Stream.concat(peer.stream(), routing.stream().flatMap(all -> all.morePeers().stream()))
+                .distinct()
+                .toList();
+    }
 
     /** The parts of a wish that can be asked for, in the order of the questions. */
     public enum Part {

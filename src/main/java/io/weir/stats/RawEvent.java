@@ -1,6 +1,6 @@
 package io.weir.stats;
 
-import io.weir.model.Encapsulation;
+import io.weir.model.DirectReturn;
 import io.weir.model.Flow;
 import io.weir.model.Protocol;
 import io.weir.model.TranslatedSource;
@@ -25,7 +25,7 @@ public record RawEvent(
         Optional<Flow.Splice> splice,
         Change what,
         Optional<TranslatedSource> source,
-        Optional<Encapsulation> directReturn) {
+        Optional<DirectReturn> directReturn) {
 
     /** Of a connection whose target sees the client. */
     public RawEvent(

@@ -11,10 +11,12 @@ import io.weir.api.Stats;
 import io.weir.config.ConfigException;
 import io.weir.config.ConfigFile;
 import io.weir.config.ConfigParts;
+import io.weir.engine.RefusedException;
 import io.weir.engine.facts.Event;
 import io.weir.engine.image.Tallies;
 import io.weir.engine.loop.Engine;
 import io.weir.model.AdminApi;
+import io.weir.model.BgpStatus;
 import io.weir.model.Change;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
@@ -206,6 +208,32 @@ public final class Rig implements AutoCloseable {
 
     public volatile List<Outage.Ongoing> outages = List.of();
 
+    public volatile BgpStatus bgp = BgpStatus.NONE;
+
+    /** As a node whose peers are all away. */
+    private final ManagedNode.Standby standby = new ManagedNode.Standby() {
+        private volatile boolean isOn;
+
+        @Override
+        public boolean isOn() {
+            return isOn;
+        }
+
+        @Override
+        public Optional<String> begin(boolean force) {
+            if (!force) {
+                throw new RefusedException(RefusedException.Reason.NOT_NOW, "no other node can take the VIPs");
+            }
+            isOn = true;
+            return Optional.empty();
+        }
+
+        @Override
+        public void end() {
+            isOn = false;
+        }
+    };
+
     public ManagedNode node() {
         return new ManagedNode(
                 operations,
@@ -216,6 +244,8 @@ public final class Rig implements AutoCloseable {
                 engine::subscribe,
                 Optional.of(new Reloading()),
                 () -> Map.of("clients", new VipRole.Master(0)),
+                () -> bgp,
+                standby,
                 () -> List.of("the firewall drops something: accept it"),
                 () -> List.of(
                         new SourceUse("web", Optional.of(IpAddress.parse("10.0.0.81")), SourceUse.Origin.LISTED, 2)),

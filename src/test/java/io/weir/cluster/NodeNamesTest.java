@@ -31,7 +31,8 @@ class NodeNamesTest {
                 true,
                 Optional.of(host),
                 true,
-                true));
+                true,
+                Identity.Standing.UNKNOWN));
     }
 
     @Test

@@ -82,6 +82,7 @@ final class RandomConfig {
                 .with(ProxyOption.WHEN_NO_NAME, pick(WhenNoName.values()))
                 .with(ProxyOption.MODE, pick(Mode.NAT, Mode.FULL_NAT))
                 .with(ProxyOption.ENCAPSULATION, pick(Encapsulation.values()))
+                .with(ProxyOption.GUE_PORT, random.nextInt(1, 65_536))
                 .with(ProxyOption.HAIRPIN, random.nextBoolean())
                 .with(ProxyOption.SOURCE_ADDRESSES, maybe(this::sources))
                 .with(ProxyOption.PROXY_PROTOCOL, maybe(() -> pick(ProxyProtocol.values())));

@@ -1,6 +1,6 @@
 package io.weir.flow;
 
-import io.weir.model.Encapsulation;
+import io.weir.model.DirectReturn;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.NodeId;
@@ -55,7 +55,7 @@ final class ModelTables implements OwnFlows, Shadows {
             String proxy,
             Optional<Flow.Splice> splice,
             Optional<TranslatedSource> source,
-            Optional<Encapsulation> directReturn) {
+            Optional<DirectReturn> directReturn) {
         Way(Endpoint target, String proxy) {
             this(target, proxy, Optional.empty(), Optional.empty(), Optional.empty());
         }

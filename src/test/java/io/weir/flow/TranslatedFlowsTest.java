@@ -4,6 +4,7 @@ package io.weir.flow;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.flow.ModelTables.Way;
+import io.weir.model.DirectReturn;
 import io.weir.model.Encapsulation;
 import io.weir.model.Flow;
 import io.weir.model.NodeId;
@@ -66,7 +67,9 @@ class TranslatedFlowsTest {
     @ParameterizedTest
     @EnumSource
     void flows_of_direct_return_reach_only_the_nodes_that_know_it(Encapsulation encapsulation) {
-        Way way = Way.of(Flows.numbered(1).withDirectReturn(Optional.of(encapsulation)));
+        Way way = Way.of(Flows.numbered(1)
+                .withDirectReturn(
+                        Optional.of(new DirectReturn(encapsulation, encapsulation == Encapsulation.GUE ? 65_001 : 0))));
         one.tables.open(SideBySide.key(1), way);
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
 

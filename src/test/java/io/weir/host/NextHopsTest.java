@@ -76,6 +76,7 @@ class NextHopsTest {
                 prefix.prefixLength(),
                 Integer.parseInt(words[2]),
                 isLocal,
-                isLocal ? List.of() : hops);
+                isLocal ? List.of() : hops,
+                0);
     }
 }

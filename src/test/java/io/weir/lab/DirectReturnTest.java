@@ -17,6 +17,8 @@ import java.nio.file.Files;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
@@ -31,11 +33,30 @@ import org.junit.jupiter.params.provider.EnumSource;
 class DirectReturnTest {
 
     private static final int BY_MAC = Site.SERVER_PORT;
-    private static final int BY_TUNNEL = 8081;
     private static final int BULK_BY_MAC = 7001;
-    private static final int BULK_BY_TUNNEL = 7002;
     private static final String DSR = ":mode :dsr ";
-    private static final String TUNNEL = DSR + ":encapsulation :ipip ";
+    /** @param crosses whether the server's address is of the other family than the VIP */
+    private record Tunnel(String encapsulation, boolean crosses, int port) {
+
+        String proxies(int port) {
+            Office.At target = crosses ? new Office.At(Office.FAR.v6(), Office.FAR.v4()) : Office.FAR;
+            return Office.proxies(port, target, port, DSR + ":encapsulation :" + encapsulation);
+        }
+
+        int bulkPort() {
+            return port + 100;
+        }
+
+        int overhead(String vip) {
+            return (vip.contains(":") == crosses ? 20 : 40) + (encapsulation.equals("gue") ? 8 : 0);
+        }
+    }
+
+    private static final List<Tunnel> TUNNELS = List.of(
+            new Tunnel("ipip", false, 7011),
+            new Tunnel("ipip", true, 7012),
+            new Tunnel("gue", false, 7013),
+            new Tunnel("gue", true, 7014));
 
     /** The end of a tunnel, for kernels without the modules for one. */
     private static final String UNWRAP = """
@@ -43,14 +64,20 @@ class DirectReturnTest {
             #include <bpf/bpf_helpers.h>
             SEC("tc") int unwrap(struct __sk_buff *packet)
             {
-                unsigned char head[24];
+                unsigned char head[64];
 
-                if (bpf_skb_load_bytes(packet, 0, head, sizeof(head)))
+                if (bpf_skb_load_bytes(packet, 0, head, sizeof(head)) || (head[12] != 0x86 && head[13] != 0))
                     return 0;
-                if (head[12] == 0x08 && head[13] == 0 && head[23] == 4)
-                    bpf_skb_adjust_room(packet, -20, BPF_ADJ_ROOM_MAC, BPF_F_ADJ_ROOM_FIXED_GSO);
-                if (head[12] == 0x86 && head[20] == 41)
-                    bpf_skb_adjust_room(packet, -40, BPF_ADJ_ROOM_MAC, BPF_F_ADJ_ROOM_FIXED_GSO);
+                int v6 = head[12] == 0x86, protocol = v6 ? head[20] : head[23], length = v6 ? 40 : 20;
+                if (protocol == 17 && (v6 ? head[56] << 8 | head[57] : head[36] << 8 | head[37]) == 6080)
+                    length += 8;
+                else if (protocol != 4 && protocol != 41)
+                    return 0;
+                int has_v6 = head[14 + length] >> 4 == 6;
+                unsigned char type[2] = { has_v6 ? 0x86 : 0x08, has_v6 ? 0xdd : 0 };
+                /* 128 and 256 name the inner family: BPF_F_ADJ_ROOM_DECAP_L3_IPV4 and IPV6. */
+                bpf_skb_adjust_room(packet, -length, BPF_ADJ_ROOM_MAC, BPF_F_ADJ_ROOM_FIXED_GSO | (has_v6 == v6 ? 0 : 128 << has_v6));
+                bpf_skb_store_bytes(packet, 12, type, 2, 0);
                 return 0;
             }
             """;
@@ -82,11 +109,12 @@ class DirectReturnTest {
                 + Files.write(office.lab.file("unwrap.o"), Clang.object(UNWRAP)) + " sec tc");
         for (String vip : Office.VIP.both()) { // a datagram is answered from the address that its socket has
             Backend.start(office.near, "near", new InetSocketAddress(vip, BY_MAC));
-            Backend.start(office.far, "far", new InetSocketAddress(vip, BY_TUNNEL));
+            TUNNELS.forEach(tunnel -> Backend.start(office.far, "far", new InetSocketAddress(vip, tunnel.port())));
         }
         Tenant.start(office.near, "near", BULK_BY_MAC);
-        Tenant.start(office.far, "far", BULK_BY_TUNNEL);
+        TUNNELS.forEach(tunnel -> Tenant.start(office.far, "far", tunnel.bulkPort()));
         Tenant.start(office.neighbour, "unprepared", 7003);
+        Tenant.start(office.near, "without a tunnel", 7005);
         office.run(
                 proxies(),
                 ":health-check-enabled true :health-check-defaults {:type :tcp :interval-ms 1000 :timeout-ms 1000} :admin-api {:enabled true} ");
@@ -94,11 +122,14 @@ class DirectReturnTest {
 
     private static String proxies() {
         return Office.proxies(BY_MAC, Office.NEAR, BY_MAC, DSR)
-                + Office.proxies(BY_TUNNEL, Office.FAR, BY_TUNNEL, TUNNEL)
                 + Office.proxies(BULK_BY_MAC, Office.NEAR, BULK_BY_MAC, DSR)
-                + Office.proxies(BULK_BY_TUNNEL, Office.FAR, BULK_BY_TUNNEL, TUNNEL)
+                + TUNNELS.stream()
+                        .map(tunnel -> tunnel.proxies(tunnel.port()) + tunnel.proxies(tunnel.bulkPort()))
+                        .collect(Collectors.joining())
                 + Office.proxies(7003, Office.NEIGHBOUR, 7003, DSR)
-                + Office.proxies(7004, Office.NEIGHBOUR, 7004, DSR);
+                + Office.proxies(7004, Office.NEIGHBOUR, 7004, DSR)
+                + Office.proxies(
+                        7005, new Office.At(Office.NEAR.v6(), Office.NEAR.v4()), 7005, DSR + ":encapsulation :gue");
     }
 
     @AfterParameterizedClassInvocation
@@ -106,10 +137,15 @@ class DirectReturnTest {
         office.close();
     }
 
+    private static List<Integer> ports() {
+        return Stream.concat(Stream.of(BY_MAC), TUNNELS.stream().map(Tunnel::port))
+                .toList();
+    }
+
     @Test
     void servers_see_the_client_by_tcp_and_udp() throws IOException {
         for (String vip : Office.VIP.both()) {
-            for (int port : List.of(BY_MAC, BY_TUNNEL)) {
+            for (int port : ports()) {
                 for (Conversation open : List.of(
                         Conversation.tcp(office.client, vip, port), Conversation.udp(office.client, vip, port))) {
                     try (open) {
@@ -123,17 +159,24 @@ class DirectReturnTest {
     @Test
     void bulk_data_arrives_whole_also_where_the_tunnel_passes_a_link_of_1400_bytes() throws Exception {
         office.router.run("ip link set far mtu 1400");
+        office.far.run(
+                "ip route change default via 10.80.1.1 mtu 1400 advmss 1460; ip -6 route change default via fd80:1::1 mtu 1400 advmss 1440");
         for (String vip : Office.VIP.both()) {
-            for (int port : List.of(BULK_BY_MAC, BULK_BY_TUNNEL)) {
-                office.far.run(
-                        "ip route change default via 10.80.1.1 mtu 1400 advmss 1460; ip -6 route change default via fd80:1::1 mtu 1400 advmss 1440");
-                try (Visit visit = Visit.open(office.client, vip, port)) {
-                    visit.greet(new byte[0]);
-                    visit.exchange(4);
-                }
+            exchange(vip, BULK_BY_MAC);
+            for (Tunnel tunnel : TUNNELS) {
+                office.client.run("ip route flush cache; ip -6 route flush cache");
+                exchange(vip, tunnel.bulkPort());
+                assertThat(office.client.run("ip route get " + vip))
+                        .as("%s", tunnel)
+                        .contains(" mtu " + (1400 - tunnel.overhead(vip)));
             }
-            assertThat(office.client.run("ip route get " + vip))
-                    .contains(vip.contains(":") ? " mtu 1360" : " mtu 1380");
+        }
+    }
+
+    private static void exchange(String vip, int port) throws Exception {
+        try (Visit visit = Visit.open(office.client, vip, port)) {
+            visit.greet(new byte[0]);
+            visit.exchange(2);
         }
     }
 
@@ -144,8 +187,8 @@ class DirectReturnTest {
                 () -> health().values().stream().noneMatch(health -> health.startsWith("unknown")));
         Map<String, String> health = health();
         for (String family : List.of("-4", "-6")) {
-            assertThat(health.get("p" + BY_MAC + family)).startsWith("healthy");
-            assertThat(health.get("p" + BY_TUNNEL + family)).startsWith("healthy");
+            ports().forEach(port -> assertThat(health.get("p" + port + family)).startsWith("healthy"));
+            assertThat(health.get("p7005" + family)).contains("it lacks that address or the tunnel");
             assertThat(health.get("p7003" + family)).contains("it answers at its own address, but not at the VIP");
             assertThat(health.get("p7004" + family)).doesNotContain("at its own address");
         }

@@ -125,6 +125,33 @@ class PairTest {
         Await.until("the node is ready again", () -> ready(Place.ONE).equals("ready"));
     }
 
+    @Test
+    @Order(6)
+    void a_node_in_standby_hands_the_VIPs_over_and_the_last_one_in_service_refuses() {
+        WeirBalancer one = (WeirBalancer) drill.node(Place.ONE).balancer();
+        WeirBalancer two = (WeirBalancer) drill.node(Place.TWO).balancer();
+        Await.until(
+                "the first node is the backup",
+                () -> one.metrics().contains("lb_vip_role{instance=\"clients\",role=\"backup\"} 1"));
+        drill.client().hold(CONNECTIONS);
+        drill.client().mark();
+        try {
+            assertThat(two.command("standby")).isZero();
+            assertThat(drill.rack().hasVip(Place.TWO)).isFalse();
+            assertThat(ready(Place.TWO)).startsWith("not ready: this node is in standby");
+            assertThat(one.command("standby")).isEqualTo(1);
+            Outcome outcome = drill.client().survey(WATCH, Await.LONG);
+            assertAllLive(outcome);
+            assertThat(drill.rack().hasVip(Place.ONE)).isTrue();
+            Proof.say(
+                    "weir standby by VRRP: stall of busy connections p99 %.0f ms",
+                    outcome.of(Group.BUSY).stall(0.99));
+        } finally {
+            assertThat(two.command("standby", "--off")).isZero();
+        }
+        assertThat(ready(Place.TWO)).isEqualTo("ready");
+    }
+
     /** The second node's answer to a request. */
     private static String ask(String path) {
         return drill.rack().in(Place.TWO.role(), "curl -s http://127.0.0.1:8081/api/v1/" + path);

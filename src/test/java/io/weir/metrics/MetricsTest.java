@@ -7,7 +7,9 @@ import io.weir.api.ClusterNode;
 import io.weir.api.ClusterStatus;
 import io.weir.engine.Snapshot;
 import io.weir.metrics.Metrics.Format;
+import io.weir.model.BgpStatus;
 import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
 import io.weir.model.Outage;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Circuit;
@@ -72,6 +74,10 @@ class MetricsTest {
 
     @BeforeEach
     void count() {
+        metrics.follow(() -> new BgpStatus(
+                List.of(new BgpStatus.Vip(IpAddress.parse("192.0.2.10"), Optional.empty())),
+                List.of(new BgpStatus.Session("router1", "192.0.2.1", "established", 1, "")),
+                Optional.empty()));
         counted.put(1, 3, 10);
         counted.put(2, 0, 0);
         counted.connect(1, 1, 8, 2);
@@ -97,6 +103,9 @@ class MetricsTest {
                         Map.entry("lb_info", "gauge"),
                         Map.entry("lb_xdp_mode", "gauge"),
                         Map.entry("lb_vip_role", "gauge"),
+                        Map.entry("lb_vip_announced", "gauge"),
+                        Map.entry("lb_bgp_session_up", "gauge"),
+                        Map.entry("lb_bgp_exported_routes", "gauge"),
                         Map.entry("lb_outages", "gauge"),
                         Map.entry("lb_heap_used_bytes", "gauge"),
                         Map.entry("lb_heap_committed_bytes", "gauge"),

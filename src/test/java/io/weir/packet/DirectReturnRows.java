@@ -15,13 +15,9 @@ import static io.weir.packet.Transport.FIN;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.Reason;
-import io.weir.dataplane.abi.ServiceAbi;
 import io.weir.flow.FlowRecord;
-import io.weir.model.Encapsulation;
 import io.weir.packet.Counters.Count;
-import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -32,12 +28,26 @@ final class DirectReturnRows {
     private DirectReturnRows() {}
 
     /** The packets of a story in this mode. */
-    private record Direct(Story story, Encapsulation encapsulation) {
+    private record Direct(Story story, DirectWay way) {
 
-        static Direct of(Story story, Encapsulation encapsulation) {
-            story.forwardBy(Modes.of(
-                    ServiceAbi.SERVICE_DSR | (encapsulation == Encapsulation.IPIP ? ServiceAbi.SERVICE_IPIP : 0)));
-            return new Direct(story, encapsulation);
+        static Direct of(Story story, DirectWay way) {
+            Direct direct = new Direct(story, way);
+            story.forwardBy(way.modes());
+            direct.sendTo(TARGET);
+            return direct;
+        }
+
+        void sendTo(Role target) {
+            story.node(setup -> way.sending(setup, story.family(), target));
+        }
+
+        void leaveMode() {
+            story.weights(TARGET);
+            story.forwardBy(Modes.of(0));
+        }
+
+        Step sends(Packet packet) {
+            return story.client(packet).withTargetsOf(way.outer(story.family()));
         }
 
         void reaches(Role target, Packet packet) {
@@ -45,39 +55,8 @@ final class DirectReturnRows {
         }
 
         void reaches(Role target, Packet packet, UnaryOperator<Step> counted) {
-            Step step = counted.apply(story.client(packet));
-            byte[] plain = packet.routed(target.side(), target).frame();
-            step.sentTo(
-                    target,
-                    packet,
-                    encapsulation == Encapsulation.NONE ? plain : wrapped(plain, target, step.result()));
-        }
-
-        /** Takes what the data path may choose, the identification or the flow label, from the frame that it has sent. */
-        private byte[] wrapped(byte[] plain, Role target, byte[] sent) {
-            int inner = plain.length - 14;
-            ByteBuffer frame =
-                    ByteBuffer.allocate(plain.length + (story.v4() ? 20 : 40)).put(plain, 0, 14);
-            if (story.v4()) {
-                frame.putShort((short) 0x4500)
-                        .putShort((short) (inner + 20))
-                        .put(sent, 18, 2)
-                        .putShort((short) (plain[20] << 8 & 0x4000));
-                frame.put((byte) 64).put((byte) 4).putShort((short) 0);
-            } else {
-                frame.putInt(6 << 28 | ByteBuffer.wrap(sent).getInt(14) & 0xfffff)
-                        .putShort((short) inner)
-                        .put((byte) 41)
-                        .put((byte) 64);
-            }
-            frame.put(Modes.HOST.address(story.family()).bytes())
-                    .put(target.address(story.family()).bytes())
-                    .put(plain, 14, inner);
-            return story.v4()
-                    ? frame.putShort(24, (short)
-                                    new Checksum().add(frame.array(), 14, 34).value())
-                            .array()
-                    : frame.array();
+            Step step = counted.apply(sends(packet));
+            step.sentTo(target, packet, way.frame(packet, target, Modes.HOST, step.result()));
         }
 
         void connects(Role client, Role target) {
@@ -90,16 +69,16 @@ final class DirectReturnRows {
     }
 
     static List<Row> all() {
-        return Stream.of(Encapsulation.values())
+        return DirectWay.ALL.stream()
                 .flatMap(way -> Stream.concat(connections(way).stream(), others(way).stream()))
                 .toList();
     }
 
-    private static Row row(Encapsulation way, String name, Consumer<Direct> tell) {
+    private static Row row(DirectWay way, String name, Consumer<Direct> tell) {
         return Row.of("direct return, " + way + ": " + name, story -> tell.accept(Direct.of(story, way)));
     }
 
-    private static List<Row> connections(Encapsulation way) {
+    private static List<Row> connections(DirectWay way) {
         return List.of(
                 row(
                         way,
@@ -107,9 +86,9 @@ final class DirectReturnRows {
                         direct -> {
                             Story story = direct.story();
                             direct.connects(CLIENT, TARGET);
-                            story.weights(OTHER_TARGET);
+                            direct.sendTo(OTHER_TARGET);
                             direct.connects(OTHER_CLIENT, OTHER_TARGET);
-                            story.forwardBy(Modes.of(0));
+                            direct.leaveMode();
                             for (int i = 0; i < 2; i++) { // the second one by the fast path
                                 direct.reaches(TARGET, story.tcp(CLIENT, VIP, ACK));
                             }
@@ -139,7 +118,7 @@ final class DirectReturnRows {
                             Story story = direct.story();
                             direct.connects(CLIENT, TARGET);
                             direct.reaches(TARGET, story.tcp(CLIENT, VIP, FIN | ACK));
-                            story.weights(OTHER_TARGET);
+                            direct.sendTo(OTHER_TARGET);
                             direct.reaches(TARGET, story.tcp(CLIENT, VIP, ACK));
                             direct.reaches(
                                     OTHER_TARGET,
@@ -167,19 +146,15 @@ final class DirectReturnRows {
                                             story.tcp(FAR_CLIENT, VIP, ACK),
                                             step -> step.counting(Count.HANDSHAKES)
                                                     .noting(Reason.TABLE_FULL));
-                                    story.forwardBy(Modes.of(0));
+                                    direct.leaveMode();
                                     story.handshake(ROUTER, VIP, TARGET);
                                     direct.reaches(TARGET, story.tcp(CLIENT, VIP, ACK));
                                 })
                         .counting(Reason.TABLE_FULL),
                 row(way, "a peer's connection goes on in its mode, whatever the listener's is", direct -> {
                             Story story = direct.story();
-                            story.forwardBy(Modes.of(0));
-                            FlowRecord flow = Translated.usual(story)
-                                    .to(OTHER_TARGET)
-                                    .asPeerHasIt()
-                                    .withSource(Optional.empty())
-                                    .withDirectReturn(Optional.of(way));
+                            direct.leaveMode();
+                            FlowRecord flow = way.of(Translated.usual(story).asPeerHasIt(), OTHER_TARGET);
                             assertThat(story.path()
                                             .shadows()
                                             .put(PeerFlows.PEER, List.of(flow))
@@ -191,7 +166,7 @@ final class DirectReturnRows {
                         .counting(Reason.PROMOTED));
     }
 
-    private static List<Row> others(Encapsulation way) {
+    private static List<Row> others(DirectWay way) {
         return List.of(
                 row(way, "what the target's own address sends to the client is left alone", direct -> {
                             direct.connects(CLIENT, TARGET);
@@ -210,17 +185,19 @@ final class DirectReturnRows {
                 row(way, "an error reaches the target of the quoted connection, also without a record", direct -> {
                     Story story = direct.story();
                     direct.connects(CLIENT, TARGET);
-                    story.weights(OTHER_TARGET);
+                    direct.sendTo(OTHER_TARGET);
                     direct.reaches(TARGET, FullNatRows.error(story, ROUTER, VIP, story.tcp(VIP, CLIENT, ACK)));
                     direct.reaches(
                             OTHER_TARGET, FullNatRows.error(story, ROUTER, VIP, story.tcp(VIP, FAR_CLIENT, ACK)));
                 }),
                 row(way, "the sender of a packet that does not fit is told how much does", direct -> {
                             Story story = direct.story();
-                            story.weights(NARROW_TARGET);
-                            int mtu = way == Encapsulation.NONE ? 1400 : story.v4() ? 1380 : 1360;
+                            direct.sendTo(NARROW_TARGET);
+                            int mtu = 1400 - way.overhead(story.family());
                             Packet large = story.udp(CLIENT, VIP, mtu + 1 - (story.v4() ? 28 : 48));
-                            FullNatRows.told(story, large, NARROW_TARGET)
+                            direct.sends(large)
+                                    .counting(NARROW_TARGET, Count.PACKETS_FORWARD)
+                                    .counting(NARROW_TARGET, Count.BYTES_FORWARD, large.network().length)
                                     .answered(
                                             Reason.TOO_BIG,
                                             FullNatRows.icmp(large, story.v4() ? 3 : 2, story.v4() ? 4 : 0, mtu));

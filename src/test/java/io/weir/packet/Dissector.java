@@ -126,7 +126,8 @@ public final class Dissector {
             case 17 -> {
                 lines.add(inside + "udp " + u16(at) + " > " + u16(at + 2)
                         + (u16(at + 6) == 0 ? " without checksum" : ""));
-                complain(right || u16(at + 6) == 0 && source.family() == IpAddress.Family.V4, inside + "udp checksum");
+                boolean mayHaveNone = source.family() == IpAddress.Family.V4 || u16(at + 2) == DirectWay.GUE_PORT;
+                complain(right || u16(at + 6) == 0 && mayHaveNone, inside + "udp checksum");
             }
             case 1, 58 -> {
                 lines.add(inside + "icmp type " + u8(at) + " code " + u8(at + 1));

@@ -27,9 +27,9 @@ import java.util.Map;
  * @param sources the hosts whose addresses the listeners name as source addresses
  * @param ports how many source ports there are, from {@link #FIRST_PORT} on
  */
-public record Modes(int flags, List<Role> sources, int ports, int share, int shares) {
+public record Modes(int flags, List<Role> sources, int ports, int share, int shares, int guePort) {
 
-    public static final Modes NONE = new Modes(0, List.of(), 0, 0, 0);
+    public static final Modes NONE = new Modes(0, List.of(), 0, 0, 0, 0);
     public static final int FIRST_PORT = 61_000;
 
     /** This host's address on the routes to the targets. */
@@ -39,19 +39,23 @@ public record Modes(int flags, List<Role> sources, int ports, int share, int sha
 
     /** With one source port, so that a row knows it. */
     public static Modes of(int flags) {
-        return new Modes(flags, List.of(), 1, 0, 1);
+        return new Modes(flags, List.of(), 1, 0, 1, 0);
     }
 
     public Modes withPorts(int count) {
-        return new Modes(flags, sources, count, share, shares);
+        return new Modes(flags, sources, count, share, shares, guePort);
     }
 
     Modes withSources(Role... listed) {
-        return new Modes(flags, List.of(listed), ports, share, shares);
+        return new Modes(flags, List.of(listed), ports, share, shares, guePort);
     }
 
     Modes withShare(int mine, int all) {
-        return new Modes(flags, sources, ports, mine, all);
+        return new Modes(flags, sources, ports, mine, all, guePort);
+    }
+
+    Modes withGuePort(int port) {
+        return new Modes(flags, sources, ports, share, shares, port);
     }
 
     void write(BpfObjects objects, Surroundings surroundings) {
@@ -90,6 +94,7 @@ public record Modes(int flags, List<Role> sources, int ports, int share, int sha
                 arena.allocate(value.byteSize(), 8).copyFrom(value)));
         all.forEach((key, service) -> {
             ServiceAbi.Service.FLAGS.set(service, ServiceAbi.Service.FLAGS.get(service) | flags);
+            ServiceAbi.Service.GUE_PORT.set(service, guePort);
             for (Family family : Family.values()) {
                 ServiceAbi.Service.SOURCE_COUNTS.set(service, family.ordinal(), sources.size());
                 for (int i = 0; i < sources.size(); i++) {

@@ -13,6 +13,7 @@ import java.util.EnumMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /** Checks the result of one packet. The expected counters are named first, then what happens to the packet. */
@@ -30,6 +31,7 @@ public final class Step {
     private List<Packet> fed = List.of();
     private long flows;
     private boolean checksumsWrong;
+    private Optional<Family> targetFamily = Optional.empty();
 
     Step(Family family, byte[] frame, DataPath.Outcome outcome, Hellos.Effects effects, Runnable done) {
         this.effects = effects;
@@ -45,8 +47,14 @@ public final class Step {
     }
 
     public Step counting(Role target, Count count, long by) {
-        targets.computeIfAbsent(Setup.index(target, family), absent -> new EnumMap<>(Count.class))
+        targets.computeIfAbsent(Setup.index(target, targetFamily.orElse(family)), absent -> new EnumMap<>(Count.class))
                 .merge(count, by, (one, other) -> one + other == 0 ? null : Long.valueOf(one + other));
+        return this;
+    }
+
+    /** The targets that are named from now on are those of this family. */
+    Step withTargetsOf(Family other) {
+        targetFamily = Optional.of(other);
         return this;
     }
 
@@ -68,7 +76,7 @@ public final class Step {
 
     public Step confirming(Role target, int proxy) {
         flows++;
-        connections.merge(proxy + " to " + Setup.index(target, family), 1L, Long::sum);
+        connections.merge(proxy + " to " + Setup.index(target, targetFamily.orElse(family)), 1L, Long::sum);
         return counting(target, Count.CONNECTIONS).counting(target, Count.ACTIVE);
     }
 

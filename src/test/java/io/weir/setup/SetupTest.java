@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.weir.config.ConfigFile;
 import io.weir.model.Cidr;
 import io.weir.model.Desired;
-import io.weir.model.Encapsulation;
+import io.weir.model.DirectReturn;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.Mode;
@@ -80,7 +80,8 @@ class SetupTest {
                 gateways.stream().map(IpAddress::parse).toList(),
                 false,
                 Mode.NAT,
-                List.of());
+                List.of(),
+                Optional.empty());
     }
 
     private static Wish single(Protocol protocol, List<String> ports, String vip, String... targets) {
@@ -95,7 +96,8 @@ class SetupTest {
                 List.of(),
                 false,
                 Mode.NAT,
-                List.of());
+                List.of(),
+                Optional.empty());
     }
 
     private Desired read(Setup setup) throws IOException {
@@ -115,7 +117,8 @@ class SetupTest {
                 List.of(),
                 false,
                 Mode.FULL_NAT,
-                Stream.of(sources).map(IpAddress::parse).toList());
+                Stream.of(sources).map(IpAddress::parse).toList(),
+                Optional.empty());
     }
 
     @Test
@@ -155,7 +158,8 @@ class SetupTest {
                         List.of(),
                         false,
                         Mode.DSR,
-                        List.of()),
+                        List.of(),
+                        Optional.empty()),
                 new FirstHost() {
                     @Override
                     public Optional<String> interfaceTo(IpAddress address) {
@@ -164,11 +168,64 @@ class SetupTest {
                 });
 
         assertThat(read(to.apply("192.0.2.21:443")).proxies().getFirst().directReturn())
-                .contains(Encapsulation.NONE);
+                .contains(DirectReturn.BY_MAC);
         assertThat(read(to.apply("10.9.0.1:443")).proxies().getFirst().directReturn())
-                .contains(Encapsulation.IPIP);
+                .contains(DirectReturn.tunnel(0));
         assertThat(to.apply("192.0.2.21:443").optionsOfPeer().orElseThrow()).contains("--mode dsr");
         assertThatThrownBy(() -> to.apply("192.0.2.21:8443")).hasMessageEndingWith("give both the same");
+    }
+
+    private static Setup routed(Mode mode, String vip, String router) {
+        return Setup.of(
+                new Wish(
+                        "web",
+                        List.of(IpAddress.parse(vip)),
+                        List.of("443"),
+                        Protocol.TCP,
+                        List.of(Endpoint.parse(vip.contains(":") ? "[2001:db8:1::1]:443" : "10.0.0.1:443")),
+                        Optional.of("eth0"),
+                        Optional.of(IpAddress.parse("10.0.0.252")),
+                        List.of(),
+                        false,
+                        mode,
+                        List.of(),
+                        Optional.of(new Wish.Routing(
+                                List.of(IpAddress.parse(router)),
+                                4_200_000_000L,
+                                Optional.of(65_000L),
+                                List.of(IpAddress.parse("10.0.0.253"))))),
+                new FirstHost());
+    }
+
+    @Test
+    void with_BGP_a_node_has_all_others_as_seeds_a_source_address_of_its_own_and_no_keepalived() throws IOException {
+        Setup setup = routed(Mode.FULL_NAT, "203.0.113.80", "192.0.2.1");
+        Desired desired = read(setup);
+
+        assertThat(desired.settings().bgp().enabled()).isTrue();
+        assertThat(desired.settings().control().vrrpNotifyFifo()).isEmpty();
+        assertThat(desired.settings().control().cluster().seeds()).hasSize(2);
+        assertThat(desired.proxies().getFirst().sourceAddresses(desired.settings()))
+                .containsExactly(IpAddress.parse("10.0.0.251"));
+        assertThat(setup.keepalived()).isEmpty();
+        assertThat(setup.missingAddresses()).isEmpty();
+        assertThat(setup.bird().orElseThrow())
+                .contains("router id 192.0.2.251;", "local as 4200000000;", "neighbor 192.0.2.1 as 65000;");
+        assertThat(setup.optionsOfPeer().orElseThrow())
+                .endsWith("--peer 10.0.0.251 --peer 10.0.0.253 --bgp 192.0.2.1 --as 4200000000 --router-as 65000");
+        assertThat(routed(Mode.DSR, "2001:db8:80::1", "2001:db8::1").bird().orElseThrow())
+                .contains("router id 0.0.2.81;")
+                .doesNotContain("ipv4");
+    }
+
+    @Test
+    void BGP_is_refused_in_NAT_without_a_router_of_the_VIPs_family_and_with_one_that_is_no_neighbour() {
+        assertThatThrownBy(() -> routed(Mode.NAT, "203.0.113.80", "192.0.2.1"))
+                .hasMessageEndingWith("add --mode dsr or --mode full-nat");
+        assertThatThrownBy(() -> routed(Mode.DSR, "203.0.113.80", "2001:db8::1"))
+                .hasMessageEndingWith("name one by its IPv4 address with --bgp");
+        assertThatThrownBy(() -> routed(Mode.DSR, "203.0.113.80", "10.9.9.9"))
+                .hasMessageStartingWith("the router 10.9.9.9 is no neighbour");
     }
 
     @Test
@@ -285,7 +342,8 @@ class SetupTest {
                 pair.gateways(),
                 true,
                 Mode.NAT,
-                List.of());
+                List.of(),
+                Optional.empty());
     }
 
     @Test
@@ -316,7 +374,8 @@ class SetupTest {
                 words(gateways).map(IpAddress::parse).toList(),
                 false,
                 Mode.NAT,
-                List.of());
+                List.of(),
+                Optional.empty());
     }
 
     private static Stream<String> words(@Nullable String text) {

@@ -1,7 +1,6 @@
 package io.weir.admin.routes;
 
 import io.weir.admin.ManagedNode;
-import io.weir.admin.Refusal;
 import io.weir.admin.Refusals;
 import io.weir.admin.views.Json;
 import io.weir.model.Change;
@@ -54,7 +53,7 @@ final class ConfigRoutes {
                         .answers(Shape.of(ReloadView.class))
                         .by(request -> {
                             request.admitReload();
-                            return answer(reload.file(isDry(request)));
+                            return answer(reload.file(request.flag(DRY_RUN)));
                         }),
                 Route.post("config", "Apply a whole configuration, as GET prints it, until the file is read again")
                         .query(DRY_RUN, "only say what would change", Shape.of(boolean.class))
@@ -63,16 +62,8 @@ final class ConfigRoutes {
                         .by(request -> {
                             Object body = request.body();
                             request.admitReload();
-                            return answer(reload.sent(body, isDry(request)));
+                            return answer(reload.sent(body, request.flag(DRY_RUN)));
                         }));
-    }
-
-    private static boolean isDry(Request request) {
-        String dry = request.query(DRY_RUN).orElse("false");
-        if (!dry.equals("true") && !dry.equals("false")) {
-            throw Refusal.invalid("?" + DRY_RUN, "write true or false");
-        }
-        return dry.equals("true");
     }
 
     private static Answer answer(ManagedNode.Outcome outcome) {

@@ -12,6 +12,7 @@ import io.weir.model.Listen;
 import io.weir.model.MappedList;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
+import io.weir.setup.BackendDraft;
 import java.util.List;
 
 /** The proxies. */
@@ -39,6 +40,12 @@ final class ProxyRoutes {
                         .with("name", "of the proxy")
                         .answers(Shape.of(ProxyView.class))
                         .by(request -> Answer.ok(find(request.path("name")))),
+                Route.get(
+                                "proxies/{name}/backend",
+                                "What a Linux server needs to be its target in direct server return; 409 in another mode")
+                        .with("name", "of the proxy")
+                        .answers(Shape.of(BackendView.class))
+                        .by(request -> Answer.ok(backend(request.path("name")))),
                 Route.delete("proxies/{name}", "Remove a proxy; its established connections go on")
                         .with("name", "of the proxy")
                         .by(this::remove),
@@ -47,6 +54,18 @@ final class ProxyRoutes {
                         .takes(Shape.config("Targets"))
                         .answers(Shape.of(ProxyView.class))
                         .by(this::replaceTargets));
+    }
+
+    /**
+     * @param commands for root on the server
+     * @param unit of systemd, which runs them at each boot
+     */
+    record BackendView(String unitName, String unit, List<String> commands) {}
+
+    private BackendView backend(String name) {
+        return BackendDraft.of(require(node, name).proxy())
+                .map(draft -> new BackendView(draft.unitName(), draft.unit(), draft.commands()))
+                .orElseThrow(() -> new Refusal(409, "not-now", BackendDraft.needless(name)));
     }
 
     /** The settings, whose defaults apply to new parts of the configuration. */

@@ -108,6 +108,15 @@ public final class Request implements AutoCloseable {
         return Optional.ofNullable(context.queryParam(name));
     }
 
+    /** A parameter of the query that is false unless it is given. */
+    boolean flag(String name) {
+        String value = query(name).orElse("false");
+        if (!value.equals("true") && !value.equals("false")) {
+            throw Refusal.invalid("?" + name, "write true or false");
+        }
+        return value.equals("true");
+    }
+
     /** @throws Refusal if it is not a whole number from min to max */
     Optional<Integer> wholeQuery(String name, int min, int max) {
         return query(name).map(text -> {

@@ -9,6 +9,7 @@ import io.weir.admin.views.Views.InterfaceView;
 import io.weir.api.Stats;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.model.BgpStatus;
 import io.weir.model.Outage;
 import io.weir.model.Outage.Ongoing;
 import io.weir.model.SourceUse;
@@ -71,6 +72,8 @@ final class StatusRoutes {
      *     old
      * @param hellos what TLS hellos led to, without zeros; as old as the verdicts
      * @param vips VRRP roles of this node, from keepalived
+     * @param announcements the VIPs, if the node uses BGP
+     * @param bgpSessions those of BIRD
      * @param sources the addresses that targets see in place of their clients
      * @param obstacles settings of the host that stop traffic, and how to correct them; at most half a minute old
      * @param outages what is wrong at present
@@ -92,6 +95,8 @@ final class StatusRoutes {
             List<Verdict> verdicts,
             List<HelloView> hellos,
             List<VipView> vips,
+            List<AnnouncementView> announcements,
+            List<BgpStatus.Session> bgpSessions,
             List<SourceView> sources,
             List<String> obstacles,
             List<OutageView> outages,
@@ -141,6 +146,16 @@ final class StatusRoutes {
      * @param sinceMs time in this role
      */
     record VipView(String instance, String role, long sinceMs) {}
+
+    /** @param why it is not announced; else empty */
+    record AnnouncementView(String vip, boolean announced, String why) {
+        static AnnouncementView of(BgpStatus.Vip vip) {
+            return new AnnouncementView(
+                    vip.address().toString(),
+                    vip.withheld().isEmpty(),
+                    vip.withheld().orElse(""));
+        }
+    }
 
     List<Route> routes() {
         return List.of(
@@ -192,6 +207,7 @@ final class StatusRoutes {
         List<InterfaceView> interfaces =
                 snapshot.hooks().stream().map(Views::of).toList();
         List<Ongoing> outages = node.outages().get();
+        BgpStatus bgp = node.bgp().get();
         return new StatusView(
                 true,
                 node.version(),
@@ -211,6 +227,8 @@ final class StatusRoutes {
                 verdicts.get().stream().filter(verdict -> verdict.packets() > 0).toList(),
                 hellos.get(),
                 vips(),
+                bgp.vips().stream().map(AnnouncementView::of).toList(),
+                bgp.sessions(),
                 sources.get().stream().map(SourceView::of).toList(),
                 obstacles(outages),
                 outages.stream().map(OutageView::of).toList(),

@@ -62,6 +62,7 @@ public record NodeStatus(String url, JsonNode general, JsonNode targets, JsonNod
         out.println();
         printInterfaces(out);
         printVips(out);
+        printBgp(out);
         printSources(out);
         printTargets(out);
         printCircuits(out);
@@ -99,6 +100,30 @@ public record NodeStatus(String url, JsonNode general, JsonNode targets, JsonNod
             Table table = new Table("VRRP INSTANCE", "ROLE", "SINCE");
             vips.forEach(vip ->
                     table.row(vip.path("instance").asText(), vip.path("role").asText(), since(vip.path("since-ms"))));
+            table.print(out);
+        }
+    }
+
+    private void printBgp(PrintWriter out) {
+        if (!general.path("announcements").isEmpty()) {
+            out.println();
+            Table table = new Table("VIP", "ANNOUNCED", "WHY");
+            general.path("announcements")
+                    .forEach(vip -> table.row(
+                            vip.path("vip").asText(),
+                            vip.path("announced").asBoolean() ? "yes" : "no",
+                            vip.path("why").asText()));
+            table.printWrapped(out);
+        }
+        if (!general.path("bgp-sessions").isEmpty()) {
+            out.println();
+            Table table = new Table("BGP SESSION", "NEIGHBOUR", "STATE", "ROUTES");
+            general.path("bgp-sessions")
+                    .forEach(session -> table.row(
+                            session.path("name").asText(),
+                            session.path("neighbor").asText(),
+                            session.path("state").asText(),
+                            session.path("exported").asLong()));
             table.print(out);
         }
     }

@@ -46,6 +46,7 @@ public final class SetupFiles {
     public SetupFiles(Path etc, Setup setup, String serviceGroup) {
         drafts.add(new Draft(etc.resolve("weir/weir.edn"), setup.configuration()));
         setup.keepalived().ifPresent(text -> drafts.add(new Draft(etc.resolve("keepalived/keepalived.conf"), text)));
+        setup.bird().ifPresent(text -> drafts.add(new Draft(etc.resolve("bird/bird.conf"), text)));
         this.keyring = etc.resolve("weir/keyring");
         this.needsKey = setup.peer().isPresent() && !Files.exists(keyring);
         this.isWithheld = setup.peer().isPresent() && isWithheld(keyring, serviceGroup);

@@ -99,7 +99,8 @@ public final class SetupQuestions {
     }
 
     /** The options for which there is no question. */
-    public record Unasked(String name, boolean unicast, Mode mode, List<String> sources) {}
+    public record Unasked(
+            String name, boolean unicast, Mode mode, List<String> sources, Optional<Wish.Routing> routing) {}
 
     public SetupQuestions(CommandServices services, PrintWriter out, Unasked unasked, Map<Part, List<String>> options) {
         this.services = services;
@@ -124,6 +125,7 @@ public final class SetupQuestions {
         int turn = 0;
         while (true) {
             if (peer().isPresent()
+                    && unasked.routing().isEmpty()
                     && unasked.mode() == Mode.NAT
                     && words(Part.GATEWAYS).isEmpty()) {
                 ask(Part.GATEWAYS);
@@ -240,14 +242,20 @@ public final class SetupQuestions {
                 peer().isPresent() ? parsed(Part.GATEWAYS, IpAddress::parse) : List.of(),
                 unasked.unicast(),
                 unasked.mode(),
-                sources());
+                sources(),
+                unasked.routing());
     }
 
     private List<IpAddress> sources() {
+        return addresses("--source-address", unasked.sources());
+    }
+
+    /** @throws CommandFailure if a value of the option is no address */
+    public static List<IpAddress> addresses(String option, List<String> words) {
         try {
-            return unasked.sources().stream().map(SetupQuestions::address).toList();
+            return words.stream().map(SetupQuestions::address).distinct().toList();
         } catch (IllegalArgumentException wrong) {
-            throw new CommandFailure(ExitCode.USAGE, "--source-address: " + wrong.getMessage());
+            throw new CommandFailure(ExitCode.USAGE, option + ": " + wrong.getMessage());
         }
     }
 

@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
-import io.weir.model.Encapsulation;
 import io.weir.model.Proxy;
 import io.weir.setup.BackendDraft;
 import java.nio.file.Path;
@@ -53,11 +52,9 @@ final class BackendCommand extends PrintingCommand {
                 .findFirst()
                 .orElseThrow(() -> new CommandFailure(
                         ExitCode.USAGE, config + " has no proxy '" + name + "'; weir check lists its proxies"));
-        Encapsulation encapsulation = proxy.directReturn()
-                .orElseThrow(() -> new CommandFailure(
-                        ExitCode.USAGE,
-                        name + " is not in :mode :dsr, so its servers need neither the VIP nor a tunnel"));
-        BackendDraft draft = new BackendDraft(name, proxy.listen().address().orElseThrow(), encapsulation);
+        BackendDraft draft = BackendDraft.of(proxy)
+                .orElseThrow(() -> new CommandFailure(ExitCode.USAGE, BackendDraft.needless(name)));
+
         ObjectNode view = JsonNodeFactory.instance
                 .objectNode()
                 .put("unit-name", draft.unitName())

@@ -99,6 +99,7 @@ public final class Cli {
         commands.put("connections", () -> new ConnectionsCommand(services));
         commands.put("top", () -> new TopCommand(services));
         commands.put("cluster", () -> new ClusterCommand(services));
+        commands.put("standby", () -> new StandbyCommand(services));
         commands.put("reload", () -> new ReloadCommand(services));
         commands.put("detach", () -> new DetachCommand(services));
         commands.put("demo", DemoCommand::new);

@@ -19,8 +19,8 @@ import picocli.CommandLine.Spec;
         description = {
             "Take the data path off and remove its pins; connections through it end.",
             "",
-            "Where keepalived moves VIPs, stop it before: connections then go on at the node that has them next."
-                    + " On a host that still has them nothing is taken off, with exit code 1."
+            "Where other nodes share the VIPs, run 'weir standby' before: connections then go on there."
+                    + " On a host that still has or announces them nothing is taken off, with exit code 1."
         })
 final class DetachCommand implements Callable<Integer> {
 
@@ -29,7 +29,7 @@ final class DetachCommand implements Callable<Integer> {
     @Mixin
     private final PinOptions pins = new PinOptions();
 
-    @Option(names = "--force", description = "Also on a host that has VIPs by VRRP")
+    @Option(names = "--force", description = "Also on a host that has VIPs by VRRP or BGP")
     private boolean force;
 
     @Mixin

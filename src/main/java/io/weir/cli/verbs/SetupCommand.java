@@ -26,16 +26,17 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "setup",
         description = {
-            "Write the configuration of this host: of a single load balancer, or of one of a pair.",
+            "Write the configuration of this host: of a single load balancer, of one of a pair, or of one of many with BGP.",
             "",
             "What the options leave out is asked, or found by this host's addresses and routes. The files are shown as a"
-                    + " difference before they are written: weir.edn, and for a pair keepalived.conf and a keyring. What was"
+                    + " difference before they are written: weir.edn, keepalived.conf or bird.conf, and with a peer a keyring. What was"
                     + " there is kept beside them, with the ending .old, or .old.2 and so on if there is one.",
             "",
             "Examples:",
             "  weir setup --vip 192.0.2.80 --target 10.0.0.1:8080 --target 10.0.0.2:8080",
             "  weir setup --mode full-nat --vip 10.0.0.80 --target 10.0.0.1:8080 --peer 10.0.0.252",
-            "  weir setup --vip 192.0.2.80 --target 10.0.0.1:8080 --peer 10.0.0.252 --gateway 10.0.0.254"
+            "  weir setup --vip 192.0.2.80 --target 10.0.0.1:8080 --peer 10.0.0.252 --gateway 10.0.0.254",
+            "  weir setup --mode dsr --vip 192.0.2.80 --target 10.0.0.1 --bgp 10.0.0.254 --peer 10.0.0.252"
         })
 final class SetupCommand implements Callable<Integer> {
 
@@ -71,8 +72,9 @@ final class SetupCommand implements Callable<Integer> {
     @Option(
             names = "--peer",
             paramLabel = "ADDRESS",
-            description = "The other load balancer of a pair, by its own address; 'none' asks no more")
-    private @Nullable String peer;
+            description =
+                    "The other load balancer of a pair, by its own address; repeatable with --bgp; 'none' asks no more")
+    private List<String> peers = new ArrayList<>();
 
     @Option(
             names = "--gateway",
@@ -98,7 +100,10 @@ final class SetupCommand implements Callable<Integer> {
     @Option(names = "--unicast", description = "Send VRRP to the peer's address, for networks without multicast")
     private boolean unicast;
 
-    @Option(names = "--etc", paramLabel = "DIR", description = "Where weir/ and keepalived/ are (default: /etc)")
+    @Mixin
+    private final RoutingOptions bgp = new RoutingOptions();
+
+    @Option(names = "--etc", paramLabel = "DIR", description = "Where weir/, keepalived/ and bird/ are (default: /etc)")
     private Path etc = Path.of("/etc");
 
     @Option(names = "--dry-run", description = "Show the difference, and write nothing")
@@ -121,7 +126,15 @@ final class SetupCommand implements Callable<Integer> {
     public Integer call() {
         PrintWriter out = spec.commandLine().getOut();
         Setup setup = new SetupQuestions(
-                        services, out, new SetupQuestions.Unasked(name(), unicast, mode(), sources), options())
+                        services,
+                        out,
+                        new SetupQuestions.Unasked(
+                                name(),
+                                unicast,
+                                mode(),
+                                sources,
+                                bgp.routing(peers.stream().skip(1).toList())),
+                        options())
                 .setup(draft -> new SetupFiles(etc, draft).requireValid(services));
         SetupFiles files = new SetupFiles(etc, setup);
         files.difference().forEach(out::println);
@@ -152,7 +165,7 @@ final class SetupCommand implements Callable<Integer> {
                 Part.TARGETS,
                 targets,
                 Part.PEER,
-                Stream.ofNullable(peer).toList(),
+                peers.stream().limit(1).toList(),
                 Part.GATEWAYS,
                 gateways,
                 Part.INTERFACE,
@@ -199,14 +212,17 @@ final class SetupCommand implements Callable<Integer> {
         setup.missingAddresses()
                 .forEach(address -> steps.add("  ip address add " + address
                         + "    # unless routers lead it here; the next boot needs it, too"));
-        steps.add("  systemctl restart weir" + (setup.peer().isPresent() ? " keepalived" : ""));
+        String restart = setup.bird().isPresent()
+                ? "  usermod -aG bird weir && systemctl restart weir bird"
+                : "  systemctl restart weir" + (setup.peer().isPresent() ? " keepalived" : "");
+        steps.add(restart);
         setup.optionsOfPeer()
                 .ifPresent(options -> steps.addAll(List.of(
                         "  scp -p " + etc.resolve("weir/keyring") + " root@"
                                 + setup.peer().orElseThrow().beforePort() + ":/etc/weir/",
                         "and on the other one, unless that was done:",
                         "  weir setup " + options + " --yes",
-                        "  systemctl restart weir keepalived")));
+                        restart)));
         if (mode() == Mode.DSR) {
             steps.add("'weir backend PROXY' prints what each backend needs.");
         }

@@ -8,6 +8,8 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.regex.Pattern;
@@ -25,6 +27,7 @@ import java.util.regex.Pattern;
  *     fit for a log or a terminal is left out
  * @param holdsSources whether it reads frames with flows whose source is translated: the third bit of that byte
  * @param holdsDirect whether it reads frames with flows of direct server return: the fourth bit
+ * @param standing at the moment of the handshake
  */
 public record Identity(
         NodeId node,
@@ -34,12 +37,37 @@ public record Identity(
         boolean holdsSplices,
         Optional<String> hostName,
         boolean holdsSources,
-        boolean holdsDirect) {
+        boolean holdsDirect,
+        Standing standing) {
+
+    /**
+     * What a caller may want to know before it hands VIPs over or takes them.
+     *
+     * @param isOut whether the node could take no VIP: the fifth bit
+     * @param owners the {@link #mark} of each node whose connections it holds. They come last, after their number (1), if the sixth bit is set
+     */
+    public record Standing(boolean isOut, List<Integer> owners) {
+
+        public static final Standing UNKNOWN = new Standing(false, List.of());
+
+        /** So many fit the frame that earlier versions accept. */
+        private static final int MOST_OWNERS = 128;
+
+        public Standing {
+            owners = owners.stream().limit(MOST_OWNERS).toList();
+        }
+
+        public static int mark(NodeId node) {
+            return node.name().hashCode();
+        }
+    }
 
     private static final int SPLICES = 1;
     private static final int NAMED = 2;
     private static final int SOURCES = 4;
     private static final int DIRECT = 8;
+    private static final int OUT = 16;
+    private static final int OWNERS = 32;
 
     private static final Pattern HOST_NAME = Pattern.compile("[A-Za-z0-9._-]{1,64}");
 
@@ -49,7 +77,7 @@ public record Identity(
 
     /** A node of this version that goes by its id. */
     public Identity(NodeId node, UUID boot, PeerAddress address, Duration age) {
-        this(node, boot, address, age, true, Optional.empty(), true, true);
+        this(node, boot, address, age, true, Optional.empty(), true, true, Standing.UNKNOWN);
     }
 
     /** Its host name, else its id. */
@@ -70,10 +98,18 @@ public record Identity(
                 out.writeByte((holdsSplices ? SPLICES : 0)
                         | (hostName.isPresent() ? NAMED : 0)
                         | (holdsSources ? SOURCES : 0)
-                        | (holdsDirect ? DIRECT : 0));
+                        | (holdsDirect ? DIRECT : 0)
+                        | (standing.isOut() ? OUT : 0)
+                        | (standing.owners().isEmpty() ? 0 : OWNERS));
             }
             if (hostName.isPresent()) {
                 out.writeUTF(hostName.get());
+            }
+            if (!standing.owners().isEmpty()) {
+                out.writeByte(standing.owners().size());
+                for (int owner : standing.owners()) {
+                    out.writeInt(owner);
+                }
             }
         } catch (IOException impossible) {
             throw new UncheckedIOException(impossible);
@@ -89,6 +125,10 @@ public record Identity(
             Duration age = Duration.ofMillis(Math.max(0, in.readLong()));
             int abilities = in.available() > 0 ? in.readUnsignedByte() : 0;
             Optional<String> hostName = (abilities & NAMED) != 0 ? Optional.of(in.readUTF()) : Optional.empty();
+            List<Integer> owners = new ArrayList<>();
+            for (int left = (abilities & OWNERS) == 0 ? 0 : in.readUnsignedByte(); left > 0; left--) {
+                owners.add(in.readInt());
+            }
             return new Identity(
                     node,
                     boot,
@@ -97,7 +137,8 @@ public record Identity(
                     (abilities & SPLICES) != 0,
                     hostName,
                     (abilities & SOURCES) != 0,
-                    (abilities & DIRECT) != 0);
+                    (abilities & DIRECT) != 0,
+                    new Standing((abilities & OUT) != 0, owners));
         } catch (IOException | IllegalArgumentException malformed) {
             throw new RefusedLinkException(LinkRefusal.MALFORMED);
         }

@@ -3,6 +3,7 @@ package io.weir.config.keys;
 import io.weir.config.schema.Kind;
 import io.weir.config.schema.Structure;
 import io.weir.model.AccessLog;
+import io.weir.model.Bgp;
 import io.weir.model.ControlPlane.Algorithm;
 import io.weir.model.ControlPlane.LoadBalancing;
 import io.weir.model.ControlPlane.Metrics;
@@ -58,6 +59,16 @@ public final class ControlKeys {
                     keys.key("port", "TCP port").optional(Kind.port(), Metrics::port),
                     keys.key("path", "of the HTTP request")
                             .optional(Kind.text("/\\S*", "a path begins with /"), Metrics::path))));
+
+    static final Structure<Bgp> BGP = Structure.of(
+            "write a map such as {:enabled true}",
+            Bgp.DEFAULT,
+            keys -> Optional.of(new Bgp(
+                    keys.key("enabled", "let BIRD announce the VIPs").optional(Kind.flag(), Bgp::enabled),
+                    keys.key("route-table", "the kernel's routing table from which BIRD learns them")
+                            .optional(Kind.whole("tables are", 1, Bgp.LAST_TABLE), Bgp::routeTable),
+                    keys.key("control-socket", "where BIRD tells of its sessions")
+                            .optional(Kind.wholePath("write the whole path of BIRD's socket"), Bgp::controlSocket))));
 
     static final Structure<AccessLog> ACCESS_LOG = Structure.of(
             "write a map such as {:enabled true}",

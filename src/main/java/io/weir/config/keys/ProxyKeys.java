@@ -4,6 +4,7 @@ import io.weir.config.schema.Keys;
 import io.weir.config.schema.Kind;
 import io.weir.config.schema.Reader;
 import io.weir.config.schema.Structure;
+import io.weir.model.Announce;
 import io.weir.model.CircuitBreaker;
 import io.weir.model.Encapsulation;
 import io.weir.model.Group;
@@ -154,9 +155,17 @@ public final class ProxyKeys {
 
         Encapsulation encapsulation = keys.key(
                         "encapsulation",
-                        "in `:dsr`, `:none` reaches targets by their MAC addresses, and `:ipip` through a tunnel")
-                .maybe(encapsulation(), "`:none`", proxy -> changed(proxy, ProxyOption.ENCAPSULATION))
+                        "in `:dsr`, `:none` reaches targets by their MAC addresses, `:ipip` and `:gue` through a tunnel")
+                .maybe(Kind.oneOf(Encapsulation.class), "`:none`", proxy -> changed(proxy, ProxyOption.ENCAPSULATION))
                 .orElse(Encapsulation.NONE);
+        int guePort = keys.key("gue-port", "the targets' UDP port for `:gue`")
+                .maybe(Kind.port(), "6080", proxy -> changed(proxy, ProxyOption.GUE_PORT))
+                .orElse(ProxyOption.GUE_PORT.defaultValue());
+        Announce announce = keys.key(
+                        "announce",
+                        "when BGP announces the VIP: `:always`, or `:when-healthy` while it has a healthy target")
+                .maybe(Kind.oneOf(Announce.class), "`:always`", proxy -> changed(proxy, ProxyOption.ANNOUNCE))
+                .orElse(Announce.ALWAYS);
 
         if (header.isPresent()
                 && listen.filter(all -> !all.protocols().contains(Protocol.TCP)).isPresent()) {
@@ -173,7 +182,9 @@ public final class ProxyKeys {
                 .with(ProxyOption.HAIRPIN, hairpin)
                 .with(ProxyOption.SOURCE_ADDRESSES, sources)
                 .with(ProxyOption.PROXY_PROTOCOL, header)
-                .with(ProxyOption.ENCAPSULATION, encapsulation);
+                .with(ProxyOption.ENCAPSULATION, encapsulation)
+                .with(ProxyOption.GUE_PORT, guePort)
+                .with(ProxyOption.ANNOUNCE, announce);
     }
 
     private static <T> Optional<List<T>> some(List<T> items) {
@@ -183,14 +194,6 @@ public final class ProxyKeys {
     /** An option is not written with its default, so that earlier versions can read what does not use it. */
     private static <T> Optional<T> changed(Proxy proxy, ProxyOption<T> option) {
         return Optional.of(proxy.option(option)).filter(value -> !value.equals(option.defaultValue()));
-    }
-
-    private static Kind<Encapsulation> encapsulation() {
-        Kind<Encapsulation> known = Kind.oneOf(Encapsulation.class);
-        Reader<Encapsulation> reader = value -> value.word().equals(Optional.of("gue"))
-                ? value.refuse("the encapsulation :gue does not exist yet; write :none or :ipip")
-                : known.read(value);
-        return Kind.of(reader, known::write, known::schema);
     }
 
     private static Kind<List<IpAddress>> sourceAddresses() {

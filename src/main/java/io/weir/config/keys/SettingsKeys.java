@@ -58,12 +58,13 @@ public final class SettingsKeys {
                 guards(keys.part(Settings::guards)),
                 control(keys.part(Settings::control)));
         return Optional.of(settings.withSourceAddresses(keys.key(
-                        "source-addresses", "those of proxies that have none of their own")
-                .maybe(
-                        ProxyKeys.SOURCE_ADDRESSES,
-                        "`:auto`",
-                        all -> Optional.of(all.sourceAddresses()).filter(some -> !some.isEmpty()))
-                .orElse(List.of())));
+                                "source-addresses", "those of proxies that have none of their own")
+                        .maybe(
+                                ProxyKeys.SOURCE_ADDRESSES,
+                                "`:auto`",
+                                all -> Optional.of(all.sourceAddresses()).filter(some -> !some.isEmpty()))
+                        .orElse(List.of()))
+                .withBgp(keys.key("bgp", "").optional(ControlKeys.BGP, Settings::bgp)));
     }
 
     private static Guards guards(Keys<Guards> keys) {

@@ -6,6 +6,7 @@ import io.weir.config.edn.Findings;
 import io.weir.config.edn.Lines;
 import io.weir.config.edn.Paths;
 import io.weir.config.schema.AddressText;
+import io.weir.model.Announce;
 import io.weir.model.Desired;
 import io.weir.model.Encapsulation;
 import io.weir.model.Group;
@@ -114,11 +115,23 @@ public final class Ineffective {
             Proxy proxy = desired.proxies().get(i);
             String path = Paths.item("proxies", i);
             if (!proxy.translatesSource()
+                    && !proxy.hasTunnel()
                     && proxy.option(ProxyOption.SOURCE_ADDRESSES).isPresent()) {
                 tell(Paths.key(path, "source-addresses"), NO_SOURCE);
             }
             if (proxy.directReturn().isEmpty() && proxy.option(ProxyOption.ENCAPSULATION) != Encapsulation.NONE) {
                 tell(Paths.key(path, "encapsulation"), "does nothing without :mode :dsr");
+            }
+            if (proxy.option(ProxyOption.ENCAPSULATION) != Encapsulation.GUE
+                    && !proxy.option(ProxyOption.GUE_PORT).equals(ProxyOption.GUE_PORT.defaultValue())) {
+                tell(Paths.key(path, "gue-port"), "does nothing without :encapsulation :gue");
+            }
+            if (proxy.option(ProxyOption.ANNOUNCE) != Announce.ALWAYS
+                    && !(desired.settings().bgp().enabled()
+                            && proxy.listen().address().isPresent())) {
+                tell(
+                        Paths.key(path, "announce"),
+                        "does nothing without the listener's :address and :bgp {:enabled true} in the settings");
             }
             if (proxy.option(ProxyOption.HAIRPIN) && proxy.directReturn().isPresent()) {
                 tell(

@@ -19,7 +19,7 @@ public final class FlowAbi {
     public static final int MODE_NAT = 0;
     public static final int MODE_FULL_NAT = 1;
     public static final int MODE_DSR = 2;
-    public static final int MODE_IPIP = 4;
+
     public static final int MODE_PROXY_V1 = 8;
     public static final int MODE_PROXY_V2 = 16;
     public static final int MODE_NO_TIMESTAMPS = 32;
@@ -60,6 +60,7 @@ public final class FlowAbi {
         public static final Field CREATED = LAYOUT.field("created");
         public static final Field ACKNOWLEDGMENT = LAYOUT.field("acknowledgment");
         public static final Field OWNER = LAYOUT.field("owner");
+        public static final Field CLIENT_HOP = LAYOUT.field("client_hop");
         public static final Field RECENT_TOTALS = LAYOUT.field("recent_totals");
         public static final Field SOURCE_PORT = LAYOUT.field("source_port");
         public static final Field SOURCE = LAYOUT.field("source");
@@ -141,7 +142,9 @@ public final class FlowAbi {
         public static final Layout LAYOUT = Layout.of("check");
         public static final Field VIP = LAYOUT.field("vip");
         public static final Field TARGET = LAYOUT.field("target");
-        public static final Field MODE = LAYOUT.field("mode");
+        public static final Field CLIENT = LAYOUT.field("client");
+        public static final Field TUNNEL = LAYOUT.field("tunnel");
+        public static final Field FAMILY = LAYOUT.field("family");
 
         private Check() {}
     }

@@ -128,6 +128,7 @@ public final class NodeAbi {
         public static final Field FLAGS = LAYOUT.field("flags");
         public static final Field OFFSET = LAYOUT.field("offset");
         public static final Field SCALES = LAYOUT.field("scales");
+        public static final Field TUNNEL = LAYOUT.field("tunnel");
         public static final Field MODE = LAYOUT.field("mode");
         public static final Field SOURCE_PORT = LAYOUT.field("source_port");
         public static final Field SOURCE = LAYOUT.field("source");

@@ -61,6 +61,7 @@ public final class OrderAbi {
         public static final Field SCALES = LAYOUT.field("scales");
         public static final Field SOURCE_PORT = LAYOUT.field("source_port");
         public static final Field SOURCE = LAYOUT.field("source");
+        public static final Field TUNNEL = LAYOUT.field("tunnel");
         public static final Field MODE = LAYOUT.field("mode");
         public static final Field FIRST_SEQUENCE = LAYOUT.field("first_sequence");
         public static final Field STATE = LAYOUT.field("state");

@@ -15,7 +15,7 @@ public final class ServiceAbi {
     public static final int SERVICE_PROXY_V1 = 512;
     public static final int SERVICE_PROXY_V2 = 1024;
     public static final int SERVICE_DSR = 2048;
-    public static final int SERVICE_IPIP = 4096;
+    public static final int SERVICE_TUNNEL = 4096;
 
     public static final int PORTS_IN_WORD = 16;
 
@@ -52,6 +52,7 @@ public final class ServiceAbi {
         public static final Field FLAGS = LAYOUT.field("flags");
         public static final Field HELLO_TIMEOUT_MS = LAYOUT.field("hello_timeout_ms");
         public static final Field SOURCE_COUNTS = LAYOUT.field("source_counts");
+        public static final Field GUE_PORT = LAYOUT.field("gue_port");
         public static final Field SOURCES = LAYOUT.field("sources");
 
         private Service() {}

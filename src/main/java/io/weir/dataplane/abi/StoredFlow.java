@@ -1,6 +1,5 @@
 package io.weir.dataplane.abi;
 
-import io.weir.model.Encapsulation;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import io.weir.model.TranslatedSource;
@@ -65,7 +64,7 @@ public final class StoredFlow {
     }
 
     public Flow.Peer client() {
-        return new Flow.Peer(address(FlowAbi.Flow.CLIENT, FlowAbi.FlowAddresses.CLIENT), clientPort());
+        return new Flow.Peer(address(family(), FlowAbi.Flow.CLIENT, FlowAbi.FlowAddresses.CLIENT), clientPort());
     }
 
     public int clientPort() {
@@ -73,15 +72,23 @@ public final class StoredFlow {
     }
 
     public Flow.Peer vip() {
-        return new Flow.Peer(address(FlowAbi.Flow.VIP, FlowAbi.FlowAddresses.VIP), getInt(FlowAbi.Flow.VIP_PORT));
+        return new Flow.Peer(
+                address(family(), FlowAbi.Flow.VIP, FlowAbi.FlowAddresses.VIP), getInt(FlowAbi.Flow.VIP_PORT));
     }
 
     public Flow.Peer target() {
-        return new Flow.Peer(address(FlowAbi.Flow.ADDRESS, FlowAbi.FlowAddresses.TARGET), getInt(FlowAbi.Flow.PORT));
+        return target(tunnel());
     }
 
-    private IpAddress address(Field word, Field whole) {
-        if (family() == IpAddress.Family.V4) {
+    /** The target behind this tunnel. Records of earlier versions have none, and other fields in its place. */
+    public Flow.Peer target(int tunnel) {
+        IpAddress.Family family = tunnel == 0 ? family() : Tunnel.family(tunnel);
+        return new Flow.Peer(
+                address(family, FlowAbi.Flow.ADDRESS, FlowAbi.FlowAddresses.TARGET), getInt(FlowAbi.Flow.PORT));
+    }
+
+    private IpAddress address(IpAddress.Family family, Field word, Field whole) {
+        if (family == IpAddress.Family.V4) {
             return new IpAddress(IpAddress.Family.V4, 0, get(word));
         }
         int line = start | WAYS.width(); // the second of a pair
@@ -130,16 +137,9 @@ public final class StoredFlow {
         return new TranslatedSource(new Flow.Peer(address, port), (mode & FlowAbi.MODE_HOST_SOURCE) != 0);
     }
 
-    /** How the packets of a flow in this mode reach a target that answers directly; empty for the other modes. */
-    public static Optional<Encapsulation> directReturn(int mode) {
-        return (mode & FlowAbi.MODE_DSR) == 0
-                ? Optional.empty()
-                : Optional.of((mode & FlowAbi.MODE_IPIP) == 0 ? Encapsulation.NONE : Encapsulation.IPIP);
-    }
-
-    /** The inverse of {@link #directReturn}. */
-    public static int mode(Encapsulation encapsulation) {
-        return FlowAbi.MODE_DSR | (encapsulation == Encapsulation.IPIP ? FlowAbi.MODE_IPIP : 0);
+    /** See {@link Tunnel}. It is in the place of the hop to the client. */
+    public int tunnel() {
+        return (get(FlowAbi.Flow.MODE) & FlowAbi.MODE_DSR) == 0 ? 0 : getInt(FlowAbi.Flow.CLIENT_HOP);
     }
 
     /** Without scales there is no splice, whatever the offset is. */

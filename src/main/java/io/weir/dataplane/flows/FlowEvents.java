@@ -5,6 +5,7 @@ import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.StoredFlow;
+import io.weir.dataplane.abi.Tunnel;
 import io.weir.dataplane.host.KernelErrors;
 import io.weir.dataplane.maps.Counters;
 import io.weir.libbpf.BpfMap;
@@ -60,7 +61,7 @@ public final class FlowEvents implements EventSource {
                 StoredFlow.splice(NodeAbi.Event.OFFSET.getInt(record), NodeAbi.Event.SCALES.getInt(record)),
                 NodeAbi.Event.TYPE.get(record) == NodeAbi.EVENT_OPENED ? opening(record) : end(record),
                 source(record, family),
-                StoredFlow.directReturn(NodeAbi.Event.MODE.getInt(record)));
+                Tunnel.directReturn(NodeAbi.Event.MODE.getInt(record), NodeAbi.Event.TUNNEL.getInt(record)));
     }
 
     private static Optional<TranslatedSource> source(MemorySegment record, IpAddress.Family family) {

@@ -6,6 +6,7 @@ import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.OrderAbi;
 import io.weir.dataplane.abi.StoredFlow;
+import io.weir.dataplane.abi.Tunnel;
 import io.weir.dataplane.maps.SourceTable;
 import io.weir.flow.FlowRecord;
 import io.weir.model.Endpoint;
@@ -65,8 +66,8 @@ public final class OrderCodec {
             OrderAbi.FlowOrder.SCALES.set(order, splice.scales());
         }
         if (flow.directReturn().isPresent()) {
-            OrderAbi.FlowOrder.MODE.set(
-                    order, StoredFlow.mode(flow.directReturn().get()));
+            OrderAbi.FlowOrder.MODE.set(order, FlowAbi.MODE_DSR);
+            OrderAbi.FlowOrder.TUNNEL.set(order, Tunnel.of(flow.directReturn().get(), target.address()));
             OrderAbi.FlowOrder.SOURCE.set(order, FlowAbi.SOURCE_VIP); // see dsr_begin()
         }
         if (flow.source().isPresent()) {
@@ -105,6 +106,6 @@ public final class OrderCodec {
                 jiffies.since(stored.get(FlowAbi.Flow.SEEN), now),
                 stored.splice(),
                 stored.source(sources),
-                StoredFlow.directReturn(stored.getInt(FlowAbi.Flow.MODE)));
+                Tunnel.directReturn(stored.getInt(FlowAbi.Flow.MODE), stored.tunnel()));
     }
 }

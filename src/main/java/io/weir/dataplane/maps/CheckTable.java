@@ -3,19 +3,24 @@ package io.weir.dataplane.maps;
 
 import io.weir.dataplane.abi.Addresses;
 import io.weir.dataplane.abi.FlowAbi;
-import io.weir.dataplane.abi.StoredFlow;
+import io.weir.dataplane.abi.Tunnel;
 import io.weir.libbpf.BpfMap;
-import io.weir.model.Encapsulation;
+import io.weir.model.DirectReturn;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.util.Optional;
 
 /** The map {@code checks}, see {@code bpf/output/check.h}. For any thread. */
 public record CheckTable(BpfMap checks) {
 
-    /** Sends the next connection from this port to the target as a client's packets to the VIP would go. */
-    public void put(int ownPort, Endpoint target, IpAddress vip, Encapsulation encapsulation) {
+    /**
+     * Sends the next connection from this port to the target as a client's packets to the VIP would go.
+     *
+     * @param client the address that the target answers, if its own is not of the VIP's family
+     */
+    public void put(int ownPort, Endpoint target, IpAddress vip, DirectReturn way, Optional<IpAddress> client) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment key = FlowAbi.CheckKey.LAYOUT.allocate(arena);
             FlowAbi.CheckKey.OWN_PORT.set(key, ownPort);
@@ -23,7 +28,9 @@ public record CheckTable(BpfMap checks) {
             MemorySegment check = FlowAbi.Check.LAYOUT.allocate(arena);
             Addresses.write(check, FlowAbi.Check.VIP, vip);
             Addresses.write(check, FlowAbi.Check.TARGET, target.address());
-            FlowAbi.Check.MODE.set(check, StoredFlow.mode(encapsulation));
+            client.ifPresent(address -> Addresses.write(check, FlowAbi.Check.CLIENT, address));
+            FlowAbi.Check.TUNNEL.set(check, Tunnel.of(way, target.address()));
+            FlowAbi.Check.FAMILY.set(check, Addresses.number(vip.family()));
             checks.update(key, check);
         }
     }

@@ -63,6 +63,7 @@ final class ServiceTable {
             ServiceAbi.Service.FLAGS.set(value, bits(service.options().flags()));
             ServiceAbi.Service.HELLO_TIMEOUT_MS.set(
                     value, service.options().helloTimeout().toMillis());
+            ServiceAbi.Service.GUE_PORT.set(value, service.options().guePort());
             for (IpAddress source : service.options().sources()) {
                 int half = source.family() == IpAddress.Family.V6 ? 1 : 0;
                 int count = (int) ServiceAbi.Service.SOURCE_COUNTS.get(value, half);
@@ -124,7 +125,8 @@ final class ServiceTable {
                         Duration.ofMillis(ServiceAbi.Service.HELLO_TIMEOUT_MS.getInt(value)),
                         hasSources
                                 ? sourceNumbers(value).mapToObj(named).sorted().toList()
-                                : List.of()));
+                                : List.of(),
+                        ServiceAbi.Service.GUE_PORT.getInt(value)));
     }
 
     /** Numbers of the proxies that have a listener. */
@@ -235,7 +237,7 @@ final class ServiceTable {
             case REJECT_UNNAMED -> ServiceAbi.SERVICE_REJECT_UNNAMED;
             case FULL_NAT -> ServiceAbi.SERVICE_FULL_NAT;
             case DSR -> ServiceAbi.SERVICE_DSR;
-            case IPIP -> ServiceAbi.SERVICE_IPIP;
+            case TUNNEL -> ServiceAbi.SERVICE_TUNNEL;
             case HAIRPIN -> ServiceAbi.SERVICE_HAIRPIN;
             case PROXY_V1 -> ServiceAbi.SERVICE_PROXY_V1;
             case PROXY_V2 -> ServiceAbi.SERVICE_PROXY_V2;

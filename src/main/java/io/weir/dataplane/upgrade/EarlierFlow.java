@@ -39,16 +39,17 @@ public record EarlierFlow(
         Translation translation) {
 
     /** The fields of {@code struct flow} for modes other than NAT. The map of source addresses is copied, so numbers keep their meaning. */
-    public record Translation(int mode, int source, int sourcePort, long firstSequence) {
+    public record Translation(int mode, int source, int sourcePort, long firstSequence, int tunnel) {
 
-        public static final Translation NONE = new Translation(FlowAbi.MODE_NAT, FlowAbi.SOURCE_NONE, 0, 0);
+        public static final Translation NONE = new Translation(FlowAbi.MODE_NAT, FlowAbi.SOURCE_NONE, 0, 0, 0);
 
         static Translation of(StoredFlow stored) {
             return new Translation(
                     stored.getInt(FlowAbi.Flow.MODE),
                     stored.getInt(FlowAbi.Flow.SOURCE),
                     stored.getInt(FlowAbi.Flow.SOURCE_PORT),
-                    stored.get(FlowAbi.Flow.RECENT_TOTALS) >>> Integer.SIZE);
+                    stored.get(FlowAbi.Flow.RECENT_TOTALS) >>> Integer.SIZE,
+                    stored.tunnel());
         }
     }
 
@@ -75,6 +76,7 @@ public record EarlierFlow(
         OrderAbi.FlowOrder.MODE.set(order, translation.mode());
         OrderAbi.FlowOrder.SOURCE.set(order, translation.source());
         OrderAbi.FlowOrder.SOURCE_PORT.set(order, translation.sourcePort());
+        OrderAbi.FlowOrder.TUNNEL.set(order, translation.tunnel());
         OrderAbi.FlowOrder.FIRST_SEQUENCE.set(order, translation.firstSequence());
         OrderAbi.FlowOrder.PACKETS.set(order, FlowAbi.DIRECTION_FORWARD, totals.packetsToTarget());
         OrderAbi.FlowOrder.PACKETS.set(order, FlowAbi.DIRECTION_REPLY, totals.packetsToClient());

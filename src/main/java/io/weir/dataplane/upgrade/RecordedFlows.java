@@ -86,7 +86,7 @@ final class RecordedFlows implements EarlierFlows {
         return new EarlierFlow(
                 stored.client(),
                 stored.vip(),
-                stored.target(),
+                stored.target(translation.tunnel()),
                 stored.protocol(),
                 stored.state(),
                 stored.getInt(FlowAbi.Flow.FLAGS),

@@ -1,6 +1,6 @@
 package io.weir.engine.image;
 
-import io.weir.model.Encapsulation;
+import io.weir.model.DirectReturn;
 import io.weir.model.IpAddress;
 import io.weir.model.Mode;
 import io.weir.model.Protocol;
@@ -24,8 +24,9 @@ import java.util.stream.Stream;
  *
  * @param helloTimeout how long a client may say nothing; zero for a listener that reads no hello
  * @param sources the source addresses that the configuration lists, sorted
+ * @param guePort 0 without GUE
  */
-public record ServiceOptions(Set<Flag> flags, Duration helloTimeout, List<IpAddress> sources) {
+public record ServiceOptions(Set<Flag> flags, Duration helloTimeout, List<IpAddress> sources, int guePort) {
 
     /** No option is set. */
     public static final ServiceOptions NONE = new ServiceOptions(Set.of(), Duration.ZERO);
@@ -50,7 +51,7 @@ public record ServiceOptions(Set<Flag> flags, Duration helloTimeout, List<IpAddr
         PROXY_V1,
         PROXY_V2,
         DSR,
-        IPIP
+        TUNNEL
     }
 
     public ServiceOptions {
@@ -60,7 +61,7 @@ public record ServiceOptions(Set<Flag> flags, Duration helloTimeout, List<IpAddr
 
     /** Without source addresses. */
     public ServiceOptions(Set<Flag> flags, Duration helloTimeout) {
-        this(flags, helloTimeout, List.of());
+        this(flags, helloTimeout, List.of(), 0);
     }
 
     /** The options of a proxy's listeners for one protocol. */
@@ -73,7 +74,8 @@ public record ServiceOptions(Set<Flag> flags, Duration helloTimeout, List<IpAddr
         return new ServiceOptions(
                 flags,
                 flags.contains(Flag.SNI) ? helloTimeout.truncatedTo(ChronoUnit.MILLIS) : Duration.ZERO,
-                proxy.sourceAddresses(settings));
+                proxy.sourceAddresses(settings),
+                proxy.directReturn().map(DirectReturn::guePort).orElse(0));
     }
 
     public boolean has(Flag flag) {
@@ -92,7 +94,7 @@ public record ServiceOptions(Set<Flag> flags, Duration helloTimeout, List<IpAddr
                 applies(Flag.SNI, proxy, protocol) && proxy.option(ProxyOption.WHEN_NO_NAME) == WhenNoName.REJECT;
             case FULL_NAT -> proxy.option(ProxyOption.MODE) == Mode.FULL_NAT;
             case DSR -> proxy.directReturn().isPresent();
-            case IPIP -> proxy.directReturn().equals(Optional.of(Encapsulation.IPIP));
+            case TUNNEL -> proxy.hasTunnel();
             case HAIRPIN -> proxy.option(ProxyOption.MODE) == Mode.NAT && proxy.option(ProxyOption.HAIRPIN);
             case PROXY_V1, PROXY_V2 ->
                 protocol == Protocol.TCP

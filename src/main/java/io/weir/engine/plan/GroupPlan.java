@@ -8,7 +8,9 @@ import io.weir.engine.facts.TargetEndpoints;
 import io.weir.engine.plan.Ids.Member;
 import io.weir.model.Endpoint;
 import io.weir.model.Group;
+import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
+import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
 import io.weir.model.Target;
 import io.weir.model.WhenNoTarget;
@@ -23,6 +25,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /**
@@ -59,7 +62,11 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
     }
 
     /** @param name of the group; health, drains and circuits are those of its proxy */
-    static GroupPlan of(GroupName name, Group group, WhenNoTarget whenNoTarget, State state) {
+    static GroupPlan of(GroupName name, Group group, Proxy proxy, State state) {
+        Optional<Family> tunnelled =
+                proxy.listen().address().filter(_ -> proxy.hasTunnel()).map(IpAddress::family);
+        Function<Endpoint, Family> clients =
+                target -> tunnelled.orElse(target.address().family());
         List<Candidate> candidates = new ArrayList<>();
         List<Optional<Endpoint>> endpoints = new ArrayList<>();
         List<Target> targets = new ArrayList<>();
@@ -82,7 +89,11 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
                 .map(endpoint -> endpoint.map(known -> adjustment(name.proxy(), known, state))
                         .orElse(Adjustment.NONE))
                 .toList();
-        Effective[] effective = effective(candidates, endpoints, adjustments, whenNoTarget);
+        Effective[] effective = effective(
+                candidates,
+                endpoints.stream().map(endpoint -> endpoint.map(clients)).toList(),
+                adjustments,
+                proxy.whenNoTarget());
         List<PlannedTarget> planned = new ArrayList<>();
         for (int i = 0; i < effective.length; i++) {
             planned.add(new PlannedTarget(
@@ -91,22 +102,20 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
                     effective[i],
                     adjustments.get(i).keepsDatagrams()));
         }
-        return new GroupPlan(List.copyOf(planned), demand(planned, Family.V4), demand(planned, Family.V6));
+        return new GroupPlan(
+                List.copyOf(planned), demand(planned, clients, Family.V4), demand(planned, clients, Family.V6));
     }
 
-    /** Weights are shared within each address family. A target without an address yet may belong to either. */
+    /** Weights are shared among the targets for each family of clients. A target without an address yet may serve either. */
     private static Effective[] effective(
             List<Candidate> candidates,
-            List<Optional<Endpoint>> endpoints,
+            List<Optional<Family>> families,
             List<Adjustment> adjustments,
             WhenNoTarget whenNoTarget) {
         Effective[] effective = new Effective[candidates.size()];
         for (Family family : Family.values()) {
             int[] members = IntStream.range(0, effective.length)
-                    .filter(i -> endpoints
-                            .get(i)
-                            .map(endpoint -> endpoint.address().family() == family)
-                            .orElse(true))
+                    .filter(i -> families.get(i).orElse(family) == family)
                     .toArray();
             List<Candidate> group = Doubt.readmitted(
                     Arrays.stream(members).mapToObj(candidates::get).toList(),
@@ -150,10 +159,10 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
     }
 
     /** An endpoint that is in the group twice gets the sum of its weights. */
-    private static TableDemand demand(List<PlannedTarget> targets, Family family) {
+    private static TableDemand demand(List<PlannedTarget> targets, Function<Endpoint, Family> clients, Family family) {
         List<PlannedTarget> sorted = new ArrayList<>();
         for (PlannedTarget target : targets) {
-            if (target.endpoint().isPresent() && target.place().address().family() == family) {
+            if (target.endpoint().isPresent() && clients.apply(target.place()) == family) {
                 sorted.add(target);
             }
         }

@@ -117,7 +117,8 @@ final class ProxyParts {
             this.proxy = proxy;
             this.number = number;
             this.before = before;
-            this.weighsAnew = before.filter(last -> last.proxy().whenNoTarget() != proxy.whenNoTarget())
+            this.weighsAnew = before.filter(last -> last.proxy().whenNoTarget() != proxy.whenNoTarget()
+                            || last.proxy().hasTunnel() != proxy.hasTunnel())
                     .isPresent();
             this.listeners = ProxyNumbers.serviceKeys(proxy, state);
         }
@@ -268,7 +269,7 @@ final class ProxyParts {
             }
             last.ifPresent(groups.removed()::add);
             GroupPlan plan = (persistent ? persistentPlans : plans)
-                    .computeIfAbsent(group, key -> GroupPlan.of(name, key, proxy.whenNoTarget(), state));
+                    .computeIfAbsent(group, key -> GroupPlan.of(name, key, proxy, state));
             try {
                 int[] indices = claim(plan);
                 GroupKind kind = served ? kind(plan, persistent) : NO_TABLES;

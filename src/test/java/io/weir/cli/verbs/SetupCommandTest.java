@@ -175,7 +175,8 @@ class SetupCommandTest {
                 List.of(IpAddress.parse("10.0.0.254")),
                 false,
                 Mode.NAT,
-                List.of());
+                List.of(),
+                Optional.empty());
         new SetupFiles(etc, Setup.of(wish, services.network()), "daemon").write(services);
         assertThat(services.written).containsEntry(keyring, "key");
     }

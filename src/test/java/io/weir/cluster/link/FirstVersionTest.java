@@ -18,6 +18,7 @@ import java.util.HexFormat;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Nodes of today and of version 1, which has no forward secrecy, in one cluster. */
@@ -56,7 +57,8 @@ class FirstVersionTest {
                 false,
                 Optional.empty(),
                 false,
-                false);
+                false,
+                Identity.Standing.UNKNOWN);
     }
 
     @Test
@@ -76,6 +78,27 @@ class FirstVersionTest {
         assertThat(Identity.of(second))
                 .extracting(Identity::holdsSplices, Identity::holdsSources)
                 .containsExactly(true, false);
+    }
+
+    @Test
+    void the_standing_comes_last_and_fits_the_frame_that_the_first_version_accepts() throws IOException {
+        Identity first = identity("n".repeat(64), 3);
+        Identity.Standing standing =
+                new Identity.Standing(true, IntStream.range(0, 500).boxed().toList());
+        Identity present = new Identity(
+                first.node(),
+                first.boot(),
+                first.address(),
+                first.age(),
+                true,
+                Optional.of("h".repeat(64)),
+                true,
+                true,
+                standing);
+
+        assertThat(present.bytes()).startsWith(first.bytes()).hasSizeLessThan(900);
+        assertThat(Identity.of(present.bytes())).isEqualTo(present);
+        assertThat(Identity.of(first.bytes()).standing()).isEqualTo(Identity.Standing.UNKNOWN);
     }
 
     private static FirstVersion first(Identity self, int random, InputStream in, OutputStream out) {

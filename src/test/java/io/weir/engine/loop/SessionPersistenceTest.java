@@ -7,14 +7,18 @@ import io.weir.engine.facts.Event;
 import io.weir.engine.image.Image.GroupKey;
 import io.weir.engine.image.Image.Slots;
 import io.weir.model.Desired;
+import io.weir.model.Encapsulation;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress.Family;
+import io.weir.model.Mode;
 import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
 import io.weir.model.Settings;
 import io.weir.model.SourceRoute;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -62,6 +66,20 @@ class SessionPersistenceTest {
         assertThat(hosts(443)).isNotEqualTo(hosts(80));
         apply(https);
         assertThat(hosts(443)).isEqualTo(hosts(80));
+    }
+
+    @Test
+    void a_tunnel_brings_clients_to_targets_of_both_families_while_it_is_there() {
+        Proxy direct = ProxyText.proxy("https: eth0 10.9.0.2 443 persistent -> 10.0.0.1:443*50 [2001:db8::1]:443*50")
+                .with(ProxyOption.MODE, Mode.DSR);
+        apply(direct);
+        assertThat(Set.copyOf(hosts(443))).hasSize(1);
+
+        apply(direct.with(ProxyOption.ENCAPSULATION, Encapsulation.GUE));
+        assertThat(Set.copyOf(hosts(443))).hasSize(2);
+
+        apply(direct);
+        assertThat(Set.copyOf(hosts(443))).hasSize(1);
     }
 
     @Test

@@ -9,12 +9,12 @@ const ROLES = { master: 'good', backup: 'note', fault: 'bad', stopped: 'warn' };
 export function render(seen) {
   const aged = performance.now() - seen.clusterAt;
   const nodes = Object.entries(seen.nodes).map(([id, node]) => ({ id, ...node }));
-  const vips = seen.status.vips;
+  const vips = [...seen.status.vips.map(role), ...seen.status.announcements.map(announcement), ...seen.status['bgp-sessions'].map(session)];
   const isOn = seen.cluster !== null && seen.cluster.status !== 'disabled';
   show(byId('cluster'), isOn || vips.length > 0);
   say(byId('cluster-text'), isOn ? summary(seen.cluster) : '');
   keep(byId('node-list'), nodes, (node) => node.id, nodeItem, (element, node) => fillNode(element, node, aged));
-  keep(byId('vip-list'), vips, (vip) => vip.instance, vipItem, fillVip);
+  keep(byId('vip-list'), vips, (vip) => vip.title, vipItem, fillVip);
 }
 
 function summary(cluster) {
@@ -42,10 +42,23 @@ function vipItem() {
   return make('li', {}, make('div', { class: 'line' }, make('span', { class: 'strong' }), make('span', {})), make('span', { class: 'muted' }));
 }
 
+function role(vip) {
+  return { title: `VIPs of ${vip.instance}`, state: vip.role, tone: ROLES[vip.role] ?? 'none', detail: `for ${span(vip['since-ms'])}` };
+}
+
+function announcement(vip) {
+  return { title: `VIP ${vip.vip}`, state: vip.announced ? 'announced' : 'withdrawn', tone: vip.announced ? 'good' : 'warn', detail: vip.why };
+}
+
+function session(bgp) {
+  const isUp = bgp.state === 'established';
+  return { title: `BGP ${bgp.name}`, state: bgp.state, tone: isUp ? 'good' : 'bad', detail: `${bgp.neighbor}: ${isUp ? plural(bgp.exported, 'route') : bgp.error}` };
+}
+
 function fillVip(element, vip) {
-  const [head, since] = element.children;
-  mark(element, 'data-tone', ROLES[vip.role] ?? 'none');
-  say(head.firstChild, `VIPs of ${vip.instance}`);
-  say(head.lastChild, vip.role);
-  say(since, `for ${span(vip['since-ms'])}`);
+  const [head, detail] = element.children;
+  mark(element, 'data-tone', vip.tone);
+  say(head.firstChild, vip.title);
+  say(head.lastChild, vip.state);
+  say(detail, vip.detail);
 }

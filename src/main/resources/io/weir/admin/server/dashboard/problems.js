@@ -15,6 +15,8 @@ const OUTAGES = {
   forwarding_off: 'Forwarding is switched off',
   program_refused: 'The kernel refuses a program',
   no_source_port: 'Source ports have run out',
+  bgp_down: 'A router is not told of the VIPs',
+  standby: 'This node is in standby',
   traffic_on_backup: 'This backup carries traffic',
   role_unknown: 'keepalived is not heard',
   health_disputed: 'Nodes disagree about a target',

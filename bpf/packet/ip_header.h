@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/* Writes a whole IP header of either family, behind an Ethernet header without a VLAN tag. */
+#ifndef WEIR_PACKET_IP_HEADER_H
+#define WEIR_PACKET_IP_HEADER_H
+
+#include "packet/parse.h"
+#include "packet/rewrite.h"
+
+#define FRESH_TTL 64
+#define FLOW_LABEL 0xfffff
+
+/* What a header says besides its addresses. */
+struct ip_fields {
+	__u32 label; /* IPv6 */
+	__u16 payload_length;
+	__u8 protocol;
+	__u8 traffic_class; /* or type of service */
+	bool may_fragment; /* IPv4 */
+};
+
+static __always_inline bool ipv4_write(hook_context *context, const struct ip_fields *fields, __be32 from, __be32 to)
+{
+	__be16 identification = fields->may_fragment ? bpf_get_prandom_u32() : 0;
+	__be32 *words = packet_at(context, ETH_HLEN, sizeof(struct iphdr));
+	__be32 first = bpf_htonl(0x45 << 24 | fields->traffic_class << 16 |
+				 (__u16)(fields->payload_length + sizeof(struct iphdr)));
+	__be32 second = identification | (fields->may_fragment ? 0 : (__u32)IPV4_DONT_FRAGMENT << 16);
+	__be32 third = FRESH_TTL | fields->protocol << 8;
+
+	if (!words)
+		return false;
+	((__be16 *)words)[-1] = bpf_htons(ETH_P_IP);
+	/* Whole words are written, because the CPU would stall on reading single fields back for the checksum. */
+	words[0] = first;
+	words[1] = second;
+	words[2] = third | ~checksum_fold((__u64)first + second + third + from + to) << 16;
+	words[3] = from;
+	words[4] = to;
+	return true;
+}
+
+static __always_inline bool ipv6_write(hook_context *context, const struct ip_fields *fields, const __be32 *from,
+				       const __be32 *to)
+{
+	struct ipv6hdr *ip = packet_at(context, ETH_HLEN, sizeof(*ip));
+	__be32 *words = (__be32 *)ip;
+	__u64 sum = 0;
+
+	if (!ip)
+		return false;
+	((__be16 *)words)[-1] = bpf_htons(ETH_P_IPV6);
+	words[0] = bpf_htonl(6 << 28 | fields->traffic_class << 20 | (fields->label & FLOW_LABEL));
+	words[1] = bpf_htonl((__u32)fields->payload_length << 16 | fields->protocol << 8 | FRESH_TTL);
+	__builtin_memcpy(&ip->saddr, from, sizeof(ip->saddr));
+	__builtin_memcpy(&ip->daddr, to, sizeof(ip->daddr));
+#pragma unroll
+	for (__u32 i = 0; i < sizeof(*ip) / 4; i++)
+		sum += words[i];
+	hook_update_checksum(context, checksum_fold(sum));
+	return true;
+}
+
+/* The bytes that it replaces must add nothing to a card's checksum of the packet. Returns false if the packet must not leave. */
+static __always_inline bool ip_write(hook_context *context, __u8 family, const struct ip_fields *fields,
+				     const __be32 *from, const __be32 *to)
+{
+	return family == FAMILY_V4 ? ipv4_write(context, fields, from[0], to[0]) :
+				     ipv6_write(context, fields, from, to);
+}
+
+#endif

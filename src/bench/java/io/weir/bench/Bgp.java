@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.bench;
+
+import java.util.concurrent.locks.LockSupport;
+import java.util.Arrays;
+import io.weir.failover.CheckingClient;
+import io.weir.failover.Outcome;
+import io.weir.failover.Rack.Place;
+import io.weir.failover.RoutedCluster;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** Measures what several active nodes cost, and what clients notice when one of four goes. */
+final class Bgp implements Part {
+
+    private static final int CONNECTIONS = 10_000;
+private static final int RATE = 3_000;
+private static final int ROUNDS = 3;
+private static final Duration BURST = Duration.ofSeconds(4);
+    private static final Duration WATCH = Duration.ofSeconds(2);
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+    @Override
+    public String name() {
+        return "bgp";
+    }
+
+    @Override
+    public String method() {
+        return "Four nodes in direct server return behind a router with BIRD and BFD, under 10,000 connections. A pause is the longest"
+                + " wait of a busy connection for an answer; 99 of 100 have at most this one.";
+    }
+
+    @Override
+    public List<String> commands() {
+        return List.of("bird");
+    }
+
+    @Override
+    public void run(Effort effort, Consumer<Row> rows) throws IOException {
+        Place[] all = Place.values();
+        try (RoutedCluster cluster = new RoutedCluster("weirbenchbgp", all.length, "dsr");
+                CheckingClient client = CheckingClient.start(cluster.rack())) {
+            for (int nodes = 2; nodes <= all.length; nodes += 2) {
+cluster.start(all[nodes - 2]);
+cluster.start(all[nodes - 1]);
+cluster.awaitRoutes(Arrays.copyOf(all, nodes));
+rows.accept(replication(cluster, client, nodes));
+}
+            client.hold(CONNECTIONS);
+            cluster.awaitSync(all);
+            rows.accept(pause("nothing happens", client, () -> {}));
+            Row standby = pause("weir standby", client, () -> cluster.weir(Place.ONE, "standby"));
+            rows.accept(standby.with(Goal.atMost("pause", standby.median("weir"), 20)));
+            cluster.weir(Place.ONE, "standby", "--off");
+            cluster.awaitRoutes(all);
+            cluster.awaitSync(all);
+            Row death = pause("a node dies", client, () -> cluster.rack().cut(Place.TWO));
+            rows.accept(death.with(Goal.atMost("pause", death.median("weir"), 700)));
+        }
+    }
+
+    /** What the processes of all nodes spend for each new connection, without what they spend anyway. */
+private static Row replication(RoutedCluster cluster, CheckingClient client, int nodes) {
+double[] micros = new double[ROUNDS];
+spent(cluster, client, RATE); // lets the compiler do its work
+for (int round = 0; round < ROUNDS; round++) {
+micros[round] = spent(cluster, client, RATE).minus(spent(cluster, client, 0)).toNanos() / 1e3 / RATE / BURST.toSeconds();
+}
+return Row.of("%d nodes, %,d new connections/s".formatted(nodes, RATE), "µs a connection", "weir", micros);
+}
+
+private static Duration spent(RoutedCluster cluster, CheckingClient client, int rate) {
+Duration before = cluster.spent();
+client.openEach(rate);
+LockSupport.parkNanos(BURST.toNanos());
+client.openEach(0);
+return cluster.spent().minus(before);
+}
+
+private static Row pause(String name, CheckingClient client, Runnable event) {
+        client.mark();
+        event.run();
+        Outcome outcome = client.survey(WATCH, PATIENCE);
+        Outcome.Held busy = outcome.of(Outcome.Group.BUSY);
+        return Row.of(name, "ms of pause", "weir", busy.stall(0.99))
+                .noting("the longest: %.0f ms; the client's own: %.0f ms".formatted(busy.stall(1), outcome.pauseMillis()))
+                .with(Goal.atMost("lost connections", outcome.total() - outcome.survivors(), 0));
+    }
+}

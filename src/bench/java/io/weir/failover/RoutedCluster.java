@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.failover;
+
+import java.util.regex.Pattern;
+import java.util.Collection;
+import io.weir.failover.Rack.Place;
+import io.weir.testing.BackgroundProcess;
+import io.weir.testing.BuiltProgram;
+import io.weir.testing.Leftovers;
+import io.weir.testing.Run;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Nodes with the files of {@code weir setup --bgp}, behind a router that runs BIRD and spreads the VIPs over them. The client holds
+ * connections to two backends.
+ */
+public final class RoutedCluster implements AutoCloseable {
+
+    private static final Duration PATIENCE = Duration.ofSeconds(90);
+
+    /** The router of the manual. */
+    private static final Path ROUTER = Path.of(System.getProperty("weir.root", "."), "cluster-config", "bird-router.conf");
+
+    private final Rack rack;
+    private final String mode;
+    private final Path files;
+    private final List<BackgroundProcess> others = new ArrayList<>();
+    private final Map<Place, BackgroundProcess> daemons = new ConcurrentHashMap<>();
+    private final Map<Place, BackgroundProcess> birds = new ConcurrentHashMap<>();
+
+    /** @param mode as {@code weir setup} takes it */
+    public RoutedCluster(String prefix, int hosts, String mode) throws IOException {
+        Leftovers.ofTheDead(prefix);
+        this.mode = mode;
+        this.files = Files.createTempDirectory(Leftovers.ownName(prefix) + "-");
+        this.rack = new Rack(prefix, hosts);
+        try {
+            rack.route();
+            rack.places().forEach(this::setUp);
+            others.add(bird(Rack.ROUTER, ROUTER.toAbsolutePath()));
+            for (String backend : List.of(Rack.BACKEND, Rack.SECOND_BACKEND)) {
+                others.add(DrillServer.start(rack, backend));
+            }
+            if (mode.equals("dsr")) {
+                for (String proxy : List.of("web", "web-v6")) {
+                    String script = weir(Place.ONE, "backend", proxy).split("# The same at each boot")[0];
+                    List.of(Rack.BACKEND, Rack.SECOND_BACKEND).forEach(backend -> rack.in(backend, script));
+                }
+            }
+        } catch (RuntimeException failed) {
+            close();
+            throw failed;
+        }
+    }
+
+    public Rack rack() {
+        return rack;
+    }
+
+    private Path home(String role) {
+        return files.resolve(role);
+    }
+
+    private Path configuration(Place place) {
+        return home(place.role()).resolve("weir/weir.edn");
+    }
+
+    private Path pins(Place place) {
+        return Path.of("/sys/fs/bpf", Leftovers.ownName(rack.prefix()) + "-" + place.role());
+    }
+
+    /** Only the paths are changed, because all nodes share one disk here. */
+    private void setUp(Place place) {
+        Path home = home(place.role());
+        String peers = rack.others(place).stream().map(other -> " --peer " + other.address()).collect(Collectors.joining());
+        rack.in(place.role(), "sysctl -qw net.ipv4.ip_forward=0 net.ipv6.conf.all.forwarding=0");
+        run(place, ("setup --yes --mode %s --etc %s --vip %s --vip %s --port %d -t 10.0.0.1 -t 10.0.0.2 -t 2001:db8:1::1 -t 2001:db8:1::2"
+                + " --bgp 192.0.2.1 --bgp 2001:db8::1%s").formatted(mode, home, Rack.VIP, Rack.VIP6, Rack.PORT, peers).split(" "));
+        edit(place, text -> text.replace("/etc/weir/keyring", home(Place.ONE.role()) + "/weir/keyring")
+                .replace("/var/lib/weir", home.toString())
+                .replace(":api-key-file \"/etc/weir/api-key\"}", "} :metrics {:enabled true} :pin-path \"" + pins(place) + "\"")
+                .replace(":cluster {", ":cluster {:node-id \"" + place.role() + "\" ")
+                .replace(":bgp {", ":bgp {:control-socket \"" + home.resolve("bird.ctl") + "\" "));
+    }
+
+    public void edit(Place place, UnaryOperator<String> change) {
+        try {
+            Files.writeString(configuration(place), change.apply(Files.readString(configuration(place))));
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
+    /** Each host would have processors of its own, so the others' work must not delay BFD. */
+    private BackgroundProcess bird(String role, Path file) {
+        Run.command("mkdir", "-p", home(role).toString());
+        return BackgroundProcess.start(rack.path(role), List.of("chrt", "--fifo", "10", "bird", "-f", "-c", file.toString(), "-s", home(role).resolve("bird.ctl").toString()));
+    }
+
+    private List<String> words(Place place, String... arguments) {
+        return Stream.concat(Stream.of("env", "STATE_DIRECTORY=" + home(place.role())), BuiltProgram.words(arguments).stream()).toList();
+    }
+
+    private String run(Place place, String... arguments) {
+        return rack.in(place.role(), words(place, arguments).stream().map(word -> "'" + word + "'").collect(Collectors.joining(" ")));
+    }
+
+    /** Runs a command with the node's file. It must succeed, and else its words are in the exception. */
+    public String weir(Place place, String... arguments) {
+        return run(place, Stream.concat(Stream.of(arguments), Stream.of("-c", configuration(place).toString())).toArray(String[]::new));
+    }
+
+    /** Starts BIRD unless it runs, and the node. */
+    public void start(Place place) {
+        birds.computeIfAbsent(place, _ -> bird(place.role(), home(place.role()).resolve("bird/bird.conf")));
+        BackgroundProcess daemon = BackgroundProcess.start(rack.path(place.role()), words(place, "run", "-c", configuration(place).toString()));
+        daemons.put(place, daemon);
+        daemon.await(line -> line.contains(" ready: "));
+    }
+
+    public void stop(Place place) {
+        daemons.remove(place).close();
+    }
+
+    public void kill(Place place) {
+        BackgroundProcess daemon = daemons.remove(place);
+        Run.command("kill", "-9", String.valueOf(daemon.pid()));
+        daemon.close();
+    }
+
+    public void stopBird(Place place) {
+        birds.remove(place).close();
+    }
+
+    /** Cuts the host's cables, ends its programs, and takes from it what a reboot takes. Returns when the cables were cut. */
+    public Instant powerOff(Place place) {
+        Instant cut = rack.cut(place);
+        kill(place);
+        stopBird(place);
+        weir(place, "detach", "--force");
+        return cut;
+    }
+
+    /** Waits until the router sends both VIPs to exactly these nodes. */
+    public void awaitRoutes(Place... places) {
+        List<String> wanted = Stream.of(places).map(place -> place.address().substring("10.0.0.".length())).sorted().toList();
+        await("the router has the next hops " + wanted, () -> nextHops("-4", Rack.VIP).equals(wanted) && nextHops("-6", Rack.VIP6).equals(wanted));
+    }
+
+    private List<String> nextHops(String family, String vip) {
+        return Pattern.compile("via \\S*[.:](\\d+) ").matcher(rack.in(Rack.ROUTER, "ip " + family + " route show " + vip)).results().map(hop -> hop.group(1)).sorted().toList();
+    }
+
+    /** The processor time of all nodes' processes so far. */
+public Duration spent() {
+return daemons.values().stream().map(daemon -> ProcessHandle.of(daemon.pid()).flatMap(process -> process.info().totalCpuDuration()).orElseThrow()).reduce(Duration.ZERO, Duration::plus);
+}
+
+public List<String> metrics(Place place) {
+        return rack.in(place.role(), "curl -s http://127.0.0.1:9090/metrics || true").lines().toList();
+    }
+
+    /** Waits until these nodes know each other's connections. */
+    public void awaitSync(Place... places) {
+        List<String> wanted = List.of("lb_cluster_nodes_total{state=\"alive\"} " + places.length, "lb_cluster_in_sync 1", "lb_unprotected_connections 0");
+        await("the nodes are in sync", () -> Stream.of(places).allMatch(place -> metrics(place).containsAll(wanted)));
+    }
+
+    private void await(String what, BooleanSupplier condition) {
+        if (!Until.within(PATIENCE, condition)) {
+            throw new IllegalStateException("waited in vain until " + what + "; the router has " + rack.in(Rack.ROUTER, "ip route; ip -6 route")
+                    + daemons.values().stream().flatMap(daemon -> daemon.said().stream()).collect(Collectors.joining("\n")));
+        }
+    }
+
+    @Override
+    public void close() {
+        Stream.of(daemons.values(), birds.values(), others).flatMap(Collection::stream).toList().parallelStream().forEach(BackgroundProcess::close);
+        
+        rack.close();
+        Leftovers.remove(String.valueOf(files.getFileName()));
+    }
+}

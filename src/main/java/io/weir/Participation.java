@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir;
+
+import io.weir.admin.ManagedNode;
+import io.weir.bgp.Announcements;
+import io.weir.bgp.Announcer;
+import io.weir.engine.RefusedException;
+import io.weir.host.HeldVips;
+import io.weir.host.HostAddresses;
+import io.weir.host.ReadyFile;
+import io.weir.host.StandbyFile;
+import io.weir.model.BgpStatus;
+import io.weir.model.NodeId;
+import io.weir.model.Outage;
+import io.weir.peers.ClusterService;
+import io.weir.policy.VipRole;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** Whether a node takes part in serving the VIPs. keepalived asks its {@link ReadyFile}, BIRD its {@link Announcer}, and an operator may take it out. */
+final class Participation implements ManagedNode.Standby, AutoCloseable {
+
+    /** For a peer that has just joined, and for keepalived, which needs three answers of weir-ready. */
+    private static final Duration PATIENCE = Duration.ofSeconds(10);
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+
+    private final LoadBalancer node;
+    private final Path pinPath;
+    private final StandbyFile file;
+    private final Announcer announcer;
+    private volatile Optional<ReadyFile> ready = Optional.empty();
+    private volatile boolean isStandby;
+
+    /** Told to peers before they are asked, so that two nodes cannot both rely on the other. */
+    private volatile boolean isLeaving;
+
+    Participation(LoadBalancer node, Path pinPath) {
+        this.node = node;
+        this.pinPath = pinPath;
+        this.file = StandbyFile.of(pinPath);
+        this.isStandby = file.exists();
+        this.announcer = new Announcer(pinPath, node::status, this::unready);
+        node.peers().ifPresent(peers -> peers.tellPeers(this::isOut));
+        node.allMetrics().follow(announcer::status);
+        node.outages()
+                .add(Outage.Kind.BGP_DOWN, () -> announcer.status().outages())
+                .add(
+                        Outage.Kind.STANDBY,
+                        () -> standby().map(why -> new Outage(Outage.Kind.STANDBY, "", why, true)).stream()
+                                .toList());
+    }
+
+    synchronized void start() {
+        ready = Optional.of(new ReadyFile(
+                pinPath, node::status, node::starting, () -> standby().or(node::standstill)));
+        announcer.start();
+        node.outages().look();
+    }
+
+    BgpStatus bgp() {
+        return announcer.status();
+    }
+
+    private Optional<String> standby() {
+        return Optional.of(StandbyFile.REASON).filter(_ -> isStandby);
+    }
+
+    private Optional<String> unready() {
+        return ready.map(ReadyFile::reason).orElse(Optional.of("this node is starting"));
+    }
+
+    private boolean isOut() {
+        Collection<VipRole> roles = node.vipRoles().values();
+        return isLeaving
+                || unready().isPresent()
+                || roles.stream().anyMatch(role -> role instanceof VipRole.Fault || role instanceof VipRole.Stopped)
+                || (!bgp().vips().isEmpty() && bgp().trouble().isEmpty() && !bgp().exports());
+    }
+
+    @Override
+    public boolean isOn() {
+        return isStandby;
+    }
+
+    @Override
+    public synchronized Optional<String> begin(boolean force) {
+        if (!force && !isStandby) {
+            isLeaving = true;
+            try {
+                whyNeeded().ifPresent(why -> {
+                    throw new RefusedException(
+                            RefusedException.Reason.NOT_NOW,
+                            "this node stays, because " + why + "; --force takes it out all the same");
+                });
+                set(true);
+            } finally {
+                isLeaving = false;
+            }
+        } else {
+            set(true);
+        }
+        return await(this::stillServes);
+    }
+
+    private Optional<String> whyNeeded() {
+        if (node.peers().isEmpty()) {
+            return Optional.of("it has no :cluster, so no other node holds its connections");
+        }
+        ClusterService cluster = node.peers().orElseThrow();
+        List<NodeId> heirs = cluster.peersInService();
+        return heirs.isEmpty()
+                ? Optional.of("no other node can take the VIPs: start one, or see 'weir status' there")
+                : await(() -> heirs.stream()
+                        .flatMap(peer -> cluster.unheld(peer).stream())
+                        .findFirst());
+    }
+
+    private Optional<String> stillServes() {
+        BgpStatus bgp = bgp();
+        boolean speaksVrrp = HeldVips.speaksVrrp();
+        if (speaksVrrp && hasVips()) {
+            return Optional.of("keepalived still has the VIPs: its file needs the script weir-ready, or stop it");
+        }
+        if (bgp.exports() || bgp.vips().stream().anyMatch(vip -> vip.withheld().isEmpty())) {
+            return Optional.of("BIRD still announces routes: see 'birdc show route'");
+        }
+        return !speaksVrrp && bgp.vips().isEmpty() && hasVips()
+                ? Optional.of("this host still has the VIPs, and neither keepalived nor :bgp moves them")
+                : bgp.trouble();
+    }
+
+    /** Without keepalived's reports, the addresses tell. */
+    private boolean hasVips() {
+        Collection<VipRole> roles = node.vipRoles().values();
+        HostAddresses host = HostAddresses.read();
+        return roles.isEmpty()
+                ? node.status().proxies().stream()
+                        .flatMap(proxy -> proxy.proxy().listen().address().stream())
+                        .anyMatch(host::has)
+                : roles.stream().anyMatch(VipRole.Master.class::isInstance);
+    }
+
+    @Override
+    public synchronized void end() {
+        set(false);
+    }
+
+    private void set(boolean standby) {
+        try {
+            file.set(standby);
+        } catch (IOException failed) {
+            throw new RefusedException(
+                    RefusedException.Reason.NOT_NOW,
+                    "nothing has changed, because " + file.path() + " cannot be written: " + failed.getMessage());
+        }
+        isStandby = standby;
+        ready.ifPresent(ReadyFile::update);
+        node.outages().look();
+    }
+
+    /** Returns what is still in the way when patience has run out. */
+    private static Optional<String> await(Supplier<Optional<String>> obstacle) {
+        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        Optional<String> last = obstacle.get();
+        try {
+            while (last.isPresent() && System.nanoTime() - deadline < 0) {
+                Thread.sleep(POLL_INTERVAL);
+                last = obstacle.get();
+            }
+        } catch (InterruptedException stopping) {
+            Thread.currentThread().interrupt();
+        }
+        return last;
+    }
+
+    /** The VIPs stay unless the data path goes. */
+    @Override
+    public void close() {
+        announcer.close();
+        ready.ifPresent(ReadyFile::close);
+        if (node.detachesOnStop()) {
+            new Announcements(pinPath).withdraw();
+            ReadyFile.remove(pinPath);
+        }
+    }
+}

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.admin.routes;
+
+import io.weir.admin.ManagedNode;
+import java.util.List;
+
+/** Takes the node out, and back in. */
+record StandbyRoutes(ManagedNode.Standby standby) {
+
+    /** @param standby whether the node takes no VIP */
+    record StandbyView(boolean standby) {}
+
+    List<Route> routes() {
+        return List.of(
+                Route.get("standby", "Whether the node is in standby")
+                        .answers(Shape.of(StandbyView.class))
+                        .by(request -> Answer.ok(new StandbyView(standby.isOn()))),
+                Route.post(
+                                "standby",
+                                "Wait until other nodes hold the connections, hand the VIPs over, and stay out also after a reboot; 409 if none can take them")
+                        .query(
+                                "force",
+                                "hand over even if no other node can carry the connections on",
+                                Shape.of(boolean.class))
+                        .by(request -> Answer.ok(standby.begin(request.flag("force"))
+                                .map(why -> new Answer.Done(false, "this node is in standby, but " + why))
+                                .orElse(new Answer.Done(true, "this node is in standby, and the VIPs have left it")))),
+                Route.delete("standby", "Take part again").by(request -> {
+                    standby.end();
+                    return Answer.done("this node takes part again as soon as it is ready");
+                }));
+    }
+}

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.bgp;
+
+import io.weir.model.BgpStatus.Session;
+import java.io.BufferedReader;
+import java.io.EOFException;
+import java.io.IOException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.Channels;
+import java.nio.channels.ClosedChannelException;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Asks BIRD 2 or 3 by its control socket. Each line of an answer begins with a code or a blank, and the last with a code and a blank. */
+final class Bird {
+
+    private static final int PATIENCE_SECONDS = 2;
+    private static final Pattern LAST_LINE = Pattern.compile("\\d{4}( .*)?");
+
+    /** Before a protocol's line in the table. Its details follow, indented. */
+    private static final Pattern PROTOCOL = Pattern.compile("(?m)^(?=\\S)");
+
+    private static final Pattern EXPORTED = Pattern.compile("(\\d+) exported");
+
+    private Bird() {}
+
+    /** @throws IOException with a message that says what to do */
+    static List<Session> sessions(Path socket) throws IOException {
+        CompletableFuture<Void> done =
+                new CompletableFuture<Void>().completeOnTimeout(null, PATIENCE_SECONDS, TimeUnit.SECONDS);
+        try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
+            done.thenRun(() -> abort(channel));
+            channel.connect(UnixDomainSocketAddress.of(socket));
+            BufferedReader lines = new BufferedReader(Channels.newReader(channel, StandardCharsets.UTF_8));
+            answer(lines);
+            channel.write(StandardCharsets.UTF_8.encode("show protocols all\n"));
+            return parse(answer(lines));
+        } catch (IOException failed) {
+            throw new IOException(advice(socket, failed), failed);
+        } finally {
+            done.cancel(false);
+        }
+    }
+
+    private static void abort(SocketChannel channel) {
+        try {
+            channel.close();
+        } catch (IOException closedAnyway) {
+            // The thread that waits for it reports the silence.
+        }
+    }
+
+    private static String advice(Path socket, IOException failed) {
+        if (Files.exists(socket) && !Files.isWritable(socket)) {
+            return "this user may not ask BIRD at " + socket
+                    + ", so its sessions are not known: usermod -aG bird weir, then systemctl restart weir";
+        }
+        return "BIRD does not answer at " + socket + " ("
+                + (failed instanceof ClosedChannelException
+                        ? "silent for " + PATIENCE_SECONDS + " s"
+                        : failed.getMessage())
+                + "), and without it no VIP is announced: systemctl restart bird";
+    }
+
+    /** The text of one answer, without its codes. */
+    private static String answer(BufferedReader lines) throws IOException {
+        StringBuilder text = new StringBuilder();
+        for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+            if (LAST_LINE.matcher(line).matches()) {
+                if (line.charAt(0) >= '8') {
+                    throw new IOException(line);
+                }
+                return text.toString();
+            }
+            text.append(line.replaceFirst("^(\\d{4}-| )", "")).append('\n');
+        }
+        throw new EOFException("it hung up");
+    }
+
+    static List<Session> parse(String protocols) {
+        return Stream.of(PROTOCOL.split(protocols))
+                .flatMap(protocol -> field(protocol, "BGP state").stream()
+                        .map(state -> new Session(
+                                protocol.split("\\s", 2)[0],
+                                field(protocol, "Neighbor (?:address|range)").orElse(""),
+                                state.toLowerCase(Locale.ROOT),
+                                EXPORTED.matcher(protocol)
+                                        .results()
+                                        .mapToLong(count -> Long.parseLong(count.group(1)))
+                                        .sum(),
+                                field(protocol, "Last error").orElse(""))))
+                .toList();
+    }
+
+    private static Optional<String> field(String protocol, String name) {
+        return Pattern.compile("(?m)^ +" + name + ": *(.*\\S)")
+                .matcher(protocol)
+                .results()
+                .map(found -> found.group(1))
+                .findFirst();
+    }
+}

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.dataplane.abi;
+
+import io.weir.model.DirectReturn;
+import io.weir.model.IpAddress;
+import java.util.Optional;
+
+/** A {@code struct tunnel} as one number, which is 0 without a tunnel. */
+public final class Tunnel {
+
+    private static final Layout LAYOUT = Layout.of("tunnel");
+    private static final int PORT_SHIFT = Byte.SIZE * LAYOUT.field("port").offset();
+    private static final int FAMILY_SHIFT = Byte.SIZE * LAYOUT.field("family").offset();
+
+    private Tunnel() {}
+
+    /** The tunnel to a target, from this host's own address. */
+    public static int of(DirectReturn way, IpAddress target) {
+        return way.isTunnel() ? way.guePort() << PORT_SHIFT | Addresses.number(target.family()) << FAMILY_SHIFT : 0;
+    }
+
+    /** The family of the target of a tunnel that is not 0. */
+    static IpAddress.Family family(int tunnel) {
+        return Addresses.family(tunnel >> FAMILY_SHIFT & 0xff);
+    }
+
+    /** How the packets of a flow with this mode and tunnel reach a target that answers directly; empty for the other modes. */
+    public static Optional<DirectReturn> directReturn(int mode, int tunnel) {
+        return (mode & FlowAbi.MODE_DSR) == 0
+                ? Optional.empty()
+                : Optional.of(tunnel == 0 ? DirectReturn.BY_MAC : DirectReturn.tunnel(tunnel >> PORT_SHIFT & 0xffff));
+    }
+}

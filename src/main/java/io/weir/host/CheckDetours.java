@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.host;
+
+import io.weir.dataplane.maps.CheckTable;
+import io.weir.libbpf.Interfaces;
+import io.weir.libbpf.OwnAddresses;
+import io.weir.model.DirectReturn;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import io.weir.model.Listen;
+import java.io.IOException;
+import java.net.NoRouteToHostException;
+import java.util.Comparator;
+import java.util.Optional;
+
+/** Tells the data path of the health checks of direct server return. */
+public record CheckDetours(CheckTable table) {
+
+    public void put(int ownPort, Endpoint target, Listen listen, DirectReturn way) throws IOException {
+        IpAddress vip = listen.address().orElseThrow();
+        if (vip.family() == target.address().family()) {
+            table.put(ownPort, target, vip, way, Optional.empty());
+        } else if (way.isTunnel()) {
+            table.put(ownPort, target, vip, way, Optional.of(client(listen, vip)));
+        }
+    }
+
+    /** An address beside the VIP, where answers pass the data path. Other VIPs are single addresses, so one with a network goes first. */
+    private static IpAddress client(Listen listen, IpAddress vip) throws IOException {
+        return OwnAddresses.held().stream()
+                .filter(own -> Interfaces.name(own.interfaceIndex())
+                        .filter(listen.interfaces()::contains)
+                        .isPresent())
+                .sorted(Comparator.comparing(OwnAddresses.Held::prefixLength))
+                .map(own -> IpAddress.ofBytes(own.address()))
+                .filter(own -> own.family() == vip.family() && !own.equals(vip) && !own.isLinkLocal())
+                .findFirst()
+                .orElseThrow(() -> new NoRouteToHostException("this host has no address from which to ask the VIP "
+                        + vip + ": give " + listen.interfaces().getFirst() + " one of that family"));
+    }
+}

@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.host;
+
+import io.weir.files.OwnFiles;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** The file whose presence keeps a node in standby, also after a reboot. */
+public record StandbyFile(Path path) {
+
+    public static final String REASON = "this node is in standby, and takes no VIP until 'weir standby --off'";
+
+    public static StandbyFile of(Path pinPath) {
+        return new StandbyFile(StateDirectory.file("standby", pinPath));
+    }
+
+    public boolean exists() {
+        return Files.exists(path);
+    }
+
+    /** Returns when the disk has the change, because a reboot may follow at once. */
+    public void set(boolean standby) throws IOException {
+        if (standby) {
+            OwnFiles.replace(path, REASON + "\n", OwnFiles.FOR_ALL);
+        } else if (exists()) {
+            OwnFiles.remove(path);
+        } else {
+            return;
+        }
+        try (FileChannel directory = FileChannel.open(path.resolveSibling("."))) {
+            directory.force(true);
+        }
+    }
+}

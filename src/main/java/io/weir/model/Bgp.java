@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.model;
+
+import java.nio.file.Path;
+
+/**
+ * How a node announces its VIPs through BIRD.
+ *
+ * @param routeTable the kernel's routing table from which BIRD learns them
+ * @param controlSocket where BIRD tells of its sessions
+ */
+public record Bgp(boolean enabled, int routeTable, Path controlSocket) {
+
+    public static final Bgp DEFAULT = new Bgp(false, 179, Path.of("/run/bird/bird.ctl"));
+
+    /** The routes are black holes, and the tables from 253 to 255 are those that the kernel routes by. */
+    public static final int LAST_TABLE = 252;
+
+    public Bgp {
+        if (routeTable < 1 || routeTable > LAST_TABLE) {
+            throw new IllegalArgumentException("a route table is 1 to " + LAST_TABLE + ", not " + routeTable);
+        }
+    }
+}

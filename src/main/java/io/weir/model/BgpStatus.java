@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.model;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * What a node announces by BGP, and to whom.
+ *
+ * @param trouble why the sessions are not known, or the VIPs cannot be given to BIRD
+ */
+public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String> trouble) {
+
+    /** Of a node that does not use BGP. */
+    public static final BgpStatus NONE = new BgpStatus(List.of(), List.of(), Optional.empty());
+
+    /** @param withheld why it is not announced; empty if it is */
+    public record Vip(IpAddress address, Optional<String> withheld) {}
+
+    /**
+     * @param name of BIRD's protocol
+     * @param state of BGP as BIRD names it, in lower case
+     * @param exported the number of routes that the neighbour was told
+     * @param error why the session last ended; may be empty
+     */
+    public record Session(String name, String neighbor, String state, long exported, String error) {
+
+        public boolean isEstablished() {
+            return state.equals("established");
+        }
+    }
+
+    /** Whether any router was told a route. */
+    public boolean exports() {
+        return sessions.stream().anyMatch(session -> session.exported() > 0);
+    }
+
+    /** What keeps routers from sending the announced VIPs here. */
+    public List<Outage> outages() {
+        Stream<Outage> down = sessions.stream()
+                .filter(session -> !session.isEstablished())
+                .map(
+                        session -> new Outage(
+                                Outage.Kind.BGP_DOWN,
+                                session.name(),
+                                "the BGP session " + session.name() + " with " + session.neighbor() + " is "
+                                        + session.state()
+                                        + (session.error().isEmpty() ? "" : " (" + session.error() + ")")
+                                        + ": see that the router has this host as its neighbour, and that TCP port 179 is open"));
+        return Stream.concat(
+                        trouble.or(this::unexported).map(text -> new Outage(Outage.Kind.BGP_DOWN, "", text)).stream(),
+                        down)
+                .toList();
+    }
+
+    private Optional<String> unexported() {
+        long announced = vips.stream().filter(vip -> vip.withheld().isEmpty()).count();
+        long exported = sessions.stream().mapToLong(Session::exported).sum();
+        return Optional.of(
+                        "BIRD tells its neighbours " + Plural.of(exported, "route") + " for "
+                                + Plural.of(announced, "VIP")
+                                + ": its file needs the :route-table and a session for each family, as 'weir setup --bgp' writes it")
+                .filter(_ -> exported < announced && sessions.stream().allMatch(Session::isEstablished));
+    }
+}

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.admin.routes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.admin.Rig;
+import io.weir.model.BgpStatus;
+import io.weir.model.IpAddress;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class StandbyApiTest {
+
+    @Test
+    void the_last_node_goes_out_only_by_force() {
+        try (Rig rig = new Rig()) {
+            assertThat(rig.post("/api/v1/standby", "").statusCode()).isEqualTo(409);
+            assertThat(rig.post("/api/v1/standby?force=yes", "").body()).contains("write true or false");
+            assertThat(rig.get("/api/v1/standby").body()).contains("false");
+
+            assertThat(Rig.json(rig.post("/api/v1/standby?force=true", ""))
+                            .path("success")
+                            .asBoolean())
+                    .isTrue();
+            assertThat(rig.get("/api/v1/standby").body()).contains("true");
+            rig.delete("/api/v1/standby");
+            assertThat(rig.get("/api/v1/standby").body()).contains("false");
+        }
+    }
+
+    @Test
+    void the_status_has_announcements_and_sessions() {
+        try (Rig rig = new Rig()) {
+            rig.bgp = new BgpStatus(
+                    List.of(new BgpStatus.Vip(IpAddress.parse("192.0.2.10"), Optional.of("web has no healthy target"))),
+                    List.of(new BgpStatus.Session("router1", "192.0.2.1", "established", 0, "")),
+                    Optional.empty());
+            JsonNode status = Rig.json(rig.get("/api/v1/status"));
+
+            assertThat(status.path("announcements")).hasToString("""
+                    [{"vip":"192.0.2.10","announced":false,"why":"web has no healthy target"}]""");
+            assertThat(status.path("bgp-sessions")).hasToString("""
+                    [{"name":"router1","neighbor":"192.0.2.1","state":"established","exported":0,"error":""}]""");
+        }
+    }
+}

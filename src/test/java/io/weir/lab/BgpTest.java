@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static io.weir.failover.Rack.Place.FOUR;
+import static io.weir.failover.Rack.Place.ONE;
+import static io.weir.failover.Rack.Place.THREE;
+import static io.weir.failover.Rack.Place.TWO;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.within;
+
+import io.weir.failover.CheckingClient;
+import io.weir.failover.Outcome;
+import io.weir.failover.Rack;
+import io.weir.failover.Rack.Place;
+import io.weir.failover.RoutedCluster;
+import io.weir.testing.LabTest;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Active nodes that announce their VIPs through real BIRDs to a router. */
+@LabTest
+class BgpTest {
+
+    private static final String PREFIX = "weirbgp";
+    private static final int CONNECTIONS = 200;
+    private static final Duration WATCH = Duration.ofMillis(500);
+
+    @Test
+    void routes_follow_standby_and_health_and_outlive_the_process() throws Exception {
+        try (RoutedCluster cluster = started("dsr", 2, ONE, TWO);
+                CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
+            assertThat(cluster.weir(ONE, "status"))
+                    .containsPattern("192.0.2.10 +yes")
+                    .containsPattern("router2 +2001:db8::1 +established +1");
+            assertThat(cluster.metrics(ONE))
+                    .contains(
+                            "lb_vip_announced{vip=\"192.0.2.10\"} 1",
+                            "lb_bgp_session_up{session=\"router1\",neighbor=\"192.0.2.1\"} 1");
+
+            cluster.kill(ONE);
+            assertThatThrownBy(() -> cluster.weir(ONE, "detach"))
+                    .hasMessageContaining("this host announces VIPs by BGP");
+            cluster.awaitRoutes(ONE, TWO);
+            cluster.edit(ONE, text -> text.replace(":name \"web\"", ":name \"web\" :announce :when-healthy"));
+            cluster.start(ONE);
+            cluster.awaitSync(ONE, TWO);
+
+            assertThat(cluster.weir(TWO, "standby")).contains("the VIPs have left");
+            cluster.awaitRoutes(ONE);
+            cluster.powerOff(TWO);
+            cluster.rack().mend(TWO);
+            cluster.start(TWO);
+            assertThatThrownBy(() -> cluster.weir(ONE, "standby"))
+                    .hasMessageContaining("no other node can take the VIPs");
+            assertThat(cluster.metrics(TWO))
+                    .contains("lb_outages{kind=\"standby\"} 1", "lb_vip_announced{vip=\"192.0.2.10\"} 0");
+            cluster.awaitRoutes(ONE);
+            cluster.weir(TWO, "standby", "--off");
+            cluster.awaitRoutes(ONE, TWO);
+
+            cluster.rack().in(ONE.role(), "ip route add unreachable 10.0.0.0/30");
+            Await.until(
+                    "the VIP without a healthy target is withdrawn",
+                    () -> !cluster.rack()
+                            .in(Rack.ROUTER, "ip route show " + Rack.VIP)
+                            .contains(".251"));
+            assertThat(cluster.weir(ONE, "status"))
+                    .containsPattern("192.0.2.10 +no +web has no healthy target")
+                    .containsPattern("2001:db8::10 +yes");
+            cluster.stopBird(ONE);
+            cluster.awaitRoutes(TWO);
+            assertThatThrownBy(() -> cluster.weir(ONE, "doctor")).hasMessageContaining("BIRD does not answer");
+            allLive(client, CONNECTIONS);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void a_node_that_joins_while_another_dies_takes_no_packet_before_it_has_the_dead_ones_connections()
+            throws Exception {
+        try (RoutedCluster cluster = started("dsr", 3, ONE, TWO);
+                CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
+            drain(cluster, TWO);
+            cluster.rack().cut(ONE);
+            cluster.start(THREE);
+            cluster.awaitRoutes(TWO, THREE);
+            allLive(client, CONNECTIONS);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void none_of_10000_connections_is_lost_while_nodes_die_join_and_are_upgraded_and_a_target_drains()
+            throws Exception {
+        try (RoutedCluster cluster = started("dsr", 4, ONE, TWO, THREE);
+                CheckingClient client = holding(cluster, 10_000, ONE, TWO, THREE)) {
+            // With another size the node copies its flows into new tables, as another version does.
+            cluster.edit(
+                    TWO,
+                    text -> text.replace(":health-check-enabled", ":max-connections 150000 :health-check-enabled"));
+            together(
+                    () -> cluster.powerOff(ONE),
+                    () -> cluster.start(FOUR),
+                    () -> {
+                        cluster.stop(TWO);
+                        cluster.start(TWO);
+                    },
+                    () -> drain(cluster, THREE));
+            cluster.awaitRoutes(TWO, THREE, FOUR);
+            Outcome outcome = allLive(client, 10_000);
+            Proof.say(
+                    "one of four nodes died, one joined, one was upgraded, a target drained: %,d of %,d connections live",
+                    outcome.survivors(), outcome.total());
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void in_full_NAT_connections_follow_the_router_and_end_only_with_the_node_whose_address_they_have()
+            throws Exception {
+        try (RoutedCluster cluster = started("full-nat", 3, ONE, TWO);
+                CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
+            long ofOne = cluster.rack()
+                    .in(
+                            Rack.BACKEND,
+                            "ss -Htn state established; nsenter --net="
+                                    + cluster.rack().path(Rack.SECOND_BACKEND) + " ss -Htn state established")
+                    .lines()
+                    .filter(line -> line.matches(".*[.:]251]?:\\d+ *"))
+                    .count();
+            cluster.start(THREE);
+            cluster.awaitRoutes(ONE, TWO, THREE);
+            allLive(client, CONNECTIONS);
+            cluster.weir(ONE, "standby");
+            cluster.awaitRoutes(TWO, THREE);
+            allLive(client, CONNECTIONS);
+
+            cluster.powerOff(ONE);
+            client.mark();
+            Outcome outcome = client.survey(WATCH, Duration.ofSeconds(5));
+            assertThat(outcome.survivors())
+                    .isBetween(1L, CONNECTIONS - 1L)
+                    .isCloseTo(CONNECTIONS - ofOne, within(4L)); // checks were listed too
+            Proof.say(
+                    "full NAT: all live through a join and a standby; %d of %d outlive a node that began %d",
+                    outcome.survivors(), outcome.total(), ofOne);
+        }
+    }
+
+    /** From now on, a packet without a record would reach the wrong server. */
+    private static void drain(RoutedCluster cluster, Place at) {
+        Stream.of("10.0.0.1:443", "[2001:db8:1::1]:443")
+                .forEach(target -> cluster.weir(at, "drain", target, "--timeout", "600"));
+    }
+
+    private static RoutedCluster started(String mode, int hosts, Place... first) throws Exception {
+        RoutedCluster cluster = new RoutedCluster(PREFIX, hosts, mode);
+        try {
+            together(Stream.of(first)
+                    .<Runnable>map(place -> () -> cluster.start(place))
+                    .toArray(Runnable[]::new));
+            cluster.awaitRoutes(first);
+            return cluster;
+        } catch (RuntimeException failed) {
+            cluster.close();
+            throw failed;
+        }
+    }
+
+    private static CheckingClient holding(RoutedCluster cluster, int connections, Place... nodes) {
+        CheckingClient client = CheckingClient.start(cluster.rack());
+        client.hold(connections);
+        cluster.awaitSync(nodes);
+        client.mark();
+        return client;
+    }
+
+    private static void together(Runnable... works) {
+        Stream.of(works)
+                .map(work -> CompletableFuture.runAsync(work, Thread.ofPlatform()::start))
+                .toList()
+                .forEach(CompletableFuture::join);
+    }
+
+    private static Outcome allLive(CheckingClient client, int connections) {
+        Outcome outcome = client.survey(WATCH, Await.LONG);
+        assertThat(outcome.failures()).isEmpty();
+        assertThat(outcome.survivors()).isEqualTo(connections);
+        client.mark();
+        return outcome;
+    }
+}

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.packet;
+
+import io.weir.dataplane.abi.ServiceAbi;
+import io.weir.flow.FlowRecord;
+import io.weir.model.DirectReturn;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress.Family;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * One way of direct server return, and the frames that it must send.
+ *
+ * @param crosses whether targets are of the other family than their clients
+ */
+record DirectWay(DirectReturn way, boolean crosses) {
+
+    static final int GUE_PORT = 6081;
+
+    static final List<DirectWay> ALL = List.of(
+            new DirectWay(DirectReturn.BY_MAC, false),
+            new DirectWay(DirectReturn.tunnel(0), false),
+            new DirectWay(DirectReturn.tunnel(0), true),
+            new DirectWay(DirectReturn.tunnel(GUE_PORT), false),
+            new DirectWay(DirectReturn.tunnel(GUE_PORT), true));
+
+    Modes modes() {
+        return Modes.of(ServiceAbi.SERVICE_DSR | (way.isTunnel() ? ServiceAbi.SERVICE_TUNNEL : 0))
+                .withGuePort(way.guePort());
+    }
+
+    Family outer(Family inner) {
+        return crosses ? Family.values()[1 - inner.ordinal()] : inner;
+    }
+
+    int overhead(Family inner) {
+        return way.isTunnel() ? (outer(inner) == Family.V4 ? 20 : 40) + (way.guePort() == 0 ? 0 : 8) : 0;
+    }
+
+    Setup sending(Setup setup, Family clients, Role target) {
+        return setup.withSlots(new Setup.Slice(Setup.GROUP, clients), List.of(Setup.index(target, outer(clients))));
+    }
+
+    /** A peer's flow with these ends, as it is in this way. */
+    FlowRecord of(FlowRecord flow, Role target) {
+        Endpoint place =
+                new Endpoint(target.address(outer(flow.vip().address().family())), Optional.empty(), target.port());
+        return new FlowRecord(flow.protocol(), flow.client(), flow.vip(), place, flow.proxy(), flow.age(), flow.idle())
+                .withDirectReturn(Optional.of(way));
+    }
+
+    /** @param sent has what the data path may choose: the identification, the flow label, and the UDP source port */
+    byte[] frame(Packet packet, Role target, Role source, byte[] sent) {
+        byte[] plain = packet.routed(target.side(), target).frame();
+        if (!way.isTunnel()) {
+            return plain;
+        }
+        Family outer = outer(packet.family());
+        boolean hasV4 = packet.family() == Family.V4;
+        int length = plain.length + overhead(packet.family());
+        int protocol = way.guePort() != 0 ? 17 : hasV4 ? 4 : 41;
+        int trafficClass = hasV4 ? plain[15] & 0xff : ByteBuffer.wrap(plain).getShort(14) >> 4 & 0xff;
+        ByteBuffer chosen = ByteBuffer.wrap(Arrays.copyOf(sent, length));
+        ByteBuffer frame = ByteBuffer.allocate(length).put(plain, 0, 12);
+        if (outer == Family.V4) {
+            frame.putShort((short) 0x0800)
+                    .putShort((short) (0x4500 | trafficClass))
+                    .putShort((short) (length - 14));
+            frame.putShort(chosen.getShort(18)).putShort((short) (hasV4 ? plain[20] << 8 & 0x4000 : 0x4000));
+            frame.put((byte) 64).put((byte) protocol).putShort((short) 0);
+        } else {
+            frame.putShort((short) 0x86dd).putInt(6 << 28 | trafficClass << 20 | chosen.getInt(14) & 0xfffff);
+            frame.putShort((short) (length - 54)).put((byte) protocol).put((byte) 64);
+        }
+        frame.put(source.address(outer).bytes()).put(target.address(outer).bytes());
+        if (way.guePort() != 0) {
+            frame.putShort((short) (chosen.getShort(frame.position()) | 0xc000)).putShort((short) way.guePort());
+            frame.putShort((short) (plain.length - 14 + 8)).putShort((short) 0);
+        }
+        frame.put(plain, 14, plain.length - 14);
+        if (outer == Family.V4) {
+            frame.putShort(24, (short) new Checksum().add(frame.array(), 14, 34).value());
+        }
+        return frame.array();
+    }
+
+    @Override
+    public String toString() {
+        return way.encapsulation() + (crosses ? " of the other family" : "");
+    }
+}
