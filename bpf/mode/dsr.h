@@ -102,13 +102,19 @@ static __always_inline bool dsr_forward(hook_context *context, const struct pack
 					const struct rewrite *rewrite, const struct hop *hop)
 {
 	const struct end_rewrite unchanged = {};
+	const struct tunnel usual = { .family = packet->family };
 	const __be32 *source;
 
 	if (!rewrite_network(context, packet->family, packet->network, &unchanged, &unchanged, true))
 		return false;
 	if (rewrite->tunnel.family) {
 		source = tunnel_source(rewrite);
-		if (!source || !tunnel_wrap(context, packet, rewrite->tunnel, source, rewrite->destination.address))
+		if (!source)
+			return false;
+		/* The usual tunnel is a constant, which saves its packets all further branches. */
+		if (!(rewrite->tunnel.family == usual.family && !rewrite->tunnel.port ?
+			      tunnel_wrap(context, packet, usual, source, rewrite->destination.address) :
+			      tunnel_wrap(context, packet, rewrite->tunnel, source, rewrite->destination.address)))
 			return false;
 	}
 	return rewrite_macs(context, hop);

@@ -16,15 +16,15 @@ struct ip_fields {
 	__u8 protocol;
 	__u8 traffic_class; /* or type of service */
 	bool may_fragment; /* IPv4 */
+	__be16 identification; /* with may_fragment */
 };
 
 static __always_inline bool ipv4_write(hook_context *context, const struct ip_fields *fields, __be32 from, __be32 to)
 {
-	__be16 identification = fields->may_fragment ? bpf_get_prandom_u32() : 0;
 	__be32 *words = packet_at(context, ETH_HLEN, sizeof(struct iphdr));
 	__be32 first = bpf_htonl(0x45 << 24 | fields->traffic_class << 16 |
 				 (__u16)(fields->payload_length + sizeof(struct iphdr)));
-	__be32 second = identification | (fields->may_fragment ? 0 : (__u32)IPV4_DONT_FRAGMENT << 16);
+	__be32 second = fields->may_fragment ? fields->identification : (__u32)IPV4_DONT_FRAGMENT << 16;
 	__be32 third = FRESH_TTL | fields->protocol << 8;
 
 	if (!words)

@@ -33,6 +33,8 @@ static __always_inline bool tunnel_inherit(hook_context *context, const struct p
 	outer->may_fragment = v4 && !(inner->frag_off & IPV4_DONT_FRAGMENT);
 	outer->payload_length = packet->bytes;
 	outer->label = tunnel_entropy(address_word(packet->key.source), packet->key.source_port);
+	/* All clients share the outer addresses, so their identifications must not simply be copied. */
+	outer->identification = outer->label + inner->id + inner->frag_off;
 	return true;
 }
 

@@ -112,7 +112,9 @@ __noinline int add(void)
 		walk->entry.flow.target = walk->next % walk->targets;
 	walk->next++;
 	entry_locate(&walk->entry, settings);
-	client_hop_store(&walk->entry.flow, flow_word(&walk->entry.flow), (union hop_words *)&walk->hop, settings);
+	if (!(walk->entry.flow.mode & MODE_DSR))
+		client_hop_store(&walk->entry.flow, flow_word(&walk->entry.flow), (union hop_words *)&walk->hop,
+				 settings);
 	if (walk->entry.flow.mode & MODE_FULL_NAT)
 		return add_translated(&walk->entry, walk->next - 1);
 	return record_insert(&walk->entry) == INSERT_DONE;

@@ -16,9 +16,9 @@ import java.util.function.Consumer;
 final class Bgp implements Part {
 
     private static final int CONNECTIONS = 10_000;
-private static final int RATE = 3_000;
-private static final int ROUNDS = 3;
-private static final Duration BURST = Duration.ofSeconds(4);
+private static final int RATE = 2_000;
+private static final int ROUNDS = 5;
+
     private static final Duration WATCH = Duration.ofSeconds(2);
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
@@ -49,35 +49,46 @@ cluster.start(all[nodes - 1]);
 cluster.awaitRoutes(Arrays.copyOf(all, nodes));
 rows.accept(replication(cluster, client, nodes));
 }
-            client.hold(CONNECTIONS);
-            cluster.awaitSync(all);
-            rows.accept(pause("nothing happens", client, () -> {}));
-            Row standby = pause("weir standby", client, () -> cluster.weir(Place.ONE, "standby"));
-            rows.accept(standby.with(Goal.atMost("pause", standby.median("weir"), 20)));
-            cluster.weir(Place.ONE, "standby", "--off");
-            cluster.awaitRoutes(all);
-            cluster.awaitSync(all);
-            Row death = pause("a node dies", client, () -> cluster.rack().cut(Place.TWO));
+            for (int connections : List.of(200, CONNECTIONS)) { // with many, the client itself may pause longer than the goal
+client.hold(connections);
+cluster.awaitSync(all);
+rows.accept(pause("nothing happens, %,d connections".formatted(connections), client, () -> {}));
+Row standby = pause("weir standby, %,d connections".formatted(connections), client, () -> cluster.weir(Place.ONE, "standby"));
+rows.accept(standby.with(Goal.atMost("pause", standby.median("weir"), 20)));
+cluster.weir(Place.ONE, "standby", "--off");
+cluster.awaitRoutes(all);
+}
+cluster.awaitSync(all);
+Row death = pause("a node dies, %,d connections".formatted(CONNECTIONS), client, () -> cluster.rack().cut(Place.TWO));
             rows.accept(death.with(Goal.atMost("pause", death.median("weir"), 700)));
         }
     }
 
     /** What the processes of all nodes spend for each new connection, without what they spend anyway. */
 private static Row replication(RoutedCluster cluster, CheckingClient client, int nodes) {
+Burst.of(cluster, client, RATE); // lets the compiler do its work
 double[] micros = new double[ROUNDS];
-spent(cluster, client, RATE); // lets the compiler do its work
 for (int round = 0; round < ROUNDS; round++) {
-micros[round] = spent(cluster, client, RATE).minus(spent(cluster, client, 0)).toNanos() / 1e3 / RATE / BURST.toSeconds();
+Burst idle = Burst.of(cluster, client, 0);
+Burst busy = Burst.of(cluster, client, RATE);
+micros[round] = (busy.processors() - idle.processors()) * busy.nanos() / 1e3 / busy.connections();
 }
 return Row.of("%d nodes, %,d new connections/s".formatted(nodes, RATE), "µs a connection", "weir", micros);
 }
 
-private static Duration spent(RoutedCluster cluster, CheckingClient client, int rate) {
+/** @param processors how many the nodes' processes kept busy */
+private record Burst(long nanos, long connections, double processors) {
+
+static Burst of(RoutedCluster cluster, CheckingClient client, int rate) {
 Duration before = cluster.spent();
+long start = System.nanoTime();
+client.mark();
 client.openEach(rate);
-LockSupport.parkNanos(BURST.toNanos());
+long connections = client.survey(WATCH, PATIENCE).fresh().attempts();
 client.openEach(0);
-return cluster.spent().minus(before);
+long nanos = System.nanoTime() - start;
+return new Burst(nanos, connections, cluster.spent().minus(before).toNanos() / (double) nanos);
+}
 }
 
 private static Row pause(String name, CheckingClient client, Runnable event) {
