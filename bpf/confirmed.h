@@ -42,7 +42,7 @@ __noinline bool confirmed_read(struct scratch *scratch, __u32 id, enum direction
 	bucket = load_after(word, bucket);
 	scratch->word = word;
 	mode_rewrite(&scratch->rewrite, &bucket->flows[way_of(id)], addresses_in(bucket, id), scratch->packet.family,
-		     direction, mode_way(&bucket->flows[way_of(id)]));
+		     direction, base_mode(&bucket->flows[way_of(id)]));
 	return same_client(word, flow_word(&scratch->entry.flow)) &&
 	       flow_is_unchanged(flow, word, rewrite_dependency(&scratch->rewrite));
 }

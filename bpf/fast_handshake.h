@@ -80,7 +80,7 @@ __noinline int forward_syn(hook_context *context, struct flow_entry *entry)
 		return SLOW_PATH;
 	prefetch_home_bucket(entry, &packet, DIRECTION_FORWARD, settings);
 	service = listener_find(&packet);
-	if (!service || !mode_opens_simply(service) || is_multicast(context, &packet) ||
+	if (!service || !mode_has_fast_syn(service) || is_multicast(context, &packet) ||
 	    select_target(&packet, service, settings, &index))
 		return SLOW_PATH;
 	target = target_at(index);
@@ -90,7 +90,7 @@ __noinline int forward_syn(hook_context *context, struct flow_entry *entry)
 		return SLOW_PATH;
 	entry_assign(entry, index, target);
 	entry_begin(context, &packet, entry, service->proxy, settings);
-	mode_choose_simply(context, &packet, &entry->flow, service, target);
+	mode_choose_fast(context, &packet, &entry->flow, service, target);
 	if (packet.bytes + tunnel_overhead(tunnel_of(&entry->flow)) > counters->hop.mtu || !record_insert_first(entry))
 		return SLOW_PATH;
 	counters->syns++;

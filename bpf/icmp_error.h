@@ -48,7 +48,7 @@ __noinline int learn_tunnel_mtu(hook_context *context, struct packet *packet, st
 	__be16 *protocol, *type;
 	bool v4;
 
-	if (!icmp || !quote || packet->egress)
+	if (!icmp || !quote || packet->egress || !is_own_address(packet->family, packet->key.destination))
 		return 0;
 	v4 = packet->family == FAMILY_V4;
 	if (!quotes_tunnel(context, quote) || !is_target_host(packet->family, quote->key.source) ||

@@ -53,7 +53,9 @@ static __always_inline bool is_same_connection(__u32 id, const struct flow_entry
 	const struct flow_bucket *bucket = bucket_of(id);
 
 	return bucket && has_key(bucket, way_of(id), entry, DIRECTION_REPLY, ANY_STATE) &&
-	       has_same_translation(&bucket->flows[way_of(id)], &entry->flow);
+	       has_same_translation(&bucket->flows[way_of(id)], &entry->flow) &&
+	       (target_family(&entry->flow) == FAMILY_V4 ||
+		same_address(addresses_in(bucket, id)->target, entry->addresses.target));
 }
 
 /*

@@ -75,8 +75,8 @@ struct tunnel {
 WEIR_ASSERT_SIZE(struct tunnel, 4);
 
 /*
- * The record of a flow, for both directions. It fills one cache line. For IPv6 each address here is the XOR of its four words,
- * and the next line has the whole addresses. The first eight bytes are read and changed as one word, see flow/word.h.
+ * The record of a flow, for both directions. It fills one cache line. An IPv6 address is here as the XOR of its four words;
+ * if the flow has one, the next line has the whole addresses. The first eight bytes are read and changed as one word, see flow/word.h.
  */
 struct flow {
 	__be32 client;
@@ -137,8 +137,8 @@ WEIR_ASSERT_SIZE(struct flow_addresses, 64);
 #define FLOW_WAYS 30
 
 /*
- * The table is set-associative: a bucket has 30 ways, each for one record. An IPv6 flow takes an even way and the next one. The
- * tags stand in front of the records, nearly always in the same page, which saves a TLB miss.
+ * The table is set-associative: a bucket has 30 ways, each for one record. A flow with an IPv6 address takes an even way and
+ * the next one. The tags stand in front of the records, nearly always in the same page, which saves a TLB miss.
  */
 struct flow_bucket {
 	__u16 tag[FLOW_WAYS];	    /* bits of the hash of the client's address and port; 0: the way is free */
@@ -177,7 +177,7 @@ WEIR_ASSERT_SIZE(struct check_key, 4);
 struct check {
 	__be32 vip[4];
 	__be32 target[4];
-	__be32 client[4]; /* if those two differ in their family: an address of this host in the VIP's */
+	__be32 client[4]; /* only if VIP and target differ in family: this host's address in the VIP's family */
 	struct tunnel tunnel;
 	__u32 family; /* of the VIP */
 	/* The data path writes the rest. */

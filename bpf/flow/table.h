@@ -21,7 +21,7 @@
 #define BUCKETS_TRIED 16 /* the number of buckets is a multiple of it */
 #define NO_FLOW -1
 
-/* The tag of a way that holds the addresses of the IPv6 flow before it. */
+/* The tag of a way that holds the addresses of the flow before it. */
 #define TAG_V6_ADDRESSES 1
 
 /* The node computes the same bucket, in FlowPlaces. */
@@ -84,7 +84,7 @@ static __always_inline struct flow *flow_at(__u32 id)
 	return bucket ? &bucket->flows[way_of(id)] : NULL;
 }
 
-/* The addresses of the IPv6 flow in a way. For IPv4 this line is another flow's, and must not be used. */
+/* The addresses of the flow in a way. Unless one is of IPv6, this line is another flow's, and must not be used. */
 static __always_inline const struct flow_addresses *addresses_in(const struct flow_bucket *bucket, __u32 way)
 {
 	return (const void *)&bucket->flows[pair_of(way) + 1];

@@ -40,7 +40,8 @@ static __always_inline bool hook_fix_checksum(hook_context *context, const struc
 /* Updates a card's checksum of the whole packet (CHECKSUM_COMPLETE), after a change that no checksum inside it cancels. */
 static __always_inline void hook_update_checksum(hook_context *context, __u32 delta);
 
-/* Makes room for a tunnel's headers behind the Ethernet header. False: the packet must not leave. */
+/* Makes room for a tunnel's headers before the IP header. At XDP the caller must write the Ethernet header anew.
+ * False: the packet must not leave. */
 static __always_inline bool hook_make_room(hook_context *context, struct tunnel tunnel);
 
 /* The last steps of balance(). */

@@ -102,7 +102,7 @@ static __always_inline bool dsr_forward(hook_context *context, const struct pack
 					const struct rewrite *rewrite, const struct hop *hop)
 {
 	const struct end_rewrite unchanged = {};
-	const struct tunnel usual = { .family = packet->family };
+	const struct tunnel same_family = { .family = packet->family };
 	const __be32 *source;
 
 	if (!rewrite_network(context, packet->family, packet->network, &unchanged, &unchanged, true))
@@ -111,9 +111,9 @@ static __always_inline bool dsr_forward(hook_context *context, const struct pack
 		source = tunnel_source(rewrite);
 		if (!source)
 			return false;
-		/* The usual tunnel is a constant, which saves its packets all further branches. */
-		if (!(rewrite->tunnel.family == usual.family && !rewrite->tunnel.port ?
-			      tunnel_wrap(context, packet, usual, source, rewrite->destination.address) :
+		/* IP in IP of the packet's own family is passed as a constant, so the compiler removes the other branches. */
+		if (!(rewrite->tunnel.family == same_family.family && !rewrite->tunnel.port ?
+			      tunnel_wrap(context, packet, same_family, source, rewrite->destination.address) :
 			      tunnel_wrap(context, packet, rewrite->tunnel, source, rewrite->destination.address)))
 			return false;
 	}

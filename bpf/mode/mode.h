@@ -97,7 +97,7 @@ static __always_inline bool mode_is_plain_listener(const struct service *service
 }
 
 /* Whether the SYNs of a listener need no more than a target and a record. */
-static __always_inline bool mode_opens_simply(const struct service *service)
+static __always_inline bool mode_has_fast_syn(const struct service *service)
 {
 	return mode_is_plain_listener(service) || service->flags & SERVICE_DSR;
 }
@@ -127,9 +127,9 @@ static __always_inline void mode_begin(hook_context *context, const struct packe
 	nat_note_early_fin(context, packet, entry);
 }
 
-/* Gives a new TCP flow the mode of a listener that opens simply. */
-static __always_inline void mode_choose_simply(hook_context *context, const struct packet *packet, struct flow *flow,
-					       const struct service *service, const struct target *target)
+/* mode_choose() for the fast path. */
+static __always_inline void mode_choose_fast(hook_context *context, const struct packet *packet, struct flow *flow,
+					     const struct service *service, const struct target *target)
 {
 	if (service->flags & SERVICE_DSR)
 		dsr_begin(flow, service, target, tcp_header(context, packet));
@@ -277,13 +277,13 @@ static __always_inline struct closing mode_close(hook_context *context, const st
 
 /* The rewrite. */
 
-/* A flow's way of forwarding, without its layers. */
-static __always_inline enum flow_mode mode_way(const struct flow *flow)
+/* A flow's mode without its flags. */
+static __always_inline enum flow_mode base_mode(const struct flow *flow)
 {
 	return flow->mode & (MODE_FULL_NAT | MODE_DSR);
 }
 
-/* Fills all of a rewrite but its hop. The addresses are read only for IPv6. The fast path passes mode_way() as a constant. */
+/* Fills all of a rewrite but its hop. The addresses are read only for an IPv6 client or target. The fast path passes base_mode() as a constant. */
 static __always_inline void mode_rewrite(struct rewrite *rewrite, const struct flow *flow,
 					 const struct flow_addresses *addresses, __u8 family, enum direction direction,
 					 enum flow_mode way)
@@ -310,7 +310,7 @@ __noinline int mode_rewrite_entry(struct scratch *scratch, enum direction direct
 
 	if (entry)
 		mode_rewrite(&scratch->rewrite, &entry->flow, &entry->addresses, entry->flow.family, direction,
-			     mode_way(&entry->flow));
+			     base_mode(&entry->flow));
 	return 0;
 }
 

@@ -60,7 +60,7 @@ static __always_inline bool ipv6_write(hook_context *context, const struct ip_fi
 	return true;
 }
 
-/* The bytes that it replaces must add nothing to a card's checksum of the packet. Returns false if the packet must not leave. */
+/* Writes the header and the EtherType, over bytes that count as zero in a CHECKSUM_COMPLETE sum. False: the packet must not leave. */
 static __always_inline bool ip_write(hook_context *context, __u8 family, const struct ip_fields *fields,
 				     const __be32 *from, const __be32 *to)
 {

@@ -185,7 +185,7 @@ public final class LoadBalancer implements Operations {
     public static LoadBalancer start(Desired desired) {
         LoadBalancer loadBalancer = start(desired, Optional.empty());
         loadBalancer.awaitFirstChecks();
-        loadBalancer.peers().ifPresent(peers -> peers.tellPeers(() -> false));
+        loadBalancer.peers().ifPresent(peers -> peers.reportOutWhen(() -> false));
         return loadBalancer;
     }
 

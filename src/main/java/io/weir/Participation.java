@@ -10,7 +10,6 @@ import io.weir.host.HostAddresses;
 import io.weir.host.ReadyFile;
 import io.weir.host.StandbyFile;
 import io.weir.model.BgpStatus;
-import io.weir.model.NodeId;
 import io.weir.model.Outage;
 import io.weir.peers.ClusterService;
 import io.weir.policy.VipRole;
@@ -18,7 +17,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -46,8 +44,8 @@ final class Participation implements ManagedNode.Standby, AutoCloseable {
         this.file = StandbyFile.of(pinPath);
         this.isStandby = file.exists();
         this.announcer = new Announcer(pinPath, node::status, this::unready);
-        node.peers().ifPresent(peers -> peers.tellPeers(this::isOut));
-        node.allMetrics().follow(announcer::status);
+        node.peers().ifPresent(peers -> peers.reportOutWhen(this::isOut));
+        node.allMetrics().addBgp(announcer::status);
         node.outages()
                 .add(Outage.Kind.BGP_DOWN, () -> announcer.status().outages())
                 .add(
@@ -77,10 +75,15 @@ final class Participation implements ManagedNode.Standby, AutoCloseable {
 
     private boolean isOut() {
         Collection<VipRole> roles = node.vipRoles().values();
+        boolean usesVrrp = node.status()
+                .settings()
+                .flatMap(settings -> settings.control().vrrpNotifyFifo())
+                .isPresent();
         return isLeaving
                 || unready().isPresent()
                 || roles.stream().anyMatch(role -> role instanceof VipRole.Fault || role instanceof VipRole.Stopped)
-                || (!bgp().vips().isEmpty() && bgp().trouble().isEmpty() && !bgp().exports());
+                || (usesVrrp && !HeldVips.speaksVrrp())
+                || !bgp().vips().stream().allMatch(bgp()::isExported);
     }
 
     @Override
@@ -113,12 +116,10 @@ final class Participation implements ManagedNode.Standby, AutoCloseable {
             return Optional.of("it has no :cluster, so no other node holds its connections");
         }
         ClusterService cluster = node.peers().orElseThrow();
-        List<NodeId> heirs = cluster.peersInService();
-        return heirs.isEmpty()
-                ? Optional.of("no other node can take the VIPs: start one, or see 'weir status' there")
-                : await(() -> heirs.stream()
-                        .flatMap(peer -> cluster.unheld(peer).stream())
-                        .findFirst());
+        Supplier<Optional<String>> alone =
+                () -> Optional.of("no other node can take the VIPs: start one, or see 'weir status' there")
+                        .filter(_ -> !cluster.hasPeerInService());
+        return alone.get().or(() -> await(cluster::unheld)).or(alone);
     }
 
     private Optional<String> stillServes() {
@@ -127,8 +128,8 @@ final class Participation implements ManagedNode.Standby, AutoCloseable {
         if (speaksVrrp && hasVips()) {
             return Optional.of("keepalived still has the VIPs: its file needs the script weir-ready, or stop it");
         }
-        if (bgp.exports() || bgp.vips().stream().anyMatch(vip -> vip.withheld().isEmpty())) {
-            return Optional.of("BIRD still announces routes: see 'birdc show route'");
+        if (bgp.vips().stream().anyMatch(vip -> vip.isAnnounced() || bgp.isExported(vip))) {
+            return Optional.of("BIRD still announces VIPs: see 'birdc show route'");
         }
         return !speaksVrrp && bgp.vips().isEmpty() && hasVips()
                 ? Optional.of("this host still has the VIPs, and neither keepalived nor :bgp moves them")

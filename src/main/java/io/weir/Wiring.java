@@ -255,7 +255,7 @@ final class Wiring implements CommandServices {
     @Override
     public List<String> detach(Path pinPath, boolean force) {
         return translated(() -> {
-            // Checked before the lock: the operator must stop keepalived first, and weir after it.
+            // Checked before the lock: the operator must hand the VIPs over first, and stop weir after that.
             if (!force && PinLock.holder(pinPath).isPresent()) {
                 requireNoVips(pinPath);
             }

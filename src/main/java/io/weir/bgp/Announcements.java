@@ -3,14 +3,10 @@ package io.weir.bgp;
 
 import io.weir.host.PinLock;
 import io.weir.libbpf.BlackholeRoutes;
-import io.weir.model.Bgp;
-import io.weir.model.BgpStatus;
 import io.weir.model.IpAddress;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -27,6 +23,7 @@ public final class Announcements {
 
     /** Reads what earlier processes have left. */
     public Announcements(Path pinPath) {
+        // The metric marks the routes of this pin path, and must be positive.
         this.routes = new BlackholeRoutes((int) (PinLock.position(pinPath) >>> 1 | 1));
         routes.all().forEach(route -> present.add(new Route(route.table(), IpAddress.ofBytes(route.destination()))));
     }
@@ -52,14 +49,5 @@ public final class Announcements {
 
     public void withdraw() {
         set(0, List.of());
-    }
-
-    /** These VIPs, with what BIRD says now. */
-    public static BgpStatus status(Bgp settings, List<BgpStatus.Vip> vips) {
-        try {
-            return new BgpStatus(vips, Bird.sessions(settings.controlSocket()), Optional.empty());
-        } catch (IOException failed) {
-            return new BgpStatus(vips, List.of(), Optional.ofNullable(failed.getMessage()));
-        }
     }
 }

@@ -78,10 +78,7 @@ public final class Announcer implements AutoCloseable {
         List<Vip> vips = settings.enabled() ? vips(snapshot, unready.get()) : List.of();
         announcements.set(
                 settings.routeTable(),
-                vips.stream()
-                        .filter(vip -> vip.withheld().isEmpty())
-                        .map(Vip::address)
-                        .toList());
+                vips.stream().filter(Vip::isAnnounced).map(Vip::address).toList());
         if (!vips.equals(status.vips())) {
             vips.stream()
                     .filter(vip -> !status.vips().contains(vip))
@@ -90,7 +87,7 @@ public final class Announcer implements AutoCloseable {
                             vip.address(),
                             vip.withheld().map(why -> "not announced: " + why).orElse("announced")));
         }
-        status = settings.enabled() ? Announcements.status(settings, vips) : BgpStatus.NONE;
+        status = settings.enabled() ? Bird.status(settings, vips) : BgpStatus.NONE;
     }
 
     /** Routers cannot tell the ports of a VIP apart, so each of its proxies that asks for a healthy target must have one. */

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.bgp;
 
+import io.weir.model.Bgp;
+import io.weir.model.BgpStatus;
 import io.weir.model.BgpStatus.Session;
+import io.weir.model.IpAddress;
 import java.io.BufferedReader;
 import java.io.EOFException;
 import java.io.IOException;
@@ -13,6 +16,7 @@ import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -22,7 +26,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Asks BIRD 2 or 3 by its control socket. Each line of an answer begins with a code or a blank, and the last with a code and a blank. */
-final class Bird {
+public final class Bird {
 
     private static final int PATIENCE_SECONDS = 2;
     private static final Pattern LAST_LINE = Pattern.compile("\\d{4}( .*)?");
@@ -30,9 +34,19 @@ final class Bird {
     /** Before a protocol's line in the table. Its details follow, indented. */
     private static final Pattern PROTOCOL = Pattern.compile("(?m)^(?=\\S)");
 
-    private static final Pattern EXPORTED = Pattern.compile("(\\d+) exported");
+    /** The start of a route to a single address. */
+    private static final Pattern HOST_ROUTE = Pattern.compile("(?m)^([0-9.]+(?=/32 )|[0-9a-f:]+(?=/128 ))");
 
     private Bird() {}
+
+    /** These VIPs, with what BIRD says now. */
+    public static BgpStatus status(Bgp settings, List<BgpStatus.Vip> vips) {
+        try {
+            return new BgpStatus(vips, sessions(settings.controlSocket()), Optional.empty());
+        } catch (IOException failed) {
+            return new BgpStatus(vips, List.of(), Optional.ofNullable(failed.getMessage()));
+        }
+    }
 
     /** @throws IOException with a message that says what to do */
     static List<Session> sessions(Path socket) throws IOException {
@@ -44,7 +58,18 @@ final class Bird {
             BufferedReader lines = new BufferedReader(Channels.newReader(channel, StandardCharsets.UTF_8));
             answer(lines);
             channel.write(StandardCharsets.UTF_8.encode("show protocols all\n"));
-            return parse(answer(lines));
+            List<Session> sessions = new ArrayList<>();
+            for (Session session : parse(answer(lines))) {
+                List<String> exported = List.of();
+                if (session.established()) {
+                    channel.write(StandardCharsets.UTF_8.encode(
+                            "show route exported '" + session.name() + "' where dest = RTD_BLACKHOLE\n"));
+                    exported = hosts(answer(lines));
+                }
+                sessions.add(
+                        new Session(session.name(), session.neighbor(), session.state(), exported, session.error()));
+            }
+            return sessions;
         } catch (IOException failed) {
             throw new IOException(advice(socket, failed), failed);
         } finally {
@@ -87,6 +112,15 @@ final class Bird {
         throw new EOFException("it hung up");
     }
 
+    static List<String> hosts(String routes) {
+        return HOST_ROUTE
+                .matcher(routes)
+                .results()
+                .map(route -> IpAddress.parse(route.group()).toString())
+                .toList();
+    }
+
+    /** The sessions among all protocols, without their routes. */
     static List<Session> parse(String protocols) {
         return Stream.of(PROTOCOL.split(protocols))
                 .flatMap(protocol -> field(protocol, "BGP state").stream()
@@ -94,10 +128,7 @@ final class Bird {
                                 protocol.split("\\s", 2)[0],
                                 field(protocol, "Neighbor (?:address|range)").orElse(""),
                                 state.toLowerCase(Locale.ROOT),
-                                EXPORTED.matcher(protocol)
-                                        .results()
-                                        .mapToLong(count -> Long.parseLong(count.group(1)))
-                                        .sum(),
+                                List.of(),
                                 field(protocol, "Last error").orElse(""))))
                 .toList();
     }

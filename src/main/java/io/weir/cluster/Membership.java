@@ -148,7 +148,7 @@ public final class Membership implements AutoCloseable {
     }
 
     /** @param present what this node tells each caller; must not block */
-    public void tellCallers(Supplier<Identity.Standing> present) {
+    public void reportStanding(Supplier<Identity.Standing> present) {
         standing = present;
     }
 

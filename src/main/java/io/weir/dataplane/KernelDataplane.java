@@ -4,6 +4,7 @@ import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.abi.Sizes;
+import io.weir.dataplane.abi.Tunnel;
 import io.weir.dataplane.abi.VipFilter;
 import io.weir.dataplane.attach.Attachments;
 import io.weir.dataplane.attach.LostFrames;
@@ -329,6 +330,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
         Set<Integer> numbers = new HashSet<>();
         FlowTable.walkRecords(loaded.objects().map(MapShape.FLOWS), stored -> {
             numbers.add(stored.getInt(FlowAbi.Flow.SOURCE));
+            numbers.add(Tunnel.source(stored.tunnel()));
             return true;
         });
         return numbers;

@@ -5,6 +5,7 @@ import static io.weir.cli.Finding.problem;
 import static io.weir.cli.Finding.warning;
 
 import io.weir.bgp.Announcements;
+import io.weir.bgp.Bird;
 import io.weir.cli.Finding;
 import io.weir.host.HeldVips;
 import io.weir.host.HostAddresses;
@@ -79,16 +80,19 @@ public final class VipChecks {
     /** Whether routers are told of the VIPs. */
     public List<Finding> announcements() {
         List<IpAddress> announced = new Announcements(desired.settings().pinPath()).vips();
-        BgpStatus status = Announcements.status(
+        BgpStatus status = Bird.status(
                 desired.settings().bgp(),
                 announced.stream()
                         .map(vip -> new BgpStatus.Vip(vip, Optional.empty()))
                         .toList());
         List<Finding> findings = new ArrayList<>();
         status.outages()
-                .forEach(outage -> findings.add(status.exports() ? warning(outage.text()) : problem(outage.text())));
+                .forEach(outage -> findings.add(
+                        !announced.isEmpty() && status.vips().stream().allMatch(status::isExported)
+                                ? warning(outage.text())
+                                : problem(outage.text())));
         status.sessions().stream()
-                .filter(BgpStatus.Session::isEstablished)
+                .filter(BgpStatus.Session::established)
                 .forEach(session -> findings.add(
                         good("the BGP session " + session.name() + " with " + session.neighbor() + " is established")));
         vips().forEach((vip, proxy) -> findings.add(

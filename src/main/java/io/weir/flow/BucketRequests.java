@@ -91,6 +91,11 @@ final class BucketRequests {
         contestedHere.set(ownBucket);
     }
 
+    /** Whether flows are missing that had no room here, or no target. */
+    boolean lacksFlows() {
+        return !unknown.isEmpty() || !refused.buckets.isEmpty();
+    }
+
     void configured() {
         wanted.or(unknown);
         unknown.clear();

@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 
 /**
  * Replication of flows without its thread: sends this node's flows to every peer and keeps every peer's flows as
@@ -294,6 +295,14 @@ final class FlowExchange {
         return Optional.ofNullable(outgoing.get(peer))
                 .filter(OutgoingStream::hasSentAll)
                 .map(OutgoingStream::unheld);
+    }
+
+    /** The linked peers of which this node could not carry every flow on. */
+    Set<NodeId> incomplete() {
+        return links.keySet().stream()
+                .filter(peer ->
+                        !incoming(peer).isInSync() || incoming(peer).flows().lacksFlows())
+                .collect(Collectors.toUnmodifiableSet());
     }
 
     ReplicationStatus status(long now) {

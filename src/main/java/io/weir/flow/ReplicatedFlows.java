@@ -207,6 +207,10 @@ final class ReplicatedFlows {
         return requests.settle(now);
     }
 
+    boolean lacksFlows() {
+        return requests.lacksFlows();
+    }
+
     /**
      * Handles the shadows that the owner no longer reports. If another peer carries the flow, that peer becomes the
      * owner. If the owner lost its flow table, the flow is still open, and this node claims it. Otherwise the flow has

@@ -48,6 +48,7 @@ public final class ReplicationThread implements Replication, AutoCloseable {
     private volatile boolean closed;
     private volatile ReplicationStatus status = ReplicationStatus.NONE;
     private volatile long progress;
+    private volatile Set<NodeId> incomplete = Set.of();
     private long published;
     private long lastWarning;
 
@@ -140,6 +141,11 @@ public final class ReplicationThread implements Replication, AutoCloseable {
         return begun;
     }
 
+    /** See {@link FlowExchange#incomplete}; as old as the status. */
+    public Set<NodeId> incomplete() {
+        return incomplete;
+    }
+
     /** See {@link FlowExchange#unheld}. */
     public CompletableFuture<Optional<Long>> unheld(NodeId peer) {
         CompletableFuture<Optional<Long>> answer = new CompletableFuture<>();
@@ -213,6 +219,7 @@ public final class ReplicationThread implements Replication, AutoCloseable {
         if (changed || exchange.isInSync() != status.inSync() || now - published >= PUBLISH_NANOS) {
             published = now;
             progress = exchange.progress();
+            incomplete = exchange.incomplete();
             status = exchange.status(now);
         }
     }

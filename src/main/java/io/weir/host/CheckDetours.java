@@ -9,19 +9,19 @@ import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.Listen;
 import java.io.IOException;
-import java.net.NoRouteToHostException;
+import java.net.BindException;
 import java.util.Comparator;
 import java.util.Optional;
 
 /** Tells the data path of the health checks of direct server return. */
 public record CheckDetours(CheckTable table) {
 
-    public void put(int ownPort, Endpoint target, Listen listen, DirectReturn way) throws IOException {
+    public void put(int ownPort, Endpoint target, Listen listen, DirectReturn directReturn) throws IOException {
         IpAddress vip = listen.address().orElseThrow();
         if (vip.family() == target.address().family()) {
-            table.put(ownPort, target, vip, way, Optional.empty());
-        } else if (way.isTunnel()) {
-            table.put(ownPort, target, vip, way, Optional.of(client(listen, vip)));
+            table.put(ownPort, target, vip, directReturn, Optional.empty());
+        } else if (directReturn.isTunnel()) {
+            table.put(ownPort, target, vip, directReturn, Optional.of(client(listen, vip)));
         }
     }
 
@@ -35,7 +35,7 @@ public record CheckDetours(CheckTable table) {
                 .map(own -> IpAddress.ofBytes(own.address()))
                 .filter(own -> own.family() == vip.family() && !own.equals(vip) && !own.isLinkLocal())
                 .findFirst()
-                .orElseThrow(() -> new NoRouteToHostException("this host has no address from which to ask the VIP "
-                        + vip + ": give " + listen.interfaces().getFirst() + " one of that family"));
+                .orElseThrow(() -> new BindException("this host has no address from which to ask the VIP " + vip
+                        + ": give " + listen.interfaces().getFirst() + " one of that family"));
     }
 }

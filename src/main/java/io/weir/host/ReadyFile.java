@@ -16,8 +16,8 @@ import org.slf4j.LoggerFactory;
  * daemon reads it every second with {@code weir-ready}, which starts no JVM. The file stays when the node stops or
  * crashes, because the data path keeps forwarding. A node is ready when the data path is attached to the interfaces of
  * all listeners, and when the node was in sync with its peers once since the data path was loaded. A node that restarts
- * over a running data path stays ready, because that data path already has the connections. It is not ready while
- * its host can serve no client.
+ * over a running data path stays ready, because that data path already has the connections. It is not ready in
+ * standby, or while its host can serve no client.
  */
 public final class ReadyFile implements AutoCloseable {
 
@@ -39,11 +39,12 @@ public final class ReadyFile implements AutoCloseable {
     private final Thread thread;
     private boolean wasInSync;
     private boolean failing;
-    private volatile String written;
+    private String written;
+    private volatile Optional<String> reason = Optional.empty();
 
     /**
      * @param outOfSync the reason why the node is not in sync with its peers; empty if it is
-     * @param standstill why this host can serve no client although its data path is attached; empty if it can
+     * @param standstill why this host may take no VIP although its data path is attached, such as standby; empty if it may
      */
     public ReadyFile(
             Path pinPath,
@@ -105,22 +106,21 @@ public final class ReadyFile implements AutoCloseable {
         }
     }
 
-    /** Why this host may not have the VIPs, as the file says; empty if it may. */
+    /** Why this host may not have the VIPs, as of the last update; empty if it may. */
     public Optional<String> reason() {
-        return Optional.of(written)
-                .filter(text -> !text.equals(READY))
-                .map(text -> text.replaceFirst("^not-ready ", ""));
+        return reason;
     }
 
     /** Updates the file now. */
     public synchronized void update() {
         Optional<String> why = whyNot();
+        reason = why;
         String text =
-                why.map(reason -> "not-ready " + reason.replaceAll("\\s+", " ")).orElse(READY);
+                why.map(cause -> "not-ready " + cause.replaceAll("\\s+", " ")).orElse(READY);
         if (!text.equals(written)) {
             write(text);
             why.ifPresentOrElse(
-                    reason -> LOG.warn("this host is not ready for the VIPs: {}", reason),
+                    cause -> LOG.warn("this host is not ready for the VIPs: {}", cause),
                     () -> LOG.info("this host is ready for the VIPs"));
         }
     }

@@ -46,6 +46,7 @@ record SourceObstacles(
                         unseen,
                         offLink(proxy, targets),
                         askedFromVip(proxy, targets),
+                        foreignTunnelSources(proxy),
                         uses(proxy, targets).flatMap(use -> unusable(use, proxy, targets).stream()))
                 .flatMap(lines -> lines);
     }
@@ -60,6 +61,14 @@ record SourceObstacles(
                 .map(vip -> "this host reaches the targets of " + proxy.name() + " from the VIP " + vip
                         + ", which is theirs too, so checks and tunnels fail: give it another address there"
                         + (vip.family() == IpAddress.Family.V6 ? ", and add the VIP with preferred_lft 0" : ""));
+    }
+
+    /** Checks come from the host's own address, so they would not notice that these are filtered, or that errors for them are lost. */
+    private Stream<String> foreignTunnelSources(Proxy proxy) {
+        return proxy.sourceAddresses(settings).stream()
+                .filter(source -> proxy.hasTunnel() && !host.has(source))
+                .map(source -> "the tunnels of " + proxy.name() + " come from " + source
+                        + ", which is no address of this host: add it, or take it out of :source-addresses");
     }
 
     /** A router would send a packet that is addressed by MAC alone back to the VIP. */
@@ -95,10 +104,11 @@ record SourceObstacles(
                     + ", and leaves few for source ports: write :source-addresses with another address");
         }
         // A backup has neither the VIP nor the source addresses that move with it.
-        boolean serves = proxy.listen()
-                .address()
-                .map(host::has)
-                .orElse(settings.control().vrrpNotifyFifo().isEmpty());
+        boolean serves = settings.bgp().enabled()
+                || proxy.listen()
+                        .address()
+                        .map(host::has)
+                        .orElse(settings.control().vrrpNotifyFifo().isEmpty());
         return Optional.of(address)
                 .filter(_ -> use.origin() == Origin.LISTED && serves && !host.has(address))
                 .flatMap(host::linkOf)

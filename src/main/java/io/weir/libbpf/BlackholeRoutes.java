@@ -46,7 +46,7 @@ public final class BlackholeRoutes {
         change("removing a route", RTM_DELROUTE, 0, table, address, Errno.ESRCH);
     }
 
-    private void change(String what, int type, int flags, int table, byte[] address, int needless) {
+    private void change(String what, int type, int flags, int table, byte[] address, int ignoredErrno) {
         NetlinkBody route = new NetlinkBody()
                 .numbers(
                         (address.length == 4 ? AF_INET : AF_INET6) | Byte.SIZE * address.length << 8,
@@ -57,7 +57,7 @@ public final class BlackholeRoutes {
         try (NetlinkSocket socket = NetlinkSocket.route()) {
             socket.change(what, type, flags, route);
         } catch (BpfException refused) {
-            if (refused.errno() != needless) {
+            if (refused.errno() != ignoredErrno) {
                 throw refused;
             }
         }

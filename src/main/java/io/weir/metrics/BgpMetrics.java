@@ -14,13 +14,12 @@ final class BgpMetrics {
         MetricFamily up = MetricFamily.gauge(
                 "lb_bgp_session_up", "1 while the BGP session is established.", "session", "neighbor");
         MetricFamily exported = MetricFamily.gauge(
-                "lb_bgp_exported_routes", "Routes that the neighbour was told.", "session", "neighbor");
+                "lb_bgp_exported_routes", "VIPs that the neighbour was told.", "session", "neighbor");
         status.vips()
-                .forEach(vip ->
-                        announced.add(vip.withheld().isEmpty(), vip.address().toString()));
+                .forEach(vip -> announced.add(vip.isAnnounced(), vip.address().toString()));
         for (BgpStatus.Session session : status.sessions()) {
-            up.add(session.isEstablished(), session.name(), session.neighbor());
-            exported.add(session.exported(), session.name(), session.neighbor());
+            up.add(session.established(), session.name(), session.neighbor());
+            exported.add(session.exported().size(), session.name(), session.neighbor());
         }
         return List.of(announced, up, exported);
     }

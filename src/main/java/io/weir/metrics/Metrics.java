@@ -89,7 +89,7 @@ public final class Metrics {
     }
 
     /** Adds the metrics of BGP. */
-    public void follow(Supplier<BgpStatus> status) {
+    public void addBgp(Supplier<BgpStatus> status) {
         bgp = status;
     }
 

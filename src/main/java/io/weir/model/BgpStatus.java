@@ -16,30 +16,36 @@ public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String>
     public static final BgpStatus NONE = new BgpStatus(List.of(), List.of(), Optional.empty());
 
     /** @param withheld why it is not announced; empty if it is */
-    public record Vip(IpAddress address, Optional<String> withheld) {}
+    public record Vip(IpAddress address, Optional<String> withheld) {
+
+        public boolean isAnnounced() {
+            return withheld.isEmpty();
+        }
+    }
 
     /**
      * @param name of BIRD's protocol
      * @param state of BGP as BIRD names it, in lower case
-     * @param exported the number of routes that the neighbour was told
+     * @param exported the VIPs that the neighbour was told
      * @param error why the session last ended; may be empty
      */
-    public record Session(String name, String neighbor, String state, long exported, String error) {
+    public record Session(String name, String neighbor, String state, List<String> exported, String error) {
 
-        public boolean isEstablished() {
+        public boolean established() {
             return state.equals("established");
         }
     }
 
-    /** Whether any router was told a route. */
-    public boolean exports() {
-        return sessions.stream().anyMatch(session -> session.exported() > 0);
+    /** Whether any router was told of a VIP. */
+    public boolean isExported(Vip vip) {
+        return sessions.stream()
+                .anyMatch(session -> session.exported().contains(vip.address().toString()));
     }
 
     /** What keeps routers from sending the announced VIPs here. */
     public List<Outage> outages() {
         Stream<Outage> down = sessions.stream()
-                .filter(session -> !session.isEstablished())
+                .filter(session -> !session.established())
                 .map(
                         session -> new Outage(
                                 Outage.Kind.BGP_DOWN,
@@ -55,12 +61,13 @@ public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String>
     }
 
     private Optional<String> unexported() {
-        long announced = vips.stream().filter(vip -> vip.withheld().isEmpty()).count();
-        long exported = sessions.stream().mapToLong(Session::exported).sum();
-        return Optional.of(
-                        "BIRD tells its neighbours " + Plural.of(exported, "route") + " for "
-                                + Plural.of(announced, "VIP")
-                                + ": its file needs the :route-table and a session for each family, as 'weir setup --bgp' writes it")
-                .filter(_ -> exported < announced && sessions.stream().allMatch(Session::isEstablished));
+        return vips.stream()
+                .filter(vip -> vip.isAnnounced()
+                        && !isExported(vip)
+                        && sessions.stream().allMatch(Session::established))
+                .findFirst()
+                .map(
+                        vip -> "BIRD tells no router of the VIP " + vip.address()
+                                + ": its file needs the :route-table and a session of that family, as 'weir setup --bgp' writes it");
     }
 }

@@ -39,6 +39,14 @@ public record DirectReturn(Encapsulation encapsulation, int guePort) {
             found.add(
                     "in :mode :dsr targets see the client itself, and can get no PROXY header: leave :proxy-protocol out");
         }
+        proxy.listen()
+                .address()
+                .filter(vip -> proxy.hasTunnel()
+                        && proxy.option(ProxyOption.SOURCE_ADDRESSES)
+                                .orElse(List.of())
+                                .contains(vip))
+                .ifPresent(vip -> found.add("a target drops a tunnel's packets from " + vip
+                        + ", which is its own address too: take it out of :source-addresses"));
         proxy.groups()
                 .flatMap(group -> group.targets().stream())
                 .map(Target::destination)

@@ -41,9 +41,6 @@ import java.util.function.Supplier;
 public final class ClusterService implements AutoCloseable {
 
     private static final Duration LOOK = Duration.ofSeconds(1);
-    private static final long ASK_AGAIN_MILLIS = 250;
-    private static final Optional<String> NOT_ASKED =
-            Optional.of("the peers are not asked yet whose connections they hold");
 
     private final Membership membership;
     private final SharedFacts facts;
@@ -58,10 +55,7 @@ public final class ClusterService implements AutoCloseable {
     private final InitialSync initialSync;
     private Optional<Thread> configurationWatch = Optional.empty();
 
-    /** These two are used under the lock of {@link #initialSync}. */
-    private CompletableFuture<Optional<String>> orphans = CompletableFuture.completedFuture(NOT_ASKED);
-
-    private Optional<String> lastOrphans = NOT_ASKED;
+    private final OrphanWait orphans = new OrphanWait(this::askForOrphans);
 
     private ClusterService(NodeId self, Cluster settings, boolean resumed) {
         this.settings = settings;
@@ -70,7 +64,7 @@ public final class ClusterService implements AutoCloseable {
         this.membership = new Membership(self, NodeNames.ofThisHost().filter(_ -> isGenerated), settings, keys);
         this.facts = new SharedFacts(self, settings);
         this.initialSync = new InitialSync(resumed, System::nanoTime, this::exclusion, this::missing, this::progress);
-        tellPeers(() -> true);
+        reportOutWhen(() -> true);
     }
 
     /**
@@ -168,9 +162,22 @@ public final class ClusterService implements AutoCloseable {
         return flows.map(ReplicationThread::compareNow).orElseGet(() -> CompletableFuture.completedFuture(null));
     }
 
-    /** Asks each peer whether it can take the VIPs, and returns those that can. */
-    public List<NodeId> peersInService() {
-        return askPeers().inService();
+    /** Asks each peer whether it can take the VIPs. */
+    public boolean hasPeerInService() {
+        return !askPeers().inService().isEmpty();
+    }
+
+    /** Why the peers in service could not carry all of this node's connections on; empty if they could. */
+    public Optional<String> unheld() {
+        PeerStandings peers = askPeers();
+        return peers.inService().stream()
+                .flatMap(peer -> unheld(peer).stream())
+                .findFirst()
+                .or(
+                        () -> peers.lacking(membership.self())
+                                .map(
+                                        peer -> membership.nameOf(peer)
+                                                + " lacks some of this node's connections: it needs the same targets, and room in :max-connections"));
     }
 
     private PeerStandings askPeers() {
@@ -179,8 +186,14 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /** @param out whether this node could take no VIP now; must not block */
-    public void tellPeers(BooleanSupplier out) {
-        membership.tellCallers(() -> new Standing(out.getAsBoolean(), owners()));
+    public void reportOutWhen(BooleanSupplier out) {
+        membership.reportStanding(() -> new Standing(
+                out.getAsBoolean(),
+                owners(),
+                flows.stream()
+                        .flatMap(thread -> thread.incomplete().stream())
+                        .map(Standing::mark)
+                        .toList()));
     }
 
     private List<Integer> owners() {
@@ -191,8 +204,7 @@ public final class ClusterService implements AutoCloseable {
                 .toList();
     }
 
-    /** Why a peer could not carry all of this node's connections on; empty if it could. */
-    public Optional<String> unheld(NodeId peer) {
+    private Optional<String> unheld(NodeId peer) {
         Optional<Long> unheld = flows.flatMap(thread -> thread.unheld(peer)
                 .completeOnTimeout(Optional.empty(), 1, TimeUnit.SECONDS)
                 .join());
@@ -263,27 +275,14 @@ public final class ClusterService implements AutoCloseable {
                                 .orElse(false))
                 .findFirst()
                 .map(peer -> "the connections of " + membership.nameOf(peer) + " are not drawn yet")
-                .or(this::orphans);
+                .or(() -> flows.isPresent() && membership.present().size() > 1 ? orphans.obstacle() : Optional.empty());
     }
 
-    /** Never waits for the peers: their last answer counts, and they are asked again while it is in the way. */
-    private Optional<String> orphans() {
-        if (flows.isEmpty() || membership.present().size() == 1) {
-            return Optional.empty();
-        }
-        if (orphans.isDone() && orphans.join().isPresent()) {
-            lastOrphans = orphans.join();
-            orphans = CompletableFuture.supplyAsync(
-                    () -> askPeers()
-                            .holderOfOrphans(membership.self(), replication())
-                            .map(peer -> membership.nameOf(peer)
-                                    + " holds connections of an absent node, which are not divided yet"),
-                    CompletableFuture.delayedExecutor(
-                            lastOrphans.equals(NOT_ASKED) ? 0 : ASK_AGAIN_MILLIS,
-                            TimeUnit.MILLISECONDS,
-                            Thread.ofVirtual()::start));
-        }
-        return orphans.getNow(lastOrphans);
+    private Optional<String> askForOrphans() {
+        return askPeers()
+                .holderOfOrphans(membership.self(), replication())
+                .map(peer ->
+                        membership.nameOf(peer) + " holds connections of an absent node, which are not divided yet");
     }
 
     /**

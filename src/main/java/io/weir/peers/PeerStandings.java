@@ -38,8 +38,14 @@ record PeerStandings(Map<NodeId, Standing> standings) {
         return peers(standing -> !standing.isOut());
     }
 
+    /** A peer in service that lacks some connections of this node. */
+    Optional<NodeId> lacking(NodeId self) {
+        return peers(standing -> !standing.isOut() && standing.incomplete().contains(Standing.mark(self))).stream()
+                .findFirst();
+    }
+
     /**
-     * A peer that holds connections of a node from which this one has none, because that has just died or is restarting. They reach
+     * A peer that holds connections of a dead or restarting node, which this node has not received. They reach
      * this node only when that node is back, or when the others have divided them.
      */
     Optional<NodeId> holderOfOrphans(NodeId self, ReplicationStatus flows) {

@@ -18,13 +18,13 @@ record ClientWay(Optional<ProxyProtocol> header, Optional<Detour> detour) {
 
     static final ClientWay PLAIN = new ClientWay(Optional.empty(), Optional.empty());
 
-    record Detour(Listen listen, DirectReturn way) {
+    record Detour(Listen listen, DirectReturn directReturn) {
 
         /** What is wrong with a target that answers at its own address, but not by this way. */
         String lack() {
             return "it answers at its own address, but not at the VIP "
                     + listen.address().orElseThrow() + ": it lacks that address"
-                    + (way.isTunnel() ? " or the tunnel" : "")
+                    + (directReturn.isTunnel() ? " or the tunnel" : "")
                     + ", or does not listen on it; see weir backend";
         }
     }
@@ -34,6 +34,6 @@ record ClientWay(Optional<ProxyProtocol> header, Optional<Detour> detour) {
                 proxy.option(ProxyOption.PROXY_PROTOCOL),
                 proxy.directReturn()
                         .filter(_ -> proxy.listen().address().isPresent())
-                        .map(way -> new Detour(proxy.listen(), way)));
+                        .map(directReturn -> new Detour(proxy.listen(), directReturn)));
     }
 }

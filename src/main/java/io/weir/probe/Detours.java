@@ -17,5 +17,5 @@ public interface Detours {
      *
      * @throws IOException if this host cannot ask that VIP
      */
-    void put(int ownPort, Endpoint target, Listen listen, DirectReturn way) throws IOException;
+    void put(int ownPort, Endpoint target, Listen listen, DirectReturn directReturn) throws IOException;
 }

@@ -126,7 +126,7 @@ public final class HealthChecks implements AutoCloseable {
                     connection.bind(),
                     probe.place(),
                     way.detour().get().listen(),
-                    way.detour().get().way());
+                    way.detour().get().directReturn());
         }
         Socket socket = connection.connect(probe.place());
         if (way.header().isPresent()) {

@@ -18,26 +18,27 @@ import java.util.stream.Stream;
  *
  * @param tunnels the families in which tunnels lead to the servers
  */
-public record BackendDraft(String proxy, IpAddress vip, DirectReturn way, List<Family> tunnels) {
+public record BackendDraft(String proxy, IpAddress vip, DirectReturn directReturn, List<Family> tunnels) {
 
-    /** Empty for a proxy in another mode. A host name may have addresses of both families. */
+    /** Empty for a proxy in another mode. A host name is taken to have an address of the VIP's family. */
     public static Optional<BackendDraft> of(Proxy proxy) {
         List<Family> tunnels = proxy.groups()
                 .flatMap(group -> group.targets().stream())
                 .flatMap(target -> target.destination() instanceof Destination.Fixed fixed
-                        ? Stream.of(fixed.endpoint().address().family())
-                        : Stream.of(Family.values()))
+                        ? Stream.of(fixed.endpoint().address())
+                        : proxy.listen().address().stream())
+                .map(IpAddress::family)
                 .filter(_ -> proxy.hasTunnel())
                 .distinct()
                 .sorted()
                 .toList();
         return proxy.directReturn()
-                .map(way ->
-                        new BackendDraft(proxy.name(), proxy.listen().address().orElseThrow(), way, tunnels));
+                .map(directReturn ->
+                        new BackendDraft(proxy.name(), proxy.listen().address().orElseThrow(), directReturn, tunnels));
     }
 
     /** Why a proxy has none. */
-    public static String needless(String proxy) {
+    public static String notDsrMessage(String proxy) {
         return proxy + " is not in :mode :dsr, so its servers need neither the VIP nor a tunnel";
     }
 
@@ -63,20 +64,23 @@ public record BackendDraft(String proxy, IpAddress vip, DirectReturn way, List<F
 
     /** Each module makes a device that takes packets from any address. */
     private List<String> tunnel(Family outer) {
-        boolean inV4 = outer == Family.V4;
-        String device = inV4 ? isV4() ? "tunl0" : "sit0" : "ip6tnl0";
-        List<String> commands = new ArrayList<>(List.of("modprobe " + (inV4 ? isV4() ? "ipip" : "sit" : "ip6_tunnel")));
-        if (!inV4 && isV4()) {
+        record Device(String module, String name) {}
+        boolean outerIsV4 = outer == Family.V4;
+        Device device = !outerIsV4
+                ? new Device("ip6_tunnel", "ip6tnl0")
+                : isV4() ? new Device("ipip", "tunl0") : new Device("sit", "sit0");
+        List<String> commands = new ArrayList<>(List.of("modprobe " + device.module()));
+        if (!outerIsV4 && isV4()) {
             commands.add("ip -6 tunnel change ip6tnl0 mode any");
         }
-        commands.add("ip link set " + device + " up");
-        if (way.guePort() != 0) {
-            String port = "port " + way.guePort() + " gue" + (inV4 ? "" : " -6");
-            commands.add("modprobe " + (inV4 ? "fou" : "fou6"));
+        commands.add("ip link set " + device.name() + " up");
+        if (directReturn.guePort() != 0) {
+            String port = "port " + directReturn.guePort() + " gue" + (outerIsV4 ? "" : " -6");
+            commands.add("modprobe " + (outerIsV4 ? "fou" : "fou6"));
             commands.add("ip fou show | grep -qx \"" + port + " *\" || ip fou add " + port);
         }
         if (isV4()) { // the higher of this and the setting for all interfaces counts, and 2 needs an address here
-            commands.addAll(List.of(setting(device + "/rp_filter", 2), address(device)));
+            commands.addAll(List.of(setting(device.name() + "/rp_filter", 2), address(device.name())));
         }
         return commands;
     }

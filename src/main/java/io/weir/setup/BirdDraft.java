@@ -13,7 +13,7 @@ final class BirdDraft {
     private BirdDraft() {}
 
     /** @param own an address of this host that no other one has */
-    static String of(Wish.Routing routing, IpAddress own) {
+    static String of(Wish.Peering peering, IpAddress own) {
         byte[] bytes = own.bytes();
         StringBuilder text = new StringBuilder("""
                 # BIRD for Weir, written by `weir setup`.
@@ -29,6 +29,7 @@ final class BirdDraft {
 
                 template bgp routers {
                     local as %d;
+                    direct;
                     bfd on;
                     hold time 9;
                     # Routers must not keep the routes of a host that is gone.
@@ -39,8 +40,8 @@ final class BirdDraft {
                     error wait time 1, 4;
                 }
                 """.formatted(
-                        IpAddress.ofBytes(Arrays.copyOfRange(bytes, bytes.length - 4, bytes.length)), routing.as()));
-        routing.routers().stream()
+                        IpAddress.ofBytes(Arrays.copyOfRange(bytes, bytes.length - 4, bytes.length)), peering.as()));
+        peering.routers().stream()
                 .map(IpAddress::family)
                 .distinct()
                 .sorted()
@@ -54,7 +55,7 @@ final class BirdDraft {
                     %1$s { import all; export none; };
                 }
                 """.formatted(channel(family), Bgp.DEFAULT.routeTable())));
-        List<IpAddress> routers = routing.routers();
+        List<IpAddress> routers = peering.routers();
         routers.forEach(router -> text.append("""
 
                 protocol bgp router%d from routers {
@@ -64,7 +65,7 @@ final class BirdDraft {
                 """.formatted(
                         routers.indexOf(router) + 1,
                         router,
-                        routing.routerAs().map(as -> "as " + as).orElse("external"),
+                        peering.routerAs().map(as -> "as " + as).orElse("external"),
                         channel(router.family()))));
         return text.toString();
     }

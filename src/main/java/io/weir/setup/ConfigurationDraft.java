@@ -32,7 +32,7 @@ final class ConfigurationDraft {
                   :access-log {:enabled false :path "/var/log/weir/access.log"}
                   :admin-api {:enabled true :api-key-file "/etc/weir/api-key"}%s}}
                 """.formatted(
-                proxies(wish, place), checks(wish).strip().replace("\n", "\n  "), mover(wish) + cluster(wish, place));
+                proxies(wish, place), checks(wish).strip().replace("\n", "\n  "), vipKeys(wish) + cluster(wish, place));
     }
 
     private static String proxies(Wish wish, Placement place) {
@@ -66,7 +66,7 @@ final class ConfigurationDraft {
                 .stream()
                         .filter(source -> source.family() == vip.family() && !source.isLinkLocal())
                         .toList();
-        List<IpAddress> usual = wish.routing().isPresent()
+        List<IpAddress> usual = wish.peering().isPresent()
                 ? place.towardsTargets().stream()
                         .filter(own -> own.family() == vip.family())
                         .toList()
@@ -153,11 +153,11 @@ final class ConfigurationDraft {
     }
 
     /** The keys for the daemon that brings the VIPs here. */
-    private static String mover(Wish wish) {
+    private static String vipKeys(Wish wish) {
         if (wish.isPair()) {
             return "\n  ;; Where keepalived says which node has the VIPs: its vrrp_notify_fifo.\n  :vrrp-notify-fifo \"/run/weir/vrrp\"";
         }
-        return wish.routing().isPresent() ? "\n  :bgp {:enabled true}" : "";
+        return wish.peering().isPresent() ? "\n  :bgp {:enabled true}" : "";
     }
 
     private static String cluster(Wish wish, Placement place) {

@@ -16,7 +16,7 @@ final class Contradictions {
     /** @throws SetupException naming the first one, and what to do */
     static void refuse(Wish wish) {
         wish.vips().forEach(vip -> requireTarget(vip, wish));
-        wish.routing().ifPresent(routing -> refuseRouting(routing, wish));
+        wish.peering().ifPresent(peering -> refusePeering(peering, wish));
         if (wish.unicast()) {
             refuseUnicast(wish);
         }
@@ -81,7 +81,7 @@ final class Contradictions {
                 Part.TARGETS);
     }
 
-    private static void refuseRouting(Wish.Routing routing, Wish wish) {
+    private static void refusePeering(Wish.Peering peering, Wish wish) {
         if (wish.mode() == Mode.NAT) {
             throw new SetupException(
                     "with --bgp, answers would not find the node that was asked: add --mode dsr or --mode full-nat");
@@ -90,7 +90,7 @@ final class Contradictions {
             throw new SetupException("--unicast is for VRRP, and --bgp takes its place: leave it out");
         }
         wish.vips().stream()
-                .filter(vip -> routing.routers().stream().noneMatch(router -> router.family() == vip.family()))
+                .filter(vip -> peering.routers().stream().noneMatch(router -> router.family() == vip.family()))
                 .findFirst()
                 .ifPresent(vip -> {
                     throw new SetupException(

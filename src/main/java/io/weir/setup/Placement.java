@@ -77,9 +77,9 @@ record Placement(
                         .anyMatch(target -> target.zone().isEmpty()
                                 && inNetworkOf(target.address(), network).isEmpty()))
                 .collect(Collectors.toSet());
-        Optional<IpAddress> routerId = wish.routing()
-                .flatMap(routing ->
-                        routing.routers().stream()
+        Optional<IpAddress> routerId = wish.peering()
+                .flatMap(peering ->
+                        peering.routers().stream()
                                 .map(router -> besideRouter(router, network))
                                 .sorted()
                                 .toList()

@@ -39,13 +39,13 @@ public final class Setup {
 
     /** Empty without routers. */
     public Optional<String> bird() {
-        return wish.routing()
-                .map(routing -> BirdDraft.of(routing, place.routerId().orElseThrow()));
+        return wish.peering()
+                .map(peering -> BirdDraft.of(peering, place.routerId().orElseThrow()));
     }
 
     /** The VIPs and source addresses that this host lacks and nobody gives it. */
     public List<String> missingAddresses() {
-        Map<IpAddress, String> wanted = new LinkedHashMap<>(wish.routing().isPresent() ? Map.of() : place.clients());
+        Map<IpAddress, String> wanted = new LinkedHashMap<>(wish.peering().isPresent() ? Map.of() : place.clients());
         place.sources().forEach((source, beside) -> wanted.put(source, beside.interfaceName()));
         network.addresses().forEach(held -> wanted.remove(held.address()));
         return wanted.entrySet().stream()
@@ -74,11 +74,11 @@ public final class Setup {
                     .forEach(source -> options.add("--source-address " + source));
             options.add("--name " + wish.name());
             options.add("--peer " + own);
-            wish.routing().ifPresent(routing -> {
-                routing.morePeers().forEach(peer -> options.add("--peer " + peer));
-                routing.routers().forEach(router -> options.add("--bgp " + router));
-                options.add("--as " + routing.as());
-                routing.routerAs().ifPresent(as -> options.add("--router-as " + as));
+            wish.peering().ifPresent(peering -> {
+                peering.morePeers().forEach(peer -> options.add("--peer " + peer));
+                peering.routers().forEach(router -> options.add("--bgp " + router));
+                options.add("--as " + peering.as());
+                peering.routerAs().ifPresent(as -> options.add("--router-as " + as));
             });
             if (wish.unicast()) {
                 options.add("--unicast");

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * @param gateways what the backends have as their default gateway: it moves with the VIPs. Needed with a peer in NAT
  * @param unicast whether VRRP goes to the peer's address, and not to a multicast group
  * @param sources the source addresses in full NAT; empty to choose them
- * @param routing if routers spread the VIPs over the load balancers; empty for one alone or a pair
+ * @param peering if routers spread the VIPs over the load balancers; empty for one alone or a pair
  */
 public record Wish(
         String name,
@@ -33,7 +33,7 @@ public record Wish(
         boolean unicast,
         Mode mode,
         List<IpAddress> sources,
-        Optional<Routing> routing) {
+        Optional<Peering> peering) {
 
     /**
      * @param routers this host's BGP neighbours
@@ -41,16 +41,16 @@ public record Wish(
      * @param routerAs that of the routers; empty for any other
      * @param morePeers the load balancers besides this host and its peer
      */
-    public record Routing(List<IpAddress> routers, long as, Optional<Long> routerAs, List<IpAddress> morePeers) {}
+    public record Peering(List<IpAddress> routers, long as, Optional<Long> routerAs, List<IpAddress> morePeers) {}
 
     /** Whether the VIPs move between this host and its peer by VRRP. */
     public boolean isPair() {
-        return peer.isPresent() && routing.isEmpty();
+        return peer.isPresent() && peering.isEmpty();
     }
 
     /** All other load balancers. */
     public List<IpAddress> peers() {
-        return Stream.concat(peer.stream(), routing.stream().flatMap(all -> all.morePeers().stream()))
+        return Stream.concat(peer.stream(), peering.stream().flatMap(all -> all.morePeers().stream()))
                 .distinct()
                 .toList();
     }

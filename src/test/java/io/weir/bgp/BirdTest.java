@@ -19,11 +19,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 class BirdTest {
 
-    private static final Session UP = new Session("spine", "10.0.0.254", "established", 3, "");
-    private static final Session DOWN = new Session("leaf", "fe80::1%eth0", "active", 0, "Socket: Connection refused");
+    private static final Session UP = new Session("spine", "10.0.0.254", "established", List.of(), "");
+    private static final Session DOWN =
+            new Session("leaf", "fe80::1%eth0", "active", List.of(), "Socket: Connection refused");
 
     @Test
-    void sessions_are_read_from_among_other_protocols_and_their_channels_are_added_up() {
+    void sessions_are_read_from_among_other_protocols() {
         assertThat(Bird.parse("""
                 Name       Proto      Table      State  Since         Info
                 vips_ipv4  Kernel     master4    up     10:00:00.000
@@ -58,18 +59,25 @@ class BirdTest {
     @Test
     void a_session_that_is_down_and_VIPs_that_BIRD_keeps_to_itself_are_outages() {
         List<BgpStatus.Vip> one = List.of(new BgpStatus.Vip(IpAddress.parse("192.0.2.10"), Optional.empty()));
-        Session mute = new Session("spine", "10.0.0.254", "established", 0, "");
+        Session told = new Session("spine", "10.0.0.254", "established", Bird.hosts("""
+Table master4:
+192.0.2.10/32        blackhole [vips_ipv4 10:00:00.000] * (10)
+10.0.0.0/8           blackhole [aggregate 10:00:00.000] * (200)
+2001:db8::/32        blackhole [aggregate 10:00:00.000] * (200)
+"""), "");
 
-        assertThat(new BgpStatus(one, List.of(UP), Optional.empty()).outages()).isEmpty();
-        assertThat(new BgpStatus(one, List.of(UP, DOWN), Optional.empty()).outages())
+        assertThat(told.exported()).containsExactly("192.0.2.10");
+        assertThat(new BgpStatus(one, List.of(told), Optional.empty()).outages())
+                .isEmpty();
+        assertThat(new BgpStatus(one, List.of(told, DOWN), Optional.empty()).outages())
                 .extracting(Outage::subject)
                 .containsExactly("leaf");
-        for (List<Session> sessions : List.of(List.of(mute), List.<Session>of())) {
+        for (List<Session> sessions : List.of(List.of(UP), List.<Session>of())) {
             assertThat(new BgpStatus(one, sessions, Optional.empty()).outages())
                     .singleElement()
                     .extracting(Outage::text)
                     .asString()
-                    .startsWith("BIRD tells its neighbours 0 routes for 1 VIP");
+                    .startsWith("BIRD tells no router of the VIP 192.0.2.10");
         }
     }
 }

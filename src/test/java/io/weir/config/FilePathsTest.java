@@ -29,6 +29,7 @@ class FilePathsTest {
                         "settings.dns-cache-path",
                         "settings.vrrp-notify-fifo",
                         "settings.access-log.path",
+                        "settings.bgp.control-socket",
                         "settings.cluster.keyring-file",
                         "settings.admin-api.api-key-file",
                         "settings.admin-api.read-only-key-file",

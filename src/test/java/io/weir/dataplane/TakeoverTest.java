@@ -73,15 +73,14 @@ class TakeoverTest {
     }
 
     @ParameterizedTest(name = "another {0}, {1}")
-    @CsvSource({"ABI, NATIVE", "SIZE, TC"})
+    @CsvSource("ABI, NATIVE")
     void whatever_step_a_start_is_killed_after_the_data_path_forwards_and_the_next_start_has_every_flow(
             Change change, XdpMode mode) throws Exception {
         killAfterEachStep(change, mode);
     }
 
-    /** Each change and each mode is tested above; this test adds the other combinations. */
     @ParameterizedTest(name = "another {0}, {1}")
-    @CsvSource({"SIZE, NATIVE", "ABI, TC"})
+    @CsvSource({"SIZE, TC", "SIZE, NATIVE", "ABI, TC"})
     @Tag("slow")
     void a_start_may_be_killed_after_any_step_whatever_the_change_and_the_mode(Change change, XdpMode mode)
             throws Exception {

@@ -73,6 +73,8 @@ class BgpTest {
                     .containsPattern("2001:db8::10 +yes");
             cluster.stopBird(ONE);
             cluster.awaitRoutes(TWO);
+            assertThatThrownBy(() -> cluster.weir(TWO, "standby"))
+                    .hasMessageContaining("no other node can take the VIPs");
             assertThatThrownBy(() -> cluster.weir(ONE, "doctor")).hasMessageContaining("BIRD does not answer");
             allLive(client, CONNECTIONS);
         }
@@ -148,6 +150,21 @@ class BgpTest {
             Proof.say(
                     "full NAT: all live through a join and a standby; %d of %d outlive a node that began %d",
                     outcome.survivors(), outcome.total(), ofOne);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void a_node_stays_while_its_peer_lacks_the_target_of_its_connections() throws Exception {
+        try (RoutedCluster cluster = started("dsr", 2, ONE);
+                CheckingClient client = CheckingClient.start(cluster.rack())) {
+            client.hold(CONNECTIONS);
+            cluster.edit(TWO, text -> text.replace("\"10.0.0.2\"", "\"10.0.0.3\""));
+            cluster.start(TWO);
+            cluster.awaitRoutes(ONE, TWO);
+
+            assertThatThrownBy(() -> cluster.weir(ONE, "standby"))
+                    .hasMessageContaining("lb-2 lacks some of this node's connections");
         }
     }
 

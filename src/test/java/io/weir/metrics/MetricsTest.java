@@ -74,9 +74,9 @@ class MetricsTest {
 
     @BeforeEach
     void count() {
-        metrics.follow(() -> new BgpStatus(
+        metrics.addBgp(() -> new BgpStatus(
                 List.of(new BgpStatus.Vip(IpAddress.parse("192.0.2.10"), Optional.empty())),
-                List.of(new BgpStatus.Session("router1", "192.0.2.1", "established", 1, "")),
+                List.of(new BgpStatus.Session("router1", "192.0.2.1", "established", List.of("192.0.2.10"), "")),
                 Optional.empty()));
         counted.put(1, 3, 10);
         counted.put(2, 0, 0);

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The Debian package, on a system of its own that boots with systemd. It takes some minutes. */
 @Tag("lab")
+@Tag("slow")
 class PackageTest {
 
     private static final String DEBIAN =

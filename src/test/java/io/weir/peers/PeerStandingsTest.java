@@ -7,6 +7,7 @@ import io.weir.cluster.link.Identity.Standing;
 import io.weir.flow.ReplicationStatus;
 import io.weir.model.NodeId;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -19,7 +20,7 @@ class PeerStandingsTest {
     private static final NodeId ABSENT = new NodeId("lb-4");
 
     private static Standing holding(boolean isOut, NodeId... owners) {
-        return new Standing(isOut, Stream.of(owners).map(Standing::mark).toList());
+        return new Standing(isOut, Stream.of(owners).map(Standing::mark).toList(), List.of());
     }
 
     @Test
@@ -34,6 +35,16 @@ class PeerStandingsTest {
         assertThat(new PeerStandings(Map.of(TWO, holding(false, THREE), THREE, holding(true, TWO, ABSENT)))
                         .holderOfOrphans(SELF, flows))
                 .contains(THREE);
+    }
+
+    @Test
+    void only_a_peer_in_service_must_have_all_connections_of_this_node() {
+        Standing lacks = new Standing(false, List.of(), List.of(Standing.mark(SELF)));
+        Standing lacksAndIsOut = new Standing(true, List.of(), lacks.incomplete());
+
+        assertThat(new PeerStandings(Map.of(TWO, lacks)).lacking(SELF)).contains(TWO);
+        assertThat(new PeerStandings(Map.of(TWO, lacks)).lacking(THREE)).isEmpty();
+        assertThat(new PeerStandings(Map.of(TWO, lacksAndIsOut)).lacking(SELF)).isEmpty();
     }
 
     @Test

@@ -189,7 +189,7 @@ class SetupTest {
                         false,
                         mode,
                         List.of(),
-                        Optional.of(new Wish.Routing(
+                        Optional.of(new Wish.Peering(
                                 List.of(IpAddress.parse(router)),
                                 4_200_000_000L,
                                 Optional.of(65_000L),

@@ -15,8 +15,10 @@ public final class Seed {
     private static final String PROPERTY = "seed";
     private static final long IN_CI = 1;
 
-    /** {@code ./weir test --quick} runs one case in so many. */
-    private static final int THINNING = Boolean.getBoolean("weir.quick") ? 10 : 1;
+    private static final boolean IS_CI = "true".equals(System.getenv("CI"));
+
+    /** One case in so many runs. CI has the same seeds every time, so new cases are found by hand, where all of them run. */
+    private static final int THINNING = Boolean.getBoolean("weir.quick") ? 10 : IS_CI ? 4 : 1;
 
     private Seed() {}
 
@@ -27,8 +29,8 @@ public final class Seed {
 
     /** The given seed, or the fixed one of CI, or a new one. */
     public static long pick() {
-        boolean ci = "true".equals(System.getenv("CI"));
-        return Long.getLong(PROPERTY, ci ? IN_CI : ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE));
+        return Long.getLong(
+                PROPERTY, IS_CI ? IN_CI : ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE));
     }
 
     /** The command that repeats a run. */

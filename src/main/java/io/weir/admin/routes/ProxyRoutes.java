@@ -65,7 +65,7 @@ final class ProxyRoutes {
     private BackendView backend(String name) {
         return BackendDraft.of(require(node, name).proxy())
                 .map(draft -> new BackendView(draft.unitName(), draft.unit(), draft.commands()))
-                .orElseThrow(() -> new Refusal(409, "not-now", BackendDraft.needless(name)));
+                .orElseThrow(() -> new Refusal(409, "not-now", BackendDraft.notDsrMessage(name)));
     }
 
     /** The settings, whose defaults apply to new parts of the configuration. */

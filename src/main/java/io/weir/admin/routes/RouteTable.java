@@ -40,7 +40,7 @@ public record RouteTable(List<Route> routes) {
                         new BalanceRoutes(node).routes(),
                         new RateLimitRoutes(node).routes(),
                         new ClusterRoutes(node).routes(),
-                        new StandbyRoutes(node.standby()).routes(),
+                        new StandbyRoutes(node).routes(),
                         events.routes())
                 .flatMap(List::stream)
                 .toList());

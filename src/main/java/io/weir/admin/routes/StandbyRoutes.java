@@ -5,12 +5,20 @@ import io.weir.admin.ManagedNode;
 import java.util.List;
 
 /** Takes the node out, and back in. */
-record StandbyRoutes(ManagedNode.Standby standby) {
+record StandbyRoutes(ManagedNode node) {
 
     /** @param standby whether the node takes no VIP */
     record StandbyView(boolean standby) {}
 
+    /** Where every node has source addresses of its own, they cannot move. */
+    private String answersLeft() {
+        return node.bgp().get().vips().isEmpty() || node.sources().get().isEmpty()
+                ? ""
+                : "; but connections in full NAT that began here get their answers through this host, and end with it";
+    }
+
     List<Route> routes() {
+        ManagedNode.Standby standby = node.standby();
         return List.of(
                 Route.get("standby", "Whether the node is in standby")
                         .answers(Shape.of(StandbyView.class))
@@ -24,7 +32,8 @@ record StandbyRoutes(ManagedNode.Standby standby) {
                                 Shape.of(boolean.class))
                         .by(request -> Answer.ok(standby.begin(request.flag("force"))
                                 .map(why -> new Answer.Done(false, "this node is in standby, but " + why))
-                                .orElse(new Answer.Done(true, "this node is in standby, and the VIPs have left it")))),
+                                .orElse(new Answer.Done(
+                                        true, "this node is in standby, and the VIPs have left it" + answersLeft())))),
                 Route.delete("standby", "Take part again").by(request -> {
                     standby.end();
                     return Answer.done("this node takes part again as soon as it is ready");

@@ -151,9 +151,7 @@ final class StatusRoutes {
     record AnnouncementView(String vip, boolean announced, String why) {
         static AnnouncementView of(BgpStatus.Vip vip) {
             return new AnnouncementView(
-                    vip.address().toString(),
-                    vip.withheld().isEmpty(),
-                    vip.withheld().orElse(""));
+                    vip.address().toString(), vip.isAnnounced(), vip.withheld().orElse(""));
         }
     }
 

@@ -117,13 +117,13 @@ public record NodeStatus(String url, JsonNode general, JsonNode targets, JsonNod
         }
         if (!general.path("bgp-sessions").isEmpty()) {
             out.println();
-            Table table = new Table("BGP SESSION", "NEIGHBOUR", "STATE", "ROUTES");
+            Table table = new Table("BGP SESSION", "NEIGHBOUR", "STATE", "VIPS");
             general.path("bgp-sessions")
                     .forEach(session -> table.row(
                             session.path("name").asText(),
                             session.path("neighbor").asText(),
                             session.path("state").asText(),
-                            session.path("exported").asLong()));
+                            session.path("exported").size()));
             table.print(out);
         }
     }

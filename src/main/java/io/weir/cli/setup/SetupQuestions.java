@@ -100,7 +100,7 @@ public final class SetupQuestions {
 
     /** The options for which there is no question. */
     public record Unasked(
-            String name, boolean unicast, Mode mode, List<String> sources, Optional<Wish.Routing> routing) {}
+            String name, boolean unicast, Mode mode, List<String> sources, Optional<Wish.Peering> peering) {}
 
     public SetupQuestions(CommandServices services, PrintWriter out, Unasked unasked, Map<Part, List<String>> options) {
         this.services = services;
@@ -125,7 +125,7 @@ public final class SetupQuestions {
         int turn = 0;
         while (true) {
             if (peer().isPresent()
-                    && unasked.routing().isEmpty()
+                    && unasked.peering().isEmpty()
                     && unasked.mode() == Mode.NAT
                     && words(Part.GATEWAYS).isEmpty()) {
                 ask(Part.GATEWAYS);
@@ -243,7 +243,7 @@ public final class SetupQuestions {
                 unasked.unicast(),
                 unasked.mode(),
                 sources(),
-                unasked.routing());
+                unasked.peering());
     }
 
     private List<IpAddress> sources() {

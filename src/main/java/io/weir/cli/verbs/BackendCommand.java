@@ -53,7 +53,7 @@ final class BackendCommand extends PrintingCommand {
                 .orElseThrow(() -> new CommandFailure(
                         ExitCode.USAGE, config + " has no proxy '" + name + "'; weir check lists its proxies"));
         BackendDraft draft = BackendDraft.of(proxy)
-                .orElseThrow(() -> new CommandFailure(ExitCode.USAGE, BackendDraft.needless(name)));
+                .orElseThrow(() -> new CommandFailure(ExitCode.USAGE, BackendDraft.notDsrMessage(name)));
 
         ObjectNode view = JsonNodeFactory.instance
                 .objectNode()

@@ -101,7 +101,7 @@ final class SetupCommand implements Callable<Integer> {
     private boolean unicast;
 
     @Mixin
-    private final RoutingOptions bgp = new RoutingOptions();
+    private final BgpOptions bgp = new BgpOptions();
 
     @Option(names = "--etc", paramLabel = "DIR", description = "Where weir/, keepalived/ and bird/ are (default: /etc)")
     private Path etc = Path.of("/etc");
@@ -133,7 +133,7 @@ final class SetupCommand implements Callable<Integer> {
                                 unicast,
                                 mode(),
                                 sources,
-                                bgp.routing(peers.stream().skip(1).toList())),
+                                bgp.peering(peers.stream().skip(1).toList())),
                         options())
                 .setup(draft -> new SetupFiles(etc, draft).requireValid(services));
         SetupFiles files = new SetupFiles(etc, setup);

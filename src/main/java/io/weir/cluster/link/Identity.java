@@ -44,17 +44,24 @@ public record Identity(
      * What a caller may want to know before it hands VIPs over or takes them.
      *
      * @param isOut whether the node could take no VIP: the fifth bit
-     * @param owners the {@link #mark} of each node whose connections it holds. They come last, after their number (1), if the sixth bit is set
+     * @param owners the {@link #mark} of each node whose connections it holds
+     * @param incomplete the same for the living nodes of whose connections it lacks some. If the sixth bit is set, both lists come last,
+     *     each after its length (1)
      */
-    public record Standing(boolean isOut, List<Integer> owners) {
+    public record Standing(boolean isOut, List<Integer> owners, List<Integer> incomplete) {
 
-        public static final Standing UNKNOWN = new Standing(false, List.of());
+        public static final Standing UNKNOWN = new Standing(false, List.of(), List.of());
 
         /** So many fit the frame that earlier versions accept. */
-        private static final int MOST_OWNERS = 128;
+        private static final int MOST_MARKS = 64;
 
         public Standing {
-            owners = owners.stream().limit(MOST_OWNERS).toList();
+            owners = owners.stream().limit(MOST_MARKS).toList();
+            incomplete = incomplete.stream().limit(MOST_MARKS).toList();
+        }
+
+        private boolean hasMarks() {
+            return !owners.isEmpty() || !incomplete.isEmpty();
         }
 
         public static int mark(NodeId node) {
@@ -67,7 +74,7 @@ public record Identity(
     private static final int SOURCES = 4;
     private static final int DIRECT = 8;
     private static final int OUT = 16;
-    private static final int OWNERS = 32;
+    private static final int MARKS = 32;
 
     private static final Pattern HOST_NAME = Pattern.compile("[A-Za-z0-9._-]{1,64}");
 
@@ -100,21 +107,34 @@ public record Identity(
                         | (holdsSources ? SOURCES : 0)
                         | (holdsDirect ? DIRECT : 0)
                         | (standing.isOut() ? OUT : 0)
-                        | (standing.owners().isEmpty() ? 0 : OWNERS));
+                        | (standing.hasMarks() ? MARKS : 0));
             }
             if (hostName.isPresent()) {
                 out.writeUTF(hostName.get());
             }
-            if (!standing.owners().isEmpty()) {
-                out.writeByte(standing.owners().size());
-                for (int owner : standing.owners()) {
-                    out.writeInt(owner);
-                }
+            if (standing.hasMarks()) {
+                write(out, standing.owners());
+                write(out, standing.incomplete());
             }
         } catch (IOException impossible) {
             throw new UncheckedIOException(impossible);
         }
         return bytes.toByteArray();
+    }
+
+    private static void write(DataOutputStream out, List<Integer> marks) throws IOException {
+        out.writeByte(marks.size());
+        for (int mark : marks) {
+            out.writeInt(mark);
+        }
+    }
+
+    private static List<Integer> marks(DataInputStream in) throws IOException {
+        List<Integer> marks = new ArrayList<>();
+        for (int left = in.readUnsignedByte(); left > 0; left--) {
+            marks.add(in.readInt());
+        }
+        return marks;
     }
 
     static Identity of(byte[] bytes) throws RefusedLinkException {
@@ -125,10 +145,7 @@ public record Identity(
             Duration age = Duration.ofMillis(Math.max(0, in.readLong()));
             int abilities = in.available() > 0 ? in.readUnsignedByte() : 0;
             Optional<String> hostName = (abilities & NAMED) != 0 ? Optional.of(in.readUTF()) : Optional.empty();
-            List<Integer> owners = new ArrayList<>();
-            for (int left = (abilities & OWNERS) == 0 ? 0 : in.readUnsignedByte(); left > 0; left--) {
-                owners.add(in.readInt());
-            }
+            boolean hasMarks = (abilities & MARKS) != 0;
             return new Identity(
                     node,
                     boot,
@@ -138,7 +155,10 @@ public record Identity(
                     hostName,
                     (abilities & SOURCES) != 0,
                     (abilities & DIRECT) != 0,
-                    new Standing((abilities & OUT) != 0, owners));
+                    new Standing(
+                            (abilities & OUT) != 0,
+                            hasMarks ? marks(in) : List.of(),
+                            hasMarks ? marks(in) : List.of()));
         } catch (IOException | IllegalArgumentException malformed) {
             throw new RefusedLinkException(LinkRefusal.MALFORMED);
         }

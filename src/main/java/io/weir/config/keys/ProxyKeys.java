@@ -146,7 +146,7 @@ public final class ProxyKeys {
                 .orElse(false);
         Optional<List<IpAddress>> sources = keys.key(
                         "source-addresses",
-                        "what targets see in place of the client, up to 16 of each family. `:auto`: the VIP where it lies in the target's network, else this host's address on the route to the target")
+                        "what targets see in place of the client, or as a tunnel's outer source; up to 16 of each family. `:auto`: the VIP where it lies in the target's network, else this host's address on the route to the target")
                 .maybe(SOURCE_ADDRESSES, "the settings'", proxy -> proxy.option(ProxyOption.SOURCE_ADDRESSES));
         Optional<ProxyProtocol> header = keys.key(
                         "proxy-protocol",

@@ -58,7 +58,7 @@ public final class SettingsKeys {
                 guards(keys.part(Settings::guards)),
                 control(keys.part(Settings::control)));
         return Optional.of(settings.withSourceAddresses(keys.key(
-                                "source-addresses", "those of proxies that have none of their own")
+                                "source-addresses", "those of proxies that have none of their own; not for tunnels")
                         .maybe(
                                 ProxyKeys.SOURCE_ADDRESSES,
                                 "`:auto`",

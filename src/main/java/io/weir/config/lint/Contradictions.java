@@ -99,8 +99,8 @@ public final class Contradictions {
         String whose = group instanceof GroupPlace.OfSourceRoute ? "its clients'" : "the VIP's";
         refuse(
                 place,
-                "none of its targets is " + name(clients) + ", " + whose + " family; a client only goes to a target of"
-                        + " its own family");
+                "none of its targets is " + name(clients) + ", " + whose
+                        + " family; without a tunnel, a client only goes to a target of" + " its own family");
     }
 
     private static String sourceRoute(String proxy, int index) {

@@ -32,7 +32,7 @@ public final class Ineffective {
     private static final String NEVER = " is never made: write :health-check-enabled true under :settings";
 
     private static final String NO_HELLO = "does nothing without :sni-routes, because no hello is read";
-    private static final String NO_SOURCE = "does nothing without :mode :full-nat or :hairpin true";
+    private static final String NO_SOURCE = "does nothing without :mode :full-nat, :hairpin true or a tunnel";
 
     private final Desired desired;
     private final Lines lines;

@@ -78,7 +78,7 @@ public final class FlowAbi {
         }
     }
 
-    /** The addresses of an IPv6 flow. */
+    /** The addresses of a flow that has one of IPv6. */
     public static final class FlowAddresses {
         public static final Layout LAYOUT = Layout.of("flow_addresses");
         public static final Field CLIENT = LAYOUT.field("client");

@@ -35,7 +35,7 @@ public final class StoredFlow {
     public boolean next() {
         int state = FlowAbi.Flow.STATE.offset();
         for (int at = start + WAYS.width(); at < bucket.length; at += WAYS.width()) {
-            if (bucket[at + state] != 0) { // 0 is a free way, or the second line of an IPv6 flow
+            if (bucket[at + state] != 0) { // 0 is a free way, or the second line of a record
                 start = at;
                 return true;
             }
@@ -80,7 +80,7 @@ public final class StoredFlow {
         return target(tunnel());
     }
 
-    /** The target behind this tunnel. Records of earlier versions have none, and other fields in its place. */
+    /** The target behind this tunnel. Pass 0 for a record of an earlier layout, which has other fields where {@link #tunnel()} reads. */
     public Flow.Peer target(int tunnel) {
         IpAddress.Family family = tunnel == 0 ? family() : Tunnel.family(tunnel);
         return new Flow.Peer(

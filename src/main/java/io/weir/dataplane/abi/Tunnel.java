@@ -12,11 +12,20 @@ public final class Tunnel {
     private static final int PORT_SHIFT = Byte.SIZE * LAYOUT.field("port").offset();
     private static final int FAMILY_SHIFT = Byte.SIZE * LAYOUT.field("family").offset();
 
+    private static final int SOURCE_SHIFT = Byte.SIZE * LAYOUT.field("source").offset();
+
     private Tunnel() {}
 
     /** The tunnel to a target, from this host's own address. */
-    public static int of(DirectReturn way, IpAddress target) {
-        return way.isTunnel() ? way.guePort() << PORT_SHIFT | Addresses.number(target.family()) << FAMILY_SHIFT : 0;
+    public static int of(DirectReturn directReturn, IpAddress target) {
+        return directReturn.isTunnel()
+                ? directReturn.guePort() << PORT_SHIFT | Addresses.number(target.family()) << FAMILY_SHIFT
+                : 0;
+    }
+
+    /** The number of a tunnel's source address. */
+    public static int source(int tunnel) {
+        return tunnel >> SOURCE_SHIFT & 0xff;
     }
 
     /** The family of the target of a tunnel that is not 0. */

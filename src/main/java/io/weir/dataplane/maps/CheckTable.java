@@ -20,7 +20,8 @@ public record CheckTable(BpfMap checks) {
      *
      * @param client the address that the target answers, if its own is not of the VIP's family
      */
-    public void put(int ownPort, Endpoint target, IpAddress vip, DirectReturn way, Optional<IpAddress> client) {
+    public void put(
+            int ownPort, Endpoint target, IpAddress vip, DirectReturn directReturn, Optional<IpAddress> client) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment key = FlowAbi.CheckKey.LAYOUT.allocate(arena);
             FlowAbi.CheckKey.OWN_PORT.set(key, ownPort);
@@ -29,7 +30,7 @@ public record CheckTable(BpfMap checks) {
             Addresses.write(check, FlowAbi.Check.VIP, vip);
             Addresses.write(check, FlowAbi.Check.TARGET, target.address());
             client.ifPresent(address -> Addresses.write(check, FlowAbi.Check.CLIENT, address));
-            FlowAbi.Check.TUNNEL.set(check, Tunnel.of(way, target.address()));
+            FlowAbi.Check.TUNNEL.set(check, Tunnel.of(directReturn, target.address()));
             FlowAbi.Check.FAMILY.set(check, Addresses.number(vip.family()));
             checks.update(key, check);
         }

@@ -23,8 +23,10 @@ import io.weir.policy.Weights.Effective;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
@@ -63,16 +65,23 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
 
     /** @param name of the group; health, drains and circuits are those of its proxy */
     static GroupPlan of(GroupName name, Group group, Proxy proxy, State state) {
-        Optional<Family> tunnelled =
+        Optional<Family> vipFamily =
                 proxy.listen().address().filter(_ -> proxy.hasTunnel()).map(IpAddress::family);
-        Function<Endpoint, Family> clients =
-                target -> tunnelled.orElse(target.address().family());
+        Set<Endpoint> tunnelled = new HashSet<>();
+        Function<Endpoint, Family> clientFamily = target -> tunnelled.contains(target)
+                ? vipFamily.orElseThrow()
+                : target.address().family();
         List<Candidate> candidates = new ArrayList<>();
         List<Optional<Endpoint>> endpoints = new ArrayList<>();
         List<Target> targets = new ArrayList<>();
         Balance balance = Balance.ofGroup(name, state);
         for (Target target : group.targets()) {
             List<Endpoint> places = TargetEndpoints.endpoints(target, state.observed());
+            // A host name with addresses of both families is one server, which needs only one tunnel.
+            if (vipFamily.isPresent()
+                    && places.stream().noneMatch(place -> place.address().family() == vipFamily.get())) {
+                tunnelled.addAll(places);
+            }
             if (places.isEmpty()) {
                 targets.add(target);
                 endpoints.add(Optional.empty());
@@ -91,7 +100,7 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
                 .toList();
         Effective[] effective = effective(
                 candidates,
-                endpoints.stream().map(endpoint -> endpoint.map(clients)).toList(),
+                endpoints.stream().map(endpoint -> endpoint.map(clientFamily)).toList(),
                 adjustments,
                 proxy.whenNoTarget());
         List<PlannedTarget> planned = new ArrayList<>();
@@ -103,7 +112,9 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
                     adjustments.get(i).keepsDatagrams()));
         }
         return new GroupPlan(
-                List.copyOf(planned), demand(planned, clients, Family.V4), demand(planned, clients, Family.V6));
+                List.copyOf(planned),
+                demand(planned, clientFamily, Family.V4),
+                demand(planned, clientFamily, Family.V6));
     }
 
     /** Weights are shared among the targets for each family of clients. A target without an address yet may serve either. */
@@ -159,10 +170,11 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
     }
 
     /** An endpoint that is in the group twice gets the sum of its weights. */
-    private static TableDemand demand(List<PlannedTarget> targets, Function<Endpoint, Family> clients, Family family) {
+    private static TableDemand demand(
+            List<PlannedTarget> targets, Function<Endpoint, Family> clientFamily, Family family) {
         List<PlannedTarget> sorted = new ArrayList<>();
         for (PlannedTarget target : targets) {
-            if (target.endpoint().isPresent() && clients.apply(target.place()) == family) {
+            if (target.endpoint().isPresent() && clientFamily.apply(target.place()) == family) {
                 sorted.add(target);
             }
         }

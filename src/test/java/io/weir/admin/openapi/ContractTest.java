@@ -56,6 +56,9 @@ class ContractTest {
                 new Call("GET", api + "traffic", api + "traffic", "", 200),
                 new Call("GET", api + "config", api + "config", "", 200),
                 new Call("POST", api + "reload", api + "reload", "", 200),
+                new Call("POST", api + "standby", api + "standby?force=true", "", 200),
+                new Call("GET", api + "standby", api + "standby", "", 200),
+                new Call("DELETE", api + "standby", api + "standby", "", 200),
                 new Call(
                         "POST",
                         api + "config",
@@ -132,9 +135,11 @@ class ContractTest {
                         "POST",
                         api + "proxies",
                         api + "proxies",
-                        "{\"name\": \"a\", \"listen\": {\"interfaces\": [\"eth0\"], \"port\": 9}, \"default-target\": "
+                        "{\"name\": \"a\", \"mode\": \"dsr\", \"listen\": {\"interfaces\": [\"eth0\"], \"address\": \"192.0.2.10\","
+                                + " \"port\": 80}, \"default-target\": "
                                 + target + "}",
                         201),
+                new Call("GET", api + "proxies/{name}/backend", api + "proxies/a/backend", "", 200),
                 new Call("PUT", api + "proxies/{name}/targets", api + "proxies/a/targets", "[" + target + "]", 200),
                 new Call("DELETE", api + "proxies/{name}", api + "proxies/a", "", 200),
                 new Call("GET", api + "proxies/{name}/routes", api + "proxies/web/routes", "", 200),

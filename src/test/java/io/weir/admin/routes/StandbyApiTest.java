@@ -35,14 +35,14 @@ class StandbyApiTest {
         try (Rig rig = new Rig()) {
             rig.bgp = new BgpStatus(
                     List.of(new BgpStatus.Vip(IpAddress.parse("192.0.2.10"), Optional.of("web has no healthy target"))),
-                    List.of(new BgpStatus.Session("router1", "192.0.2.1", "established", 0, "")),
+                    List.of(new BgpStatus.Session("router1", "192.0.2.1", "established", List.of(), "")),
                     Optional.empty());
             JsonNode status = Rig.json(rig.get("/api/v1/status"));
 
             assertThat(status.path("announcements")).hasToString("""
                     [{"vip":"192.0.2.10","announced":false,"why":"web has no healthy target"}]""");
             assertThat(status.path("bgp-sessions")).hasToString("""
-                    [{"name":"router1","neighbor":"192.0.2.1","state":"established","exported":0,"error":""}]""");
+                    [{"name":"router1","neighbor":"192.0.2.1","state":"established","exported":[],"error":""}]""");
         }
     }
 }

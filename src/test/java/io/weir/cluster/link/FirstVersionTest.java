@@ -83,8 +83,10 @@ class FirstVersionTest {
     @Test
     void the_standing_comes_last_and_fits_the_frame_that_the_first_version_accepts() throws IOException {
         Identity first = identity("n".repeat(64), 3);
-        Identity.Standing standing =
-                new Identity.Standing(true, IntStream.range(0, 500).boxed().toList());
+        Identity.Standing standing = new Identity.Standing(
+                true,
+                IntStream.range(0, 500).boxed().toList(),
+                IntStream.range(7, 500).boxed().toList());
         Identity present = new Identity(
                 first.node(),
                 first.boot(),

@@ -52,7 +52,7 @@ function announcement(vip) {
 
 function session(bgp) {
   const isUp = bgp.state === 'established';
-  return { title: `BGP ${bgp.name}`, state: bgp.state, tone: isUp ? 'good' : 'bad', detail: `${bgp.neighbor}: ${isUp ? plural(bgp.exported, 'route') : bgp.error}` };
+  return { title: `BGP ${bgp.name}`, state: bgp.state, tone: isUp ? 'good' : 'bad', detail: `${bgp.neighbor}: ${isUp ? plural(bgp.exported.length, 'VIP') : bgp.error}` };
 }
 
 function fillVip(element, vip) {

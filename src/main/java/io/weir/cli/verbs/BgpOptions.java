@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options of {@code weir setup} for BGP. */
-final class RoutingOptions {
+final class BgpOptions {
 
     /** One of those for private use (RFC 6996). */
     private static final long USUAL_AS = 65_001;
@@ -36,14 +36,14 @@ final class RoutingOptions {
     private @Nullable Long routerAs;
 
     /** @param morePeers all values of --peer but the first */
-    Optional<Wish.Routing> routing(List<String> morePeers) {
+    Optional<Wish.Peering> peering(List<String> morePeers) {
         if (routers.isEmpty() && (as != null || routerAs != null || !morePeers.isEmpty())) {
             throw new CommandFailure(
                     ExitCode.USAGE, "--as, --router-as and a second --peer are for BGP: name a router with --bgp");
         }
         return routers.isEmpty()
                 ? Optional.empty()
-                : Optional.of(new Wish.Routing(
+                : Optional.of(new Wish.Peering(
                         SetupQuestions.addresses("--bgp", routers),
                         number("--as", as).orElse(USUAL_AS),
                         number("--router-as", routerAs),
