@@ -11,7 +11,7 @@ ROOT=$(cd "$HERE/../../../.." && pwd)
 TARGET=$ROOT/target
 LAB=$1 KERNEL=$2 BYTES=$3 MODES=$4
 shift 4
-GUEST_SECONDS=${GUEST_SECONDS:-200}
+GUEST_SECONDS=${GUEST_SECONDS:-600} # where instructions are counted, a start of weir takes three minutes
 say() { echo "cards: $*" >&2; }
 die() {
     say "$*"

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.model.Settings.XdpMode;
+import io.weir.testing.LabTest;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Which of two servers gets a connection in direct server return, where the node counts without seeing an answer. */
+@LabTest
+class DirectReturnChoiceTest {
+
+    private static final int IN_RANGE = 8085;
+    private static final int PERSISTENT = 9000;
+
+    private static final String PROXIES = """
+            {:name "range" :mode :dsr :listen {:interfaces ["eth0"] :address "192.0.2.80" :port "8080-8089"}
+             :default-target [{:ip "192.0.2.21" :weight 50} {:ip "192.0.2.11" :weight 50}]
+             :source-routes [{:source "10.80.1.2/32" :target {:ip "192.0.2.11"}}]}
+            {:name "persistent" :mode :dsr :session-persistence true
+             :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 9000}
+             :default-target [{:ip "192.0.2.21" :port 9000 :weight 50} {:ip "192.0.2.11" :port 9000 :weight 50}]}
+            """;
+
+    private final Office office = new Office(XdpMode.NATIVE);
+
+    /** The servers are set up as for LVS. */
+    @BeforeEach
+    void prepareServers() {
+        for (Host server : List.of(office.near, office.neighbour)) {
+            server.run("sysctl -qw net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2;"
+                    + " ip addr add 192.0.2.80/32 dev lo");
+            List.of(IN_RANGE, PERSISTENT).forEach(port -> Backend.start(server, server.role(), port));
+        }
+    }
+
+    @AfterEach
+    void close() {
+        office.close();
+    }
+
+    @Test
+    void ranges_source_routes_persistence_and_limits_apply_as_in_nat() throws IOException {
+        office.run(PROXIES, ":rate-limits {:per-source {:requests-per-sec 1 :burst 60}}");
+
+        assertThat(servers(open(office.client, IN_RANGE, 30))).containsOnly("near", "neighbour");
+        assertThat(servers(open(office.far, IN_RANGE, 30))).containsOnly("neighbour");
+        assertThat(servers(open(office.client, PERSISTENT, 30))).hasSize(1);
+        assertThat(office.weir.verdict("source_limited")).isZero();
+
+        office.client.run("for i in $(seq 100); do echo | socat -u - UDP:192.0.2.80:8085; done");
+        assertThat(office.weir.verdict("source_limited")).isPositive();
+    }
+
+    @Test
+    void least_connections_and_a_drain_count_what_the_clients_hold_open() throws IOException {
+        office.run(
+                PROXIES,
+                ":admin-api {:enabled true} :load-balancing {:algorithm :least-connections :update-interval-ms 200}");
+        List<Conversation> held = open(office.far, IN_RANGE, 20);
+        Await.until("the busy server is spared", () -> shareOfNear() > 75);
+
+        office.balancer.run(
+                "curl -sf -H 'Content-Type: application/json' -d '{\"target\": \"192.0.2.11:any\"}' http://127.0.0.1:8081/api/v1/drains");
+        assertThat(servers(open(office.client, IN_RANGE, 10))).containsOnly("near");
+        assertThat(servers(held)).containsOnly("neighbour");
+        Await.until("the drain counts all", () -> drain("current-connections").equals("20"));
+        assertThat(drain("status")).isEqualTo("draining");
+
+        for (Conversation one : held) {
+            one.close();
+        }
+        Await.until("the drain is over", () -> drain("status").equals("completed"));
+    }
+
+    private List<Conversation> open(Host client, int port, int count) throws IOException {
+        List<Conversation> all =
+                Crowd.repeat(count, () -> office.lab.closes(Conversation.tcp(client, Site.VIP_V4, port)));
+        servers(all);
+        return all;
+    }
+
+    private static Set<String> servers(List<Conversation> conversations) throws IOException {
+        Set<String> servers = new HashSet<>();
+        for (Conversation one : conversations) {
+            servers.add(one.ask());
+        }
+        return servers;
+    }
+
+    private int shareOfNear() {
+        return office.api("health/range").at("/effective-weights/0").asInt();
+    }
+
+    private String drain(String key) {
+        return office.api("drains").at("/0/" + key).asText();
+    }
+}
