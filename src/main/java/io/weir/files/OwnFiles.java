@@ -147,6 +147,31 @@ public final class OwnFiles {
         write(name(unfinished), name(path), text, permissions);
     }
 
+    /**
+     * Replaces a file in a directory of another user. The file is finished above that directory and only renamed into it, so that
+     * user cannot steer anything.
+     *
+     * @param oldName under which the present file stays, if there is one
+     */
+    public static void moveInto(Path directory, String name, String text, String oldName) throws IOException {
+        Path foreign = name(directory);
+        if (!Files.isDirectory(foreign, LinkOption.NOFOLLOW_LINKS)) {
+            throw new FileSystemException(directory.toString(), null, "it is no directory");
+        }
+        Path unfinished = foreign.resolveSibling("." + name + ".new");
+        Path file = foreign.resolve(name);
+        fill(unfinished, text, PosixFilePermissions.fromString(FOR_ALL));
+        try {
+            Files.setPosixFilePermissions(unfinished, PosixFilePermissions.fromString(FOR_ALL));
+            if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+                Files.createLink(foreign.resolve(oldName), file);
+            }
+            Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
+        } finally {
+            Files.deleteIfExists(unfinished);
+        }
+    }
+
     private static void write(Path unfinished, Path file, String text, String permissions) throws IOException {
         Set<PosixFilePermission> allowed = PosixFilePermissions.fromString(permissions);
         if (!file.startsWith(RUN) && Entry.of(file).filter(Entry::isFile).isPresent()) {

@@ -115,7 +115,7 @@ public final class SetupFiles {
         List<String> lines = new ArrayList<>();
         drafts.stream().filter(Draft::isChanged).forEach(draft -> lines.addAll(difference(draft)));
         if (needsKey) {
-            lines.add("+++ " + keyring + ": a new key, which both load balancers need");
+            lines.add("+++ " + keyring + ": a new key, which all load balancers need");
         }
         if (isWithheld) {
             lines.add("    " + keyring + ": stays as it is, and the service may read it");

@@ -59,6 +59,15 @@ public final class SetupHost implements Network {
     /** Writes a configuration file. What was there is kept beside it. */
     public static void writeShared(Path file, String text) {
         written(file, () -> {
+            Path directory = file.toAbsolutePath().resolveSibling(".").normalize();
+            if (isBirds(directory)) {
+                int number = 1;
+                while (Files.exists(copyOf(file, number), LinkOption.NOFOLLOW_LINKS)) {
+                    number++;
+                }
+                OwnFiles.moveInto(directory, nameOf(file), text, nameOf(copyOf(file, number)));
+                return;
+            }
             if (Files.exists(file)) {
                 keep(file);
             }
@@ -66,10 +75,25 @@ public final class SetupHost implements Network {
         });
     }
 
+    /** Debian gives /etc/bird to BIRD's user. Weir writes into no other directory of a stranger. */
+    private static boolean isBirds(Path directory) throws IOException {
+        return directory.endsWith("bird")
+                && Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)
+                && Files.getOwner(directory).getName().equals("bird");
+    }
+
+    private static Path copyOf(Path file, int number) {
+        return file.resolveSibling(nameOf(file) + ".old" + (number == 1 ? "" : "." + number));
+    }
+
+    private static String nameOf(Path file) {
+        return String.valueOf(file.getFileName());
+    }
+
     /** Copies a file as it is, with its owner and permissions: it may hold a password. No earlier copy is lost. */
     private static void keep(Path file) throws IOException {
         for (int number = 1; ; number++) {
-            Path copy = file.resolveSibling(file.getFileName() + ".old" + (number == 1 ? "" : "." + number));
+            Path copy = copyOf(file, number);
             if (Files.exists(copy) && Files.mismatch(file, copy) == -1) {
                 return;
             }

@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "backend",
         description = {
-            "Print what a Linux server needs to be a target of a proxy in :mode :dsr.",
+            "Print what a Linux server needs to be a target in direct server return.",
             "",
             "The output is a shell script for root on that server. It sets the VIP, the ARP settings and the tunnel,"
                     + " and installs a unit of systemd that does the same at each boot.",

@@ -9,6 +9,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.nio.file.attribute.UserPrincipal;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -39,6 +41,27 @@ class SetupHostTest {
         assertThat(old).hasBinaryContent(latin);
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(old)))
                 .isEqualTo("rw-------");
+    }
+
+    @Test
+    @Tag("lab") // it takes root, and the user that Debian's package of BIRD makes
+    void the_directory_of_birds_user_is_written_to_and_its_links_lead_nowhere() throws IOException {
+        UserPrincipal bird = etc.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("bird");
+        Path secret = Files.writeString(etc.resolve("shadow"), "secret");
+        Path file = Files.setOwner(Files.createDirectory(etc.resolve("bird")), bird).resolve("bird.conf");
+        Files.createSymbolicLink(file, secret);
+        SetupHost.writeShared(file, "first");
+        SetupHost.writeShared(file, "second");
+
+        assertThat(file).hasContent("second");
+        assertThat(file.resolveSibling("bird.conf.old")).isSymbolicLink();
+        assertThat(file.resolveSibling("bird.conf.old.2")).hasContent("first");
+        assertThat(secret).hasContent("secret");
+        assertThat(etc.toFile().list()).containsOnly("bird", "shadow");
+
+        Path other = Files.setOwner(Files.createDirectory(etc.resolve("weir")), bird);
+        assertThatThrownBy(() -> SetupHost.writeShared(other.resolve("weir.edn"), "new"))
+                .hasMessageContaining("belongs to the user bird");
     }
 
     @Test
