@@ -4,6 +4,7 @@
 #define WEIR_ABI_ORDER_H
 
 #include "abi/base.h"
+#include "abi/flow.h"
 
 /* clang-format off */
 

@@ -115,7 +115,7 @@ class BgpTest {
             cluster.awaitRoutes(TWO, THREE, FOUR);
             Outcome outcome = allLive(client, 10_000);
             Proof.say(
-                    "one of four nodes died, one joined, one was upgraded, a target drained: %,d of %,d connections live",
+                    "one node died, a fourth joined, one was upgraded, a target drained: %,d of %,d connections live",
                     outcome.survivors(), outcome.total());
         }
     }

@@ -48,7 +48,8 @@ class SetupHostTest {
     void the_directory_of_birds_user_is_written_to_and_its_links_lead_nowhere() throws IOException {
         UserPrincipal bird = etc.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("bird");
         Path secret = Files.writeString(etc.resolve("shadow"), "secret");
-        Path file = Files.setOwner(Files.createDirectory(etc.resolve("bird")), bird).resolve("bird.conf");
+        Path file =
+                Files.setOwner(Files.createDirectory(etc.resolve("bird")), bird).resolve("bird.conf");
         Files.createSymbolicLink(file, secret);
         SetupHost.writeShared(file, "first");
         SetupHost.writeShared(file, "second");
