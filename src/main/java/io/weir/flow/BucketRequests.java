@@ -91,9 +91,9 @@ final class BucketRequests {
         contestedHere.set(ownBucket);
     }
 
-    /** Whether flows are missing that had no room here, or no target. */
+    /** Whether flows are missing that had no room here or no target, or that are to be sent again. */
     boolean lacksFlows() {
-        return !unknown.isEmpty() || !refused.buckets.isEmpty();
+        return !wanted.isEmpty() || !unknown.isEmpty() || !refused.buckets.isEmpty();
     }
 
     void configured() {

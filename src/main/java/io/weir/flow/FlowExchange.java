@@ -300,8 +300,7 @@ final class FlowExchange {
     /** The linked peers of which this node could not carry every flow on. */
     Set<NodeId> incomplete() {
         return links.keySet().stream()
-                .filter(peer ->
-                        !incoming(peer).isInSync() || incoming(peer).flows().lacksFlows())
+                .filter(peer -> !incoming(peer).isComplete())
                 .collect(Collectors.toUnmodifiableSet());
     }
 

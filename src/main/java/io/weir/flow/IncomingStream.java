@@ -81,6 +81,11 @@ final class IncomingStream {
         return agreed && hasAllFlows();
     }
 
+    /** Whether this node could carry all of them on. During a repair it has forgotten which it lacked. */
+    boolean isComplete() {
+        return isInSync() && state != State.REPAIRING && !flows.lacksFlows();
+    }
+
     /**
      * A link to the owner is up. The owner may have missed the last answer, or may be another process with another
      * clock.
