@@ -190,8 +190,7 @@ public List<String> metrics(Place place) {
     @Override
     public void close() {
         Stream.of(daemons.values(), birds.values(), others).flatMap(Collection::stream).toList().parallelStream().forEach(BackgroundProcess::close);
-        
         rack.close();
-        Leftovers.remove(String.valueOf(files.getFileName()));
+        Leftovers.remove(Leftovers.ownName(rack.prefix())); // with the pins, which the next cluster would adopt
     }
 }
