@@ -5,6 +5,7 @@
 
 #include "flow/direct.h"
 #include "output/reverse_path.h"
+#include "select/access.h"
 #include "select/members.h"
 #include "unconfirmed.h"
 
@@ -146,9 +147,11 @@ static __always_inline void track_close(hook_context *context, const struct scra
  * neither end nor move the flow. The SYN goes to the flow's target if that still takes connections. If not, it opens a second,
  * half-open flow. The second flow replaces the first only when its handshake is complete, see yield_to_newer_flow().
  */
-static __always_inline enum step track_syn(struct scratch *scratch, struct flow *flow, const struct settings *settings)
+static __always_inline enum step track_syn(struct scratch *scratch, struct flow *flow)
 {
-	bool is_stale = elapsed(flow->seen, jiffies()) > flow_timeout(settings, flow->state, IPPROTO_TCP);
+	struct service *service;
+	bool is_stale =
+		elapsed(flow->seen, jiffies()) > (__u32)flow_timeout(flow_proxy(flow), flow->state, IPPROTO_TCP);
 
 	if (flow->flags & FLOW_CLOSED_BY_TARGET || (is_stale && flow->state == FLOW_CLOSING)) {
 		confirmed_change(scratch, ON_END, 0);
@@ -156,7 +159,10 @@ static __always_inline enum step track_syn(struct scratch *scratch, struct flow 
 	}
 	if (hook_made_syn()) /* delayed binding has repeated its SYN while another CPU confirmed the flow */
 		return STEP_TRANSLATE;
-	if (mode_reopens(flow, listener_find(&scratch->packet)) ||
+	service = listener_find(&scratch->packet);
+	if (is_denied(&scratch->packet, service))
+		return refuse(scratch, REASON_DENIED);
+	if (mode_reopens(flow, service) ||
 	    !may_serve(&scratch->packet, flow->target, is_stale ? SERVES_IF_SELECTED : SERVES_NEW)) {
 		confirmed_change(scratch, ON_FLAGS, FLOW_REOPENING);
 		return without_confirmed_flow(scratch);
@@ -220,7 +226,7 @@ __noinline enum step track_confirmed_request(hook_context *context, struct scrat
 	if (must_defer_for_vlan(scratch))
 		return STEP_DEFER;
 	if (is_syn(packet))
-		return track_syn(scratch, flow, settings);
+		return track_syn(scratch, flow);
 	if (!(packet->tcp_flags & (TCP_SYN | TCP_RST))) /* a SYN or an RST may be forged, so it wakes no silent flow */
 		wake_if_silent(scratch, flow);
 	if (packet->tcp_flags & (TCP_FIN | TCP_RST))

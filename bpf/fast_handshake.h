@@ -67,7 +67,7 @@ static __always_inline int send_unchanged(hook_context *context, const struct pa
 			      &counters->hop, counters);
 }
 
-__noinline int forward_syn(hook_context *context, struct flow_entry *entry)
+__noinline int forward_syn(hook_context *context, struct flow_entry *entry, struct choice *choice)
 {
 	const struct settings *settings = settings_find();
 	struct packet packet;
@@ -76,12 +76,12 @@ __noinline int forward_syn(hook_context *context, struct flow_entry *entry)
 	const struct target *target;
 	__u32 index = 0;
 
-	if (!entry || !settings || !parse_handshake(context, &packet, DIRECTION_FORWARD, settings))
+	if (!entry || !choice || !settings || !parse_handshake(context, &packet, DIRECTION_FORWARD, settings))
 		return SLOW_PATH;
 	prefetch_home_bucket(entry, &packet, DIRECTION_FORWARD, settings);
 	service = listener_find(&packet);
 	if (!service || !mode_has_fast_syn(service) || is_multicast(context, &packet) ||
-	    select_target(&packet, service, settings, &index))
+	    select_target(&packet, service, settings, choice, &index))
 		return SLOW_PATH;
 	target = target_at(index);
 	counters = reachable_target(&packet, index, settings);
@@ -89,11 +89,15 @@ __noinline int forward_syn(hook_context *context, struct flow_entry *entry)
 	    !mode_can_answer(0, target, packet.key.source))
 		return SLOW_PATH;
 	entry_assign(entry, index, target);
-	entry_begin(context, &packet, entry, service->proxy, settings);
+	entry_begin(context, &packet, entry, service, settings);
 	mode_choose_fast(context, &packet, &entry->flow, service, target);
 	if (packet.bytes + tunnel_overhead(tunnel_of(&entry->flow)) > counters->hop.mtu || !record_insert_first(entry))
 		return SLOW_PATH;
 	counters->syns++;
+	if (is_pooled(service, settings))
+		pool_commit(&packet, (struct service *)service, choice, index);
+	if (service->retries)
+		syn_save(context, &packet, entry);
 	if (mode_keeps_addresses(entry->flow.mode))
 		return send_unchanged(context, &packet, entry, counters);
 	return send_request(context, &packet, entry, counters);
@@ -190,7 +194,8 @@ __noinline int forward_ack(hook_context *context, struct flow_entry *entry)
 	if (!entry || !settings || !parse_handshake(context, &packet, DIRECTION_FORWARD, settings))
 		return SLOW_PATH;
 	if (!read_sole_record(&read, entry, &packet, DIRECTION_FORWARD, FLOW_SYN_RECEIVED, settings) ||
-	    !acknowledges_syn_ack(context, &packet, &entry->flow) || is_full(expiry_find(), settings))
+	    !acknowledges_syn_ack(context, &packet, &entry->flow) || is_full(expiry_find(), settings) ||
+	    is_target_full(entry->flow.target, settings))
 		return SLOW_PATH;
 	counters = reachable_target(&packet, entry->flow.target, settings);
 	handshake_us = entry->flow.handshake; /* entry_confirm() overwrites it */

@@ -6,6 +6,7 @@
 #ifndef WEIR_OPEN_FLOW_H
 #define WEIR_OPEN_FLOW_H
 
+#include "select/pool.h"
 #include "unconfirmed.h"
 
 #define OTHER_SLOTS \
@@ -17,6 +18,15 @@
 static __always_inline const struct target *target_at(__u32 index)
 {
 	return bpf_map_lookup_elem(&targets, &index);
+}
+
+/* The targets that are tried in place of the chosen one: those of the next slots, then the members. -1 after the last. */
+__noinline int nth_other_target(struct choice *choice, __u32 n)
+{
+	if (!choice)
+		return NO_TARGET;
+	return n <= OTHER_SLOTS ? nth_slot_target(choice->slice.offset, choice->slice.size, choice->slot + n) :
+				  nth_member(choice->slice.offset, choice->slice.size, n);
 }
 
 /* This is a global function, so that the verifier checks it once and not for each turn of the loop below. */
@@ -33,16 +43,11 @@ __noinline bool target_can_answer(struct scratch *scratch, __u32 index)
  */
 __noinline int select_other_than_client(struct scratch *scratch)
 {
-	const struct settings *settings = settings_find();
-	struct choice choice;
-
-	if (!scratch || !settings || select_slot(&scratch->packet, &scratch->service, settings, &choice))
+	if (!scratch)
 		return NO_TARGET;
 #pragma clang loop unroll(disable)
 	for (int i = 1; i <= OTHER_SLOTS + OTHER_MEMBERS; i++) {
-		int index = i <= OTHER_SLOTS ?
-				    nth_slot_target(choice.slice.offset, choice.slice.size, choice.slot + i) :
-				    nth_member(choice.slice.offset, choice.slice.size, i);
+		int index = nth_other_target(&scratch->choice, i);
 
 		if (index < 0)
 			return NO_TARGET;
@@ -59,7 +64,7 @@ static __always_inline enum reason assign_target(struct scratch *scratch, const 
 	enum reason reason;
 	__u32 index = 0;
 
-	reason = select_target(&scratch->packet, &scratch->service, settings, &index);
+	reason = select_target(&scratch->packet, &scratch->service, settings, &scratch->choice, &index);
 	if (reason)
 		return reason;
 	target = target_at(index);
@@ -75,19 +80,22 @@ static __always_inline enum reason assign_target(struct scratch *scratch, const 
 	return REASON_NONE;
 }
 
-/* Initializes an entry, whose target is assigned, as a new flow of this proxy with this packet as its first. */
+/* Initializes an entry, whose target is assigned, as a new flow of this listener with this packet as its first. */
 static __always_inline void entry_begin(hook_context *context, const struct packet *packet, struct flow_entry *entry,
-					__u32 proxy, const struct settings *settings)
+					const struct service *service, const struct settings *settings)
 {
 	struct flow *flow = &entry->flow;
 
 	flow->state = is_udp(packet) ? FLOW_UDP_NEW : is_syn(packet) ? FLOW_SYN_SENT : FLOW_PICKED_UP;
 	flow->seen = jiffies();
 	flow->created = flow->seen;
-	flow->acknowledgment = 0;
+	if (is_udp(packet))
+		flow->udp_timeout = service->options.udp_timeout_sec * settings->hz;
+	else
+		flow->retries = is_syn(packet) ? service->retries << RETRIES_SHIFT : 0;
 	flow->answered = 0;
 	flow->syn_time = is_syn(packet) && settings->flags & SETTINGS_EVENTS ? microseconds() : 0;
-	flow_set_proxy(flow, proxy);
+	flow_set_proxy(flow, service->proxy);
 	mode_begin(context, packet, entry);
 }
 
@@ -95,7 +103,7 @@ static __always_inline void entry_begin(hook_context *context, const struct pack
 static __always_inline enum reason flow_begin(hook_context *context, struct scratch *scratch,
 					      const struct settings *settings)
 {
-	entry_begin(context, &scratch->packet, &scratch->entry, scratch->service.proxy, settings);
+	entry_begin(context, &scratch->packet, &scratch->entry, &scratch->service, settings);
 	return mode_is_plain_listener(&scratch->service) ? REASON_NONE : mode_choose(context, scratch);
 }
 
@@ -180,11 +188,12 @@ static __always_inline bool may_move(const struct packet *packet, const struct f
  */
 __noinline enum step handle_repeated_open(struct scratch *scratch, __u32 chosen)
 {
+	const struct settings *settings = settings_find();
 	struct flow_entry *entry;
 	struct packet *packet;
 	bool movable, served, taken;
 
-	if (!scratch)
+	if (!scratch || !settings)
 		return STEP_DEFER;
 	entry = &scratch->entry;
 	packet = &scratch->packet;
@@ -192,7 +201,7 @@ __noinline enum step handle_repeated_open(struct scratch *scratch, __u32 chosen)
 	served = entry->flow.target == chosen ||
 		 may_serve(packet, entry->flow.target, is_udp(packet) ? SERVES_DATAGRAMS : SERVES_NEW);
 	taken = movable && assignment_conflicts(scratch, entry->flow.target);
-	if (served && !taken && !(entry->flow.answered & ANSWERED_DIRECT))
+	if (served && !taken && !(entry->flow.answered & ANSWERED_DIRECT) && !is_retry_due(&entry->flow, settings))
 		return STEP_TRACK_UNCONFIRMED_REQUEST;
 	scratch->reason = taken ? REASON_REPLY_TAKEN : served || !is_syn(packet) ? REASON_NONE : REASON_NO_TARGET;
 	if (movable)
@@ -236,6 +245,11 @@ __noinline enum step open_flow(hook_context *context, struct scratch *scratch)
 		return refuse_opening(scratch, reason);
 	if ((mode_owes_header(&entry->flow) && !hook_sends_headers()) || !route_request(context, scratch, settings))
 		return STEP_DEFER;
+	if (is_pooled(&scratch->service, settings) && !is_in(PICKED_UP, entry->flow.state) &&
+	    flow_find(entry, DIRECTION_FORWARD, HALF_OPEN) < 0)
+		pool_commit(&scratch->packet, &scratch->service, &scratch->choice, entry->flow.target);
+	if (mode_may_repeat_syn(&entry->flow))
+		syn_save(context, &scratch->packet, entry);
 	reason = check_limits(entry, settings);
 	if (reason)
 		return refuse_opening(scratch, reason);
@@ -257,32 +271,53 @@ __noinline enum step open_flow(hook_context *context, struct scratch *scratch)
 	}
 }
 
-/* Assigns the entry to a target, and returns whether that can serve it. */
-__noinline bool try_target(struct scratch *scratch, __u32 index)
+/* Assigns the entry to a target, and returns whether that can serve it. skipped has two targets of 16 bits that need no try. */
+__noinline bool try_other_target(struct scratch *scratch, __u32 index, __u32 skipped, __u32 retries)
 {
-	return scratch && !assignment_conflicts(scratch, index) &&
-	       flow_find(&scratch->entry, DIRECTION_REPLY, HALF_OPEN) < 0 && !limit_refuses_reselect(&scratch->entry);
+	return scratch && index != skipped >> 16 && index != (__u16)skipped && !was_tried(retries, index) &&
+	       !assignment_conflicts(scratch, index) && flow_find(&scratch->entry, DIRECTION_REPLY, HALF_OPEN) < 0 &&
+	       !limit_refuses_reselect(&scratch->entry);
 }
 
-/* Assigns scratch->entry to the first other target, from its own slot on, that has no other flow of the client's port. */
-static __always_inline bool assign_other_target(struct scratch *scratch, const struct settings *settings)
+/* Assigns scratch->entry to the first other target, from its own slot on, that was not tried and has no other flow of the client's port. */
+static __always_inline bool assign_other_target(struct scratch *scratch)
 {
-	int tried = scratch->entry.flow.target;
-	struct choice choice;
+	int present, previous;
+	__u32 retries;
 
-	if (select_slot(&scratch->packet, &scratch->service, settings, &choice))
-		return false;
+	present = previous = scratch->entry.flow.target;
+	retries = retries_of(&scratch->entry.flow);
 #pragma clang loop unroll(disable)
-	for (int i = 0; i < OTHER_SLOTS; i++) {
-		int target = nth_slot_target(choice.slice.offset, choice.slice.size, choice.slot + i);
+	for (int i = 0; i < OTHER_SLOTS + OTHER_MEMBERS; i++) {
+		int target = nth_other_target(&scratch->choice, i);
 
 		if (target < 0)
 			return false;
-		if (target != tried && try_target(scratch, target))
+		if (try_other_target(scratch, target, previous << 16 | present, retries))
 			return true;
-		tried = target;
+		previous = target;
 	}
 	return false;
+}
+
+/* The flow stays with its target, whose next refusal the client gets. */
+static __always_inline void end_retries(struct flow_entry *entry)
+{
+	if (!(entry->flow.answered & ANSWERED_REFUSED))
+		return;
+	entry->flow.retries = 0;
+	entry->flow.answered &= ~ANSWERED_REFUSED;
+	record_write(entry, HALF_OPEN);
+}
+
+/* Counts a flow that leaves its target because of a refusal or silence. */
+static __always_inline void count_retry(__u32 target, bool was_silent)
+{
+	struct target_counters *counters = was_silent ? counters_of(target) : NULL;
+
+	if (counters)
+		counters->handshake_timeouts++;
+	count_reason(REASON_RETRIED);
 }
 
 /* Opens the flow again with another target. If there is none, the packet is refused if scratch->reason is set, and else stays. */
@@ -290,15 +325,24 @@ __noinline enum step reselect_target(hook_context *context, struct scratch *scra
 {
 	const struct settings *settings = settings_find();
 	enum insert_result result;
+	bool is_retry, was_silent;
 	enum reason reason;
+	__u32 retries;
 
 	if (!scratch || !settings)
 		return STEP_DEFER;
-	if (assign_other_target(scratch, settings)) {
+	is_retry = is_retry_due(&scratch->entry.flow, settings);
+	was_silent = !scratch->entry.flow.answered;
+	retries = retries_after(&scratch->entry.flow);
+	if (assign_other_target(scratch)) {
 		record_remove(&scratch->entry, HALF_OPEN);
 		reason = flow_begin(context, scratch, settings);
 		if (reason)
 			return refuse(scratch, reason);
+		if (is_retry) {
+			scratch->entry.flow.retries = retries;
+			count_retry(retries & TARGET_MASK, was_silent);
+		}
 		if (mode_translates_source(&scratch->entry.flow))
 			return STEP_TAKE_PORT;
 		result = half_open_insert(&scratch->entry);
@@ -307,9 +351,10 @@ __noinline enum step reselect_target(hook_context *context, struct scratch *scra
 	}
 	if (scratch->reason)
 		return STEP_REFUSE;
-	if (record_read(&scratch->entry, DIRECTION_FORWARD, HALF_OPEN))
-		return STEP_TRACK_UNCONFIRMED_REQUEST;
-	return refuse(scratch, REASON_NO_ROOM);
+	if (!record_read(&scratch->entry, DIRECTION_FORWARD, HALF_OPEN))
+		return refuse(scratch, REASON_NO_ROOM);
+	end_retries(&scratch->entry);
+	return STEP_TRACK_UNCONFIRMED_REQUEST;
 }
 
 /* Inserts a flow that needs a source port. The port is reserved first, so that no record ever has one that is another flow's. */

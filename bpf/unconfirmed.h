@@ -11,6 +11,7 @@
 
 #include "flow/confirm.h"
 #include "flow/direct.h"
+#include "flow/retry.h"
 #include "flow/shadow.h"
 #include "mode/mode.h"
 #include "output/reverse_path.h"
@@ -203,7 +204,7 @@ __noinline enum step track_unconfirmed_request(hook_context *context, struct scr
 	    !mode_request_confirms(context, &scratch->packet, entry, settings))
 		return STEP_TRANSLATE;
 	if (entry->flow.state != FLOW_SYN_RECEIVED ||
-	    !(settings->flags & (SETTINGS_PROVEN_SOURCES | SETTINGS_PROVEN_TARGETS)))
+	    !(settings->flags & (SETTINGS_PROVEN_SOURCES | SETTINGS_PROVEN_TARGETS | SETTINGS_LIMIT_CONNECTIONS)))
 		return STEP_CONFIRM;
 	reason = limit_check_handshake(entry, mode_proxies_handshake(&entry->flow));
 	return reason ? refuse(scratch, reason) : STEP_CONFIRM;
@@ -239,6 +240,9 @@ __noinline enum step track_unconfirmed_reply(hook_context *context, struct scrat
 		return !(packet->tcp_flags & TCP_SYN) && is_from_target(context, packet, entry->flow.target) ?
 			       STEP_CONFIRM :
 			       STEP_TRANSLATE;
+	if (packet->tcp_flags & TCP_RST && mode_may_repeat_syn(&entry->flow) &&
+	    is_from_target(context, packet, entry->flow.target))
+		return STEP_RETRY;
 	if (mode_owes_header(&entry->flow))
 		return STEP_TRACK_HEADER;
 	if (packet->flags & PACKET_LATER_FRAGMENT || !mode_reply_matters(packet, &entry->flow, settings))

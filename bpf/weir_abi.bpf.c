@@ -65,6 +65,14 @@ struct abi {
 	struct check_key check_key;
 	struct check check;
 	struct port_choice port_choice;
+	struct load load;
+	struct access_key access_key;
+	struct proxy_options proxy_options;
+	struct persistence_key persistence_key;
+	struct persistence persistence;
+	struct first_choice first_choice;
+	struct saved_syn saved_syn;
+	struct choice choice;
 
 	enum family family;
 	enum direction direction;

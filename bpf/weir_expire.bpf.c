@@ -6,6 +6,7 @@
 #include <asm-generic/errno-base.h>
 #include <linux/pkt_cls.h>
 #include "flow/capacity.h"
+#include "flow/persistence.h"
 #include "flow/record.h"
 
 #define SLICE 128 /* buckets in one run of the timer, with 30 flows each */
@@ -59,7 +60,7 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 					  const struct expiry *expiry)
 {
 	__u8 protocol = flow->protocol;
-	__u32 timeout = flow_timeout(settings, state_of(word), protocol);
+	__u32 timeout = flow_timeout(flow_proxy(flow), state_of(word), protocol);
 	__u32 retention = protocol == IPPROTO_UDP ? settings->udp_retention : settings->tcp_retention;
 
 	if (flags_of(word) & FLOW_RESET)
@@ -74,7 +75,7 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 /* How long an idle flow counts as active. A client's RST shortens this, which does no harm if it was forged. */
 static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word, const struct settings *settings)
 {
-	__u32 timeout = flow_timeout(settings, state_of(word), flow->protocol);
+	__u32 timeout = flow_timeout(flow_proxy(flow), state_of(word), flow->protocol);
 	bool seems_over = flags_of(word) & FLOW_RESET || is_closed_unseen(flow, word);
 
 	return seems_over && settings->closing_timeout < timeout ? settings->closing_timeout : timeout;
@@ -105,6 +106,14 @@ static __always_inline void flow_expire(__u32 id, struct flow *flow, __u64 word,
 		return;
 	expiry->expired++;
 	count_flows(expiry, forgeable, -1);
+}
+
+/* Whether a flow keeps its client's entry in stored persistence alive. A TCP connection may be idle for long and still be open. */
+static __always_inline bool keeps_client(const struct flow *flow)
+{
+	__u64 word = flow_word(flow);
+
+	return is_open(flow->protocol == IPPROTO_TCP ? flow_next(word, ON_ACTIVE, 0) : word);
 }
 
 /* Applies the timeouts to a record. It is a global function, so the verifier checks it once and not for each way of a bucket. */
@@ -140,6 +149,8 @@ __noinline int flow_examine(__u32 id)
 			flow_change(id, word, ON_ACTIVE, 0); /* a packet arrived just as it became silent */
 		else if (state_of(word) == FLOW_ESTABLISHED)
 			flow_change(id, word, ON_IDLE, 0);
+		if (settings->proxy_options && keeps_client(flow))
+			persistence_note(id);
 	}
 	return 0;
 }
@@ -166,7 +177,8 @@ __noinline int bucket_examine(__u32 number)
 		if (now + settings->hz - flow->created > MAX_AGE + settings->hz &&
 		    is_in(CONFIRMED | SHADOWED, flow->state))
 			flow->created = now - MAX_AGE;
-		if (flow_word(flow) >> 48 != FLOW_ESTABLISHED || elapsed(flow->seen, now) > timeout)
+		if (settings->proxy_options || flow_word(flow) >> 48 != FLOW_ESTABLISHED ||
+		    elapsed(flow->seen, now) > timeout)
 			flow_examine(flow_id(index, way));
 	}
 	return 0;

@@ -246,6 +246,7 @@ static __always_inline void count_adopted(const struct flow_order *order, const 
 	struct flow_totals *known;
 
 	count_flows(expiry_find(), is_forgeable(&entry->flow), 1);
+	load_add_active(order->index, is_open(flow_word(&entry->flow)));
 	if (order->state == FLOW_ESTABLISHED || order->state == FLOW_CLOSING)
 		count_connections(flow_proxy(&entry->flow), order->index, 0, 1, ports_held(&entry->flow, order->state));
 	if (!order->packets[DIRECTION_FORWARD] && !order->packets[DIRECTION_REPLY])
@@ -274,7 +275,9 @@ static __always_inline enum order_result order_adopt(struct flow_order *order, s
 	entry->flow.owner = 0;
 	entry->flow.target = index;
 	/* Some versions did not note when the target of a UDP flow was checked. */
-	entry->flow.acknowledgment = order->protocol == IPPROTO_UDP ? entry->flow.seen : order->acknowledgment;
+	entry->flow.acknowledgment = order->protocol != IPPROTO_UDP ? order->acknowledgment :
+				     is_in(HALF_OPEN, order->state) ? 0 :
+								      entry->flow.seen;
 	entry->flow.seen -= order->idle;
 	if (is_in(HALF_OPEN, order->state)) {
 		target = bpf_map_lookup_elem(&targets, &index);
@@ -300,6 +303,8 @@ static __always_inline enum order_result order_dispatch(struct flow_order *order
 	switch (order->work) {
 	case ORDER_PUT:
 		result = order_put(order, scratch);
+		if (result == ORDER_DONE)
+			persistence_note(scratch->entry.id);
 		return result == ORDER_DONE && !shadow_resolve_target(&scratch->entry) ? ORDER_UNKNOWN : result;
 	case ORDER_REMOVE:
 		return order_remove(order, scratch);

@@ -10,6 +10,7 @@
 #include "output/check.h"
 #include "output/fragment_queue.h"
 #include "output/reject.h"
+#include "output/retry.h"
 #include "proxy/handshake.h"
 #include "select/rejection.h"
 
@@ -81,6 +82,8 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 		if (step == STEP_SEND)
 			return hook_send(context, scratch);
 	}
+	if (step == STEP_RETRY)
+		return retry_syn(context, scratch);
 	if (step == STEP_REFUSE && scratch->reason == REASON_NOT_SERVICE)
 		step = check_translate(context, scratch);
 	if (step != STEP_REFUSE)

@@ -37,7 +37,7 @@ static __always_inline int xdp_main(struct xdp_md *context, bool may_be_partial)
 	if (!scratch)
 		return XDP_PASS;
 	if (verdict == FAST_SYN)
-		verdict = forward_syn(context, &scratch->entry);
+		verdict = forward_syn(context, &scratch->entry, &scratch->choice);
 	else if (verdict == FAST_SYN_ACK)
 		verdict = forward_syn_ack(context, &scratch->entry);
 	else if (verdict == FAST_ACK)

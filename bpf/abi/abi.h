@@ -21,6 +21,7 @@
 #include "abi/hello.h"
 #include "abi/node.h"
 #include "abi/order.h"
+#include "abi/pool.h"
 #include "abi/reason.h"
 #include "abi/scratch.h"
 #include "abi/service.h"

@@ -97,6 +97,8 @@ struct flow {
 		__u32 fin_acknowledgment; /* TCP with FLOW_FIN_CLIENT: the number that acknowledges that FIN */
 		__u32 sequence_offset; /* MODE_SPLICED, see mode/splice.h */
 		__u32 target_checked;  /* UDP: when it was last checked that the target still serves */
+		__u32 udp_timeout;     /* half-open UDP: that of its proxy; 0: that of the settings */
+		__u32 retries;	       /* FLOW_SYN_SENT, unless MODE_DSR: see flow/retry.h */
 	};
 	__u8 proxy[3];	  /* low byte first */
 	__u8 owner;	  /* the number of the peer that carries the flow; 0: this node */
@@ -123,6 +125,7 @@ WEIR_ASSERT_SIZE(struct flow, 64);
 #define ANSWERED_DIRECT 2   /* a target's packet belonged to a direct connection with the client's port */
 #define ANSWERED_RESET 4    /* the client has reset an earlier connection of the source port, see mode/full_nat.h */
 #define ANSWERED_HEADER 8   /* the handshake is complete, and the PROXY header was sent */
+#define ANSWERED_REFUSED 16 /* the target has refused the SYN, whose next copy goes to another one */
 
 /* The cache line behind the record of a flow that has an IPv6 address. */
 struct flow_addresses {

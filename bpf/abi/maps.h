@@ -214,6 +214,24 @@ struct {
 	__type(value, struct link);
 } links SEC(".maps");
 
+/* :allow and :deny of all proxies. While a list is replaced, it is here twice. */
+struct {
+	__uint(type, BPF_MAP_TYPE_LPM_TRIE);
+	__uint(map_flags, BPF_F_NO_PREALLOC);
+	__uint(max_entries, 1048576);
+	__type(key, struct access_key);
+	__type(value, __u32);
+} access_lists SEC(".maps");
+
+/* By the number of a proxy that has any. */
+struct {
+	__uint(type, BPF_MAP_TYPE_HASH);
+	__uint(map_flags, BPF_F_NO_PREALLOC);
+	__uint(max_entries, WEIR_GROUPS / 2);
+	__type(key, __u32);
+	__type(value, struct proxy_options);
+} proxy_options SEC(".maps");
+
 /* The MACs of this host. settings.local_macs caches most of them. */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
@@ -319,6 +337,51 @@ struct {
 	__type(value, struct hello_counts);
 } hello_counts SEC(".maps");
 
+/* By target. Writer: data path; of the limits: the node. */
+struct {
+	__uint(type, BPF_MAP_TYPE_ARRAY);
+	__uint(map_flags, BPF_F_MMAPABLE);
+	__uint(max_entries, WEIR_TARGETS);
+	__type(key, __u32);
+	__type(value, struct load);
+} loads SEC(".maps");
+
+/* How many flows each group has opened by round robin, see select/pool.h. Writer: data path. */
+#define TURNS 65536
+struct {
+	__uint(type, BPF_MAP_TYPE_ARRAY);
+	__uint(max_entries, TURNS);
+	__type(key, __u32);
+	__type(value, __u64);
+} turns SEC(".maps");
+
+/* Writers: data path; the node adds what peers tell, and removes what has expired. */
+struct {
+	__uint(type, BPF_MAP_TYPE_HASH);
+	__uint(map_flags, BPF_F_NO_PREALLOC);
+	__uint(max_entries, WEIR_CONNECTIONS);
+	__type(key, struct persistence_key);
+	__type(value, struct persistence);
+} persistence SEC(".maps");
+
+/* These two are caches, in which a later element replaces an earlier one. Writer: data path. */
+#define FIRST_CHOICES 8192
+struct {
+	__uint(type, BPF_MAP_TYPE_ARRAY);
+	__uint(max_entries, FIRST_CHOICES);
+	__type(key, __u32);
+	__type(value, struct first_choice);
+} first_choices SEC(".maps");
+
+#define SAVED_SYNS 4096
+struct {
+	__uint(type, BPF_MAP_TYPE_ARRAY);
+	__uint(map_flags, BPF_F_MMAPABLE);
+	__uint(max_entries, SAVED_SYNS);
+	__type(key, __u32);
+	__type(value, struct saved_syn);
+} saved_syns SEC(".maps");
+
 /* The token buckets of select/limit.h. Writer: data path. */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
@@ -415,6 +478,12 @@ static __always_inline struct expiry *expiry_find(void)
 	__u32 zero = 0;
 
 	return bpf_map_lookup_elem(&expiry_state, &zero);
+}
+
+/* NULL if the proxy has none. */
+static __always_inline const struct proxy_options *options_of(__u32 proxy, const struct settings *settings)
+{
+	return settings->proxy_options ? bpf_map_lookup_elem(&proxy_options, &proxy) : NULL;
 }
 
 #endif

@@ -52,6 +52,7 @@ enum settings_flag {
 	SETTINGS_PROVEN_TARGETS = 32, /* the same with LIMIT_TARGETS */
 	SETTINGS_KEYED = 64, /* select targets with hash_key */
 	SETTINGS_PROTECT = 128, /* drop clients' packets that go straight to targets, see output/guard.h */
+	SETTINGS_LIMIT_CONNECTIONS = 256, /* some target has :max-connections */
 };
 
 /* The only element of its map. The node writes it while packets pass. Times are in jiffies. */
@@ -86,7 +87,7 @@ struct settings {
 	__u32 port_share;  /* this node gives out the ports that leave this remainder when divided by port_shares */
 	__u32 port_shares;
 	__u32 route_interface; /* stands in for interfaces that do not forward, see output/next_hop.h; 0: there is none */
-	__u32 pad;
+	__u32 proxy_options;   /* not 0: the map of that name has elements */
 	__u64 local_macs[LOCAL_MAC_SLOTS]; /* caches one element of the map local_macs for each interface, by its index modulo 16 */
 };
 WEIR_ASSERT_SIZE(struct settings, 288);

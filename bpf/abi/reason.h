@@ -78,7 +78,11 @@ enum reason {
 	REASON_FLOW_PENDING = 58,	/* dropped: its flow may just be on its way from another CPU or an earlier data path */
 	REASON_SYN_CHALLENGED = 59,	/* dropped: a SYN during a flood that is asked to prove its address, or the RST that does so */
 	REASON_BEFORE_HANDSHAKE = 60,	/* dropped: a client's packet before the SYN-ACK, which could reach an earlier connection of its source port */
-	REASON_COUNT = 61,
+	REASON_DENIED = 61,		/* dropped: :allow or :deny keeps its client out */
+	REASON_TARGET_FULL = 62,	/* dropped: each target that it could go to has its :max-connections */
+	REASON_SYN_REFUSED = 63,	/* dropped: a target's refusal of a SYN that may go to another target */
+	REASON_RETRIED = 64,		/* forwarded: a SYN goes to another target, after a refusal or silence */
+	REASON_COUNT = 65,
 };
 
 /* clang-format on */

@@ -86,6 +86,17 @@ struct quote {
 };
 WEIR_ASSERT_SIZE(struct quote, 48);
 
+/* The table of a new flow's group, and the flow's slot in it. */
+struct choice {
+	struct group slice;
+	__u32 slot; /* relative to slice.offset */
+	__u32 group;
+	__u16 is_by_client; /* the client's address alone has chosen the slot */
+	__u16 has_turn;	    /* round robin has chosen it, see select/pool.h */
+	__u32 client;	    /* not 0: the client is new to stored persistence, and this names its struct first_choice */
+};
+WEIR_ASSERT_SIZE(struct choice, 24);
+
 struct scratch {
 	struct packet packet;
 	struct flow_entry entry;
@@ -99,11 +110,12 @@ struct scratch {
 	__u8 may_be_request;	  /* by its destination, the packet may be a client's */
 	__u8 may_be_reply;	  /* by its source port, it may be a target's */
 	struct service service;	  /* the listener that opens a flow */
+	struct choice choice;
 	struct flow_entry shadow; /* a peer's flow, while entry is needed for a second lookup */
 	struct quote quote;
 	struct port_choice ports;
 };
-WEIR_ASSERT_SIZE(struct scratch, 672);
+WEIR_ASSERT_SIZE(struct scratch, 728);
 
 /* clang-format on */
 

@@ -3,7 +3,7 @@
 #ifndef WEIR_ABI_SERVICE_H
 #define WEIR_ABI_SERVICE_H
 
-#include "abi/base.h"
+#include "abi/pool.h"
 
 /* clang-format off */
 
@@ -40,6 +40,11 @@ enum service_flag {
 	SERVICE_PROXY_V2 = 1024,
 	SERVICE_DSR = 2048,	/* :mode :dsr */
 	SERVICE_TUNNEL = 4096,	/* :encapsulation :ipip or :gue */
+	SERVICE_LOCAL = 8192,	/* :address :local */
+	SERVICE_TURNS = 16384,	/* :algorithm :round-robin */
+	SERVICE_LEAST = 32768,	/* :algorithm :least-connections */
+	SERVICE_STORED = 65536, /* :session-persistence with a timeout */
+	SERVICE_ACCESS = 131072, /* :allow or :deny */
 };
 
 #define FAMILY_SOURCES 16
@@ -48,12 +53,15 @@ struct service {
 	__u32 proxy;
 	__u32 group;
 	__u32 flags; /* enum service_flag */
+	__u32 retries;
+	__u32 access_list[2];	/* with SERVICE_ACCESS: a hash of the prefixes */
+	struct proxy_options options;
 	__u32 hello_timeout_ms; /* with SERVICE_SNI; 0: the default */
 	__u16 source_counts[2]; /* of IPv4 and of IPv6; 0: the data path chooses the address */
 	__u32 gue_port;		/* with SERVICE_TUNNEL; 0: IP in IP */
 	__u8 sources[2 * FAMILY_SOURCES]; /* :source-addresses as indices in the map sources, one half for each family */
 };
-WEIR_ASSERT_SIZE(struct service, 56);
+WEIR_ASSERT_SIZE(struct service, 88);
 
 /* The key of a source route. All proxies and both families share one trie, so scope is proxy * 2, plus 1 for IPv6. */
 struct route_key {

@@ -7,6 +7,7 @@
 #define WEIR_FLOW_CONFIRM_H
 
 #include "flow/capacity.h"
+#include "flow/persistence.h"
 #include "flow/record.h"
 
 /* If there are several conflicts, the highest result wins. */
@@ -179,6 +180,10 @@ static __always_inline void account_confirmed(const struct flow_entry *entry, bo
 	count_flows(expiry_find(), is_forgeable(&entry->flow), 1);
 	count_connections(flow_proxy(&entry->flow), entry->flow.target, !was_shadow, 1,
 			  ports_held(&entry->flow, entry->flow.state));
+	load_add_active(entry->flow.target, is_open(flow_word(&entry->flow)));
+	load_end_pending(entry->flow.target);
+	if (settings->proxy_options)
+		persistence_note(entry->id);
 	if (settings->flags & SETTINGS_EVENTS)
 		report_flow(entry->id, EVENT_OPENED, was_shadow ? FLOW_PROMOTED : 0, handshake_us);
 }

@@ -8,7 +8,7 @@
 static __always_inline __u32 half_open_timeout(const struct settings *settings, const struct flow *flow)
 {
 	if (flow->protocol == IPPROTO_UDP)
-		return settings->udp_timeout;
+		return flow->udp_timeout ?: settings->udp_timeout;
 	return flow->state == FLOW_GUEST || flow->answered & (ANSWERED_UNPROVEN | ANSWERED_HEADER) ?
 		       settings->established_timeout :
 		       settings->syn_timeout;

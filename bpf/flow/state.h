@@ -38,6 +38,7 @@
 #include "abi/counters.h"
 #include "flow/event.h"
 #include "flow/totals.h"
+#include "select/load.h"
 
 enum flow_event {
 	ON_FLAGS, /* only adds flags */
@@ -139,6 +140,13 @@ static __always_inline void entry_apply(struct flow_entry *entry, enum flow_even
 	entry->flow.flags = flags_of(word);
 }
 
+/* Whether a confirmed flow with this first word counts in its target's load. */
+static __always_inline bool is_open(__u64 word)
+{
+	return state_of(word) == FLOW_ESTABLISHED && !(flags_of(word) & FLOW_RESET) &&
+	       (flags_of(word) & BOTH_FINS) != BOTH_FINS;
+}
+
 /* How many source ports a flow in this state keeps from new flows: 0 or 1. */
 static __always_inline int ports_held(const struct flow *flow, __u8 state)
 {
@@ -169,7 +177,7 @@ static __always_inline void account_change(__u32 id, struct flow *flow, __u8 fro
 #define CHANGE_TRIES 4 /* a try fails only if another CPU has changed the same flow meanwhile */
 
 /*
- * The exchange of flow_change(). Returns the state after << 8 | the state before, or 0 if nothing changed. It is a global function, so
+ * The exchange of flow_change(). Returns 0 if nothing changed. Otherwise the low byte has the state before, the next one the state after, and the next two bits is_open() in the same order. It is a global function, so
  * that the verifier checks the accounting once and not for each event.
  */
 __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 added)
@@ -188,7 +196,7 @@ __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 
 		if (event == ON_ACTIVE) /* first, or expiry could see the old time and make the flow silent again */
 			flow->seen = jiffies();
 		if (__sync_val_compare_and_swap((__u64 *)flow, current, next) == current)
-			return state_of(next) << 8 | state_of(current);
+			return is_open(next) << 17 | is_open(current) << 16 | state_of(next) << 8 | state_of(current);
 	}
 	return 0;
 }
@@ -202,9 +210,11 @@ __noinline enum flow_state flow_change(__u32 id, __u64 word, enum flow_event eve
 {
 	__u32 states = flow_exchange(id, word, event, added);
 	__u8 before = states, after = states >> 8;
-	struct flow *flow = before == after ? NULL : flow_at(id);
+	struct flow *flow = states ? flow_at(id) : NULL;
 
 	if (flow)
+		load_add_active(flow->target, (int)(states >> 17 & 1) - (int)(states >> 16 & 1));
+	if (flow && before != after)
 		account_change(id, flow, before, after, event != ON_ADOPT_ENDED && event != ON_MOVED_TO_PEER);
 	return before;
 }
@@ -217,10 +227,20 @@ static __always_inline bool was_deleted(__u64 word)
 }
 
 /* The idle timeout of a confirmed flow, in jiffies. While the table has room, a flow may be kept longer, as FLOW_SILENT. */
-static __always_inline __u32 flow_timeout(const struct settings *settings, __u8 state, __u8 protocol)
+__noinline int flow_timeout(__u32 proxy, __u32 state, __u32 protocol)
 {
+	const struct settings *settings = settings_find();
+	const struct proxy_options *options;
+	__u32 own;
+
+	if (!settings)
+		return 0;
 	if (state == FLOW_CLOSING)
 		return settings->closing_timeout;
+	options = options_of(proxy, settings);
+	own = !options ? 0 : protocol == IPPROTO_UDP ? options->udp_timeout_sec : options->established_timeout_sec;
+	if (own)
+		return own * settings->hz;
 	return protocol == IPPROTO_UDP ? settings->udp_timeout : settings->established_timeout;
 }
 

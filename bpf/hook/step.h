@@ -26,6 +26,7 @@ enum step {
 	STEP_REFUSE,     /* it is dropped, rejected or left to the kernel, as scratch->reason says */
 	STEP_DEFER,     /* XDP leaves it to TC, unchanged */
 	STEP_HAND_OVER,     /* it belongs to the program that proxies handshakes */
+	STEP_RETRY,     /* it refuses the SYN of the flow in scratch->entry, which may go to another target */
 	STEP_ICMP,     /* it is neither TCP nor UDP, and may be an ICMP error about a flow */
 	STEP_HOLD_FRAGMENT, /* it is a fragment that has overtaken the first one */
 };
@@ -40,7 +41,8 @@ static __always_inline enum step refuse(struct scratch *scratch, enum reason rea
 static __always_inline int is_drop(enum reason reason)
 {
 	return (reason >= REASON_NO_TARGET && reason <= REASON_PROTECTED) ||
-	       (reason >= REASON_NO_ROOM && reason <= REASON_TARGET_SILENT) || reason >= REASON_NO_SOURCE_PORT;
+	       (reason >= REASON_NO_ROOM && reason <= REASON_TARGET_SILENT) ||
+	       (reason >= REASON_NO_SOURCE_PORT && reason <= REASON_SYN_REFUSED);
 }
 
 #endif

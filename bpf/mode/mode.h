@@ -14,6 +14,7 @@
 #ifndef WEIR_MODE_MODE_H
 #define WEIR_MODE_MODE_H
 
+#include "flow/retry.h"
 #include "mode/dsr.h"
 #include "mode/full_nat.h"
 #include "mode/nat.h"
@@ -166,6 +167,12 @@ __noinline enum reason mode_choose(hook_context *context, struct scratch *scratc
 	if (is_in(PICKED_UP, flow->state) && (is_full_nat(flow) || flags & (SERVICE_PROXY_V1 | SERVICE_PROXY_V2)))
 		return is_expiry_paused(settings, jiffies()) ? REASON_FLOW_PENDING : REASON_CONNECTION_UNKNOWN;
 	return reason;
+}
+
+/* Whether a refusal of this flow's SYN is kept from the client. Delayed binding repeats its own SYN. */
+static __always_inline bool mode_may_repeat_syn(const struct flow *flow)
+{
+	return retries_of(flow) && !is_spliced(flow);
 }
 
 /* Whether a flow has a source address and port of this host. */

@@ -12,7 +12,7 @@
 #ifndef WEIR_SELECT_LIMIT_H
 #define WEIR_SELECT_LIMIT_H
 
-#include "packet/packet.h"
+#include "select/load.h"
 
 #define LIMIT_TRIES 8 /* each one that fails has lost against a connection on another CPU */
 
@@ -119,6 +119,8 @@ __noinline enum reason limit_check_handshake(struct flow_entry *entry, bool sour
 
 	if (!entry || !settings)
 		return REASON_NONE;
+	if (is_target_full(entry->flow.target, settings))
+		return REASON_TARGET_FULL;
 	if (settings->flags & SETTINGS_LIMIT_SOURCES && settings->flags & SETTINGS_PROVEN_SOURCES && !source_has_paid &&
 	    !limit_source(entry, settings, LIMIT_TAKE))
 		return REASON_SOURCE_LIMITED;
@@ -133,8 +135,10 @@ __noinline bool limit_refuses_reselect(struct flow_entry *entry)
 {
 	const struct settings *settings = settings_find();
 
-	return entry && settings && settings->flags & SETTINGS_LIMIT_TARGETS &&
-	       !limit_allows_new(false, entry, settings);
+	if (!entry || !settings)
+		return false;
+	return is_target_full(entry->flow.target, settings) ||
+	       (settings->flags & SETTINGS_LIMIT_TARGETS && !limit_allows_new(false, entry, settings));
 }
 
 #endif

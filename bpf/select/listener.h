@@ -87,6 +87,12 @@ static __always_inline const struct service *listener_at(const __be32 *address, 
 	return service ?: bpf_map_lookup_elem(&ranges, &key);
 }
 
+/* A global function, so that the key of its lookup takes none of the callers' stack. */
+__noinline bool is_for_own_address(struct packet *packet)
+{
+	return packet && is_own_address(packet->family, packet->key.destination);
+}
+
 /*
  * Looks for a listener by VIP, and then by interface. The latter is skipped for a packet with a VLAN tag, which belongs to another
  * interface than the one where it arrived. A listener for a single port wins over one for a range.
@@ -112,7 +118,11 @@ static __always_inline struct service *listener_find(const struct packet *packet
 	key.listener.family = FAMILY_ANY;
 	key.listener.interface = bond_of(packet->interface);
 	service = bpf_map_lookup_elem(&services, &key.listener);
-	return service || !ranged ? service : bpf_map_lookup_elem(&ranges, &key);
+	if (!service && ranged)
+		service = bpf_map_lookup_elem(&ranges, &key);
+	if (service && service->flags & SERVICE_LOCAL && !is_for_own_address((struct packet *)packet))
+		return NULL;
+	return service;
 }
 
 #endif

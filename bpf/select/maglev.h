@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Selects the target of a new flow. It depends only on the flow's key and on Maglev tables, so all nodes select the same. */
+/* Selects the target of a new flow. It depends only on the flow's key and on Maglev tables, so all nodes select the same. pool.h has the other ways. */
 #ifndef WEIR_SELECT_MAGLEV_H
 #define WEIR_SELECT_MAGLEV_H
 
@@ -68,6 +68,20 @@ static __always_inline __u32 slot_hash(const struct packet *packet, const struct
 						  flow_hash(settings->seed, packet->family, &packet->key, client_only);
 }
 
+/* The slot that all clients of a prefix get. */
+static __always_inline __u32 prefix_slot(struct packet *packet, const __be32 *prefix, __u32 size,
+					 const struct settings *settings)
+{
+	__be32 client[4];
+	__u32 hash;
+
+	__builtin_memcpy(client, packet->key.source, sizeof(client));
+	__builtin_memcpy(packet->key.source, prefix, sizeof(client));
+	hash = slot_hash(packet, settings, true);
+	__builtin_memcpy(packet->key.source, client, sizeof(client));
+	return hash * (__u64)size >> 32;
+}
+
 static __always_inline struct route *route_find(__u32 proxy, const struct packet *packet)
 {
 	bool v6 = packet->family == FAMILY_V6;
@@ -101,12 +115,6 @@ static __always_inline int slot_target(__u32 slot)
 	return word ? (__u16)(*word >> 16 * (slot % SLOTS_IN_WORD)) : -1;
 }
 
-/* The Maglev table of a flow's group, and the flow's slot in it. */
-struct choice {
-	struct group slice;
-	__u32 slot; /* relative to slice.offset */
-};
-
 /* Fills *choice, or returns the reason why there is no target. */
 static __always_inline enum reason select_slot(const struct packet *packet, const struct service *service,
 					       const struct settings *settings, struct choice *choice)
@@ -120,7 +128,11 @@ static __always_inline enum reason select_slot(const struct packet *packet, cons
 		number = route->group;
 		flags = route->flags;
 	}
-	choice->slice = group_slice(number, packet->family);
+	*choice = (struct choice){
+		.slice = group_slice(number, packet->family),
+		.group = number,
+		.is_by_client = flags & SERVICE_PERSISTENT,
+	};
 	if (!choice->slice.size) {
 		choice->slice = group_slice(number, packet->family == FAMILY_V4 ? FAMILY_V6 : FAMILY_V4);
 		return choice->slice.size ? REASON_NO_TARGET_OF_FAMILY : REASON_NO_TARGET;
@@ -133,23 +145,6 @@ static __always_inline enum reason select_slot(const struct packet *packet, cons
 __noinline int nth_slot_target(__u32 offset, __u32 size, __u32 n)
 {
 	return size ? slot_target(offset + n % size) : -1;
-}
-
-/* Writes the index of a flow's target to *target, or returns the reason why there is none. */
-static __always_inline enum reason select_target(const struct packet *packet, const struct service *service,
-						 const struct settings *settings, __u32 *target)
-{
-	struct choice choice;
-	enum reason reason = select_slot(packet, service, settings, &choice);
-	int index;
-
-	if (reason)
-		return reason;
-	index = slot_target(choice.slice.offset + choice.slot);
-	if (index < 0)
-		return REASON_NO_TARGET;
-	*target = index;
-	return REASON_NONE;
 }
 
 #endif

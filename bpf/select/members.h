@@ -4,8 +4,8 @@
  * Maglev table of the client's group. Searching that table would be slow, so the node writes a list of each table's targets to the
  * map "members", at a sixteenth of the table's offset.
  *
- * A list has two counts, then the active targets, then the draining ones. Both parts are sorted. A draining target keeps its UDP
- * flows until the drain ends.
+ * A list has two counts, then the active targets, then the draining ones. Both parts are sorted. A draining target keeps
+ * its UDP flows until the drain ends, and its stored clients. If there is room, the list ends with the weights of the active targets.
  */
 #ifndef WEIR_SELECT_MEMBERS_H
 #define WEIR_SELECT_MEMBERS_H
@@ -16,6 +16,7 @@
 #define MEMBERS_MIN_SLOTS (4 * MEMBERS_SHARE) /* smaller tables have no list; a single target has one slot */
 #define MEMBERS_UNLISTED 0xffff /* in place of the first count: the list would not fit beside so small a table */
 #define MEMBERS_STEPS 15 /* of a binary search among 16,384 targets */
+#define MEMBERS_SEARCHED 1024 /* a group has no more, unless its names have many addresses */
 #define SLOTS_IN_PART 96 /* searched in one call, because the verifier follows each iteration of a loop */
 #define PARTS_SEARCHED 86 /* enough for 8,209 slots, the largest table whose list may not fit */
 
@@ -26,6 +27,29 @@ static __always_inline int member_word(__u32 position)
 	const __u64 *word = bpf_map_lookup_elem(&members, &index);
 
 	return word ? (__u16)(*word >> 16 * (position % SLOTS_IN_WORD)) : -1;
+}
+
+/* Where a table's list has its targets and their weights. Without a list both counts are 0. */
+struct member_list {
+	__u32 first;
+	__u32 active;
+	__u32 draining;
+	bool has_weights;
+};
+
+static __always_inline struct member_list member_list_of(struct group slice)
+{
+	__u32 list = (slice.offset + MEMBERS_SHARE - 1) / MEMBERS_SHARE;
+	int active = slice.size >= MEMBERS_MIN_SLOTS ? member_word(list) : -1, draining = member_word(list + 1);
+
+	if (active < 0 || active == MEMBERS_UNLISTED || draining < 0)
+		return (struct member_list){};
+	return (struct member_list){
+		.first = list + 2,
+		.active = active,
+		.draining = draining,
+		.has_weights = list + 2 + 2 * active + draining <= (slice.offset + slice.size) / MEMBERS_SHARE,
+	};
 }
 
 static __always_inline bool is_listed(__u32 from, __u32 count, __u32 target)
@@ -68,30 +92,42 @@ static __always_inline bool has_slot(__u32 offset, __u32 size, __u32 target)
 	return false;
 }
 
+static __always_inline bool list_has(struct member_list list, __u32 target, bool or_draining)
+{
+	return is_listed(list.first, list.active, target) ||
+	       (or_draining && is_listed(list.first + list.active, list.draining, target));
+}
+
 /* Whether a target is an active member of a table, or with or_draining a draining one. */
 __noinline bool is_member(__u32 offset, __u32 size, __u32 target, bool or_draining)
 {
-	__u32 list = (offset + MEMBERS_SHARE - 1) / MEMBERS_SHARE;
-	int active, draining;
+	struct member_list list = member_list_of((struct group){ offset, size });
 
-	if (size < MEMBERS_MIN_SLOTS)
-		return has_slot(offset, size, target);
-	active = member_word(list);
-	draining = member_word(list + 1);
-	if (active < 0 || draining < 0)
-		return false;
-	if (active == MEMBERS_UNLISTED)
-		return has_slot(offset, size, target);
-	return is_listed(list + 2, active, target) || (or_draining && is_listed(list + 2 + active, draining, target));
+	return list.active ? list_has(list, target, or_draining) : has_slot(offset, size, target);
+}
+
+/* The same for callers that have little stack left. It is false for a table without a list. */
+__noinline bool is_in_list(struct choice *choice, __u32 target, bool or_draining)
+{
+	return choice && list_has(member_list_of(choice->slice), target, or_draining);
 }
 
 /* The active member number n of a table, wrapping around; -1 if the table has no list. */
 __noinline int nth_member(__u32 offset, __u32 size, __u32 n)
 {
-	__u32 list = (offset + MEMBERS_SHARE - 1) / MEMBERS_SHARE;
-	int active = size >= MEMBERS_MIN_SLOTS ? member_word(list) : -1;
+	struct member_list list = member_list_of((struct group){ offset, size });
 
-	return active > 0 && active < MEMBERS_UNLISTED ? member_word(list + 2 + n % active) : -1;
+	return list.active ? member_word(list.first + n % list.active) : -1;
+}
+
+/* The member number n of a table, active or draining; -1 after the last. The only target of a table needs no list. */
+static __always_inline int listed_member(struct group slice, __u32 n)
+{
+	struct member_list list = member_list_of(slice);
+
+	if (!list.active)
+		return n < slice.size ? slot_target(slice.offset + n) : -1;
+	return n < list.active + list.draining ? member_word(list.first + n) : -1;
 }
 
 enum serving {

@@ -24,11 +24,13 @@ __noinline bool is_rejected(struct packet *packet, enum reason reason)
 	if (is_always_answered(reason))
 		return true;
 	if (!packet || !settings ||
-	    (reason != REASON_NO_TARGET && reason != REASON_NO_TARGET_OF_FAMILY && reason != REASON_OWN_CLIENT))
+	    (reason != REASON_NO_TARGET && reason != REASON_NO_TARGET_OF_FAMILY && reason != REASON_OWN_CLIENT &&
+	     reason != REASON_TARGET_FULL))
 		return false;
 	service = listener_find(packet);
 	return service && service->flags & SERVICE_REJECT &&
-	       (reason == REASON_OWN_CLIENT || select_slot(packet, service, settings, &choice));
+	       (reason == REASON_OWN_CLIENT || reason == REASON_TARGET_FULL ||
+		select_slot(packet, service, settings, &choice));
 }
 
 #endif

@@ -4,6 +4,7 @@
 #define WEIR_SNI_BIND_CLIENT_H
 
 #include "flow/shadow.h"
+#include "select/access.h"
 #include "sni/bind.h"
 #include "sni/offer.h"
 #include "sni/route_mark.h"
@@ -62,6 +63,8 @@ __noinline enum bind_step answer_syn(hook_context *context, struct scratch *scra
 	learnt = target_options_of(binding->proxy, packet->family);
 	if (!learnt || !may_answer(context, packet) || !has_valid_checksum(context, packet))
 		return bind_drop(binding, REASON_HELLO_DROPPED);
+	if (binding->flags & SERVICE_ACCESS && is_denied(packet, listener_find(packet)))
+		return bind_drop(binding, REASON_DENIED);
 	if (is_source_limited(scratch, LIMIT_PEEK))
 		return bind_drop(binding, REASON_SOURCE_LIMITED);
 	binding->in.sack &= offers_sack(learnt, settings);

@@ -39,6 +39,14 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 	if (binding->in.flags & TCP_RST) {
 		if (!acknowledges_syn(scratch, binding, hello))
 			return bind_drop(binding, REASON_HELLO_DROPPED);
+		if (retries_of(&scratch->entry.flow)) {
+			note_retried_refusal(&scratch->entry);
+			hello->tries = 0;
+			hello_set_timer(hello, jiffies());
+			hello_inject(context, hello, hello->spans[0].to,
+				     0); /* as the tick would, which makes the next SYN */
+			return bind_drop(binding, REASON_SYN_REFUSED);
+		}
 		/* The client accepts an RST only with the exact sequence number that it expects (RFC 5961 section 3.2). */
 		scratch->entry.flow.sequence_offset = hello->cookie + 1 - binding->in.sequence;
 		record_write(&scratch->entry, HALF_OPEN);

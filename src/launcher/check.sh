@@ -23,6 +23,7 @@ run_tests() {
     ((quick == 0)) || arguments+=(-Dweir.quick=true -Dweir.tier=1)
     require_tests "${names[@]}"
     need_packages "${RUNTIME_PACKAGES[@]}" "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}"
+    [[ -n $excluded ]] || need_packages "${SLOW_TEST_PACKAGES[@]}"
     find_java
     build_program
     mount_bpffs

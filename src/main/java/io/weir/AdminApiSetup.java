@@ -31,6 +31,8 @@ final class AdminApiSetup {
         return new ManagedNode(
                 loadBalancer,
                 loadBalancer.connections(),
+                loadBalancer.persistence(),
+                loadBalancer.pools()::openConnections,
                 loadBalancer.stats(),
                 loadBalancer.cluster(),
                 new FileCodec(),

@@ -10,6 +10,7 @@ import io.weir.api.Drains;
 import io.weir.api.Health;
 import io.weir.api.Interfaces;
 import io.weir.api.Operations;
+import io.weir.api.Persistence;
 import io.weir.api.Proxies;
 import io.weir.api.RateLimiting;
 import io.weir.api.Routes;
@@ -34,6 +35,7 @@ import io.weir.engine.loop.Engine;
 import io.weir.engine.loop.Outbox;
 import io.weir.host.CheckDetours;
 import io.weir.host.HeldVips;
+import io.weir.host.HostListeners;
 import io.weir.host.HostView;
 import io.weir.host.HostWatch;
 import io.weir.host.InferredRoles;
@@ -100,6 +102,7 @@ public final class LoadBalancer implements Operations {
     private final DataPathCounts counts;
     private final Metrics metrics;
     private final VipWatch vips;
+    private final Pools pools;
     private final OutageWatch outages = new OutageWatch(System::nanoTime);
     private final ForwardingOff forwarding = new ForwardingOff();
     private final RefusedCalls refusedCalls = new RefusedCalls();
@@ -113,7 +116,7 @@ public final class LoadBalancer implements Operations {
         this.clusterService = ClusterService.of(desired.settings());
         clusterService.ifPresent(cluster -> resources.add(cluster, ClusterService::close));
         this.dataplane = resources.add(
-                KernelDataplane.open(desired.settings(), ObjectFiles.shipped(), listeningInterfaces(desired)),
+                KernelDataplane.open(desired.settings(), ObjectFiles.shipped(), HostListeners.interfaces(desired)),
                 KernelDataplane::close);
         Optional<SharedFacts> facts = clusterService.map(ClusterService::facts);
         Outbox peers = facts.<Outbox>map(shared -> shared).orElse(Outbox.NONE);
@@ -149,6 +152,7 @@ public final class LoadBalancer implements Operations {
                 FlowStatistics::close);
         this.connections = new TrackedConnections(dataplane, names);
         this.counts = new KernelCounts(dataplane.counters());
+        this.pools = resources.add(new Pools(engine, dataplane, clusterService), Pools::close);
         this.vips = resources.add(
                 new VipWatch(
                         HeldVips.record(desired.settings().pinPath()),
@@ -204,6 +208,7 @@ public final class LoadBalancer implements Operations {
             loadBalancer.requireListening();
             loadBalancer.clusterService.ifPresent(loadBalancer::join);
             loadBalancer.keeper.start();
+            loadBalancer.pools.start(loadBalancer.counts);
             loadBalancer.watchOutages(desired.settings().pinPath());
             return loadBalancer;
         } catch (RuntimeException failed) {
@@ -395,6 +400,15 @@ public final class LoadBalancer implements Operations {
         return connections;
     }
 
+    /** Lists and clears the clients that stored persistence keeps with their servers. */
+    public Persistence persistence() {
+        return pools.persistence();
+    }
+
+    Pools pools() {
+        return pools;
+    }
+
     /** Statistics and events of connections. */
     public Stats stats() {
         return new NodeStats(operations, statistics, connections, counts);
@@ -448,12 +462,6 @@ public final class LoadBalancer implements Operations {
 
     static Stream<HookStatus> listeningHooks(Snapshot snapshot) {
         return snapshot.hooks().stream().filter(hook -> hook.purposes().contains(Purpose.LISTEN));
-    }
-
-    private static Set<String> listeningInterfaces(Desired desired) {
-        return desired.proxies().stream()
-                .flatMap(proxy -> proxy.listen().interfaces().stream())
-                .collect(Collectors.toUnmodifiableSet());
     }
 
     private static Set<Endpoint> targets(Desired desired) {

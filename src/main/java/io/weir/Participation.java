@@ -142,7 +142,7 @@ final class Participation implements ManagedNode.Standby, AutoCloseable {
         HostAddresses host = HostAddresses.read();
         return roles.isEmpty()
                 ? node.status().proxies().stream()
-                        .flatMap(proxy -> proxy.proxy().listen().address().stream())
+                        .flatMap(proxy -> proxy.proxy().listen().addresses().stream())
                         .anyMatch(host::has)
                 : roles.stream().anyMatch(VipRole.Master.class::isInstance);
     }

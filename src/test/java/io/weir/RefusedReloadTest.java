@@ -23,7 +23,7 @@ class RefusedReloadTest extends ReloadFixture {
     @Test
     void a_bad_file_changes_nothing_and_says_all_that_is_wrong_with_path_and_line() {
         Snapshot before = snapshot();
-        write(WEB.replaceFirst(":weight 50", ":weight 60"), ":udp-timeout-sec 0 :max-conections 5");
+        write(WEB.replaceFirst(":weight 50", ":weight 70000"), ":udp-timeout-sec 0 :max-conections 5");
 
         assertThatThrownBy(this::reload)
                 .isInstanceOfSatisfying(
@@ -31,8 +31,8 @@ class RefusedReloadTest extends ReloadFixture {
                         refused -> assertThat(refused.lines())
                                 .hasSize(3)
                                 .anySatisfy(line -> assertThat(line)
-                                        .contains("weir.edn:2: proxies[0].default-target: ")
-                                        .contains("110"))
+                                        .contains("weir.edn:2: proxies[0].default-target[0].weight: ")
+                                        .contains("70000"))
                                 .anySatisfy(line -> assertThat(line).contains("weir.edn:4: settings.udp-timeout-sec: "))
                                 .anySatisfy(line -> assertThat(line).contains("max-connections")));
 

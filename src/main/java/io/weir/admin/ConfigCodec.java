@@ -3,7 +3,6 @@ package io.weir.admin;
 import io.weir.model.Desired;
 import io.weir.model.Group;
 import io.weir.model.HealthCheck;
-import io.weir.model.Listen;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import io.weir.model.SniRoute;
@@ -33,19 +32,19 @@ public interface ConfigCodec {
 
     Proxy proxy(Object tree, Settings settings);
 
-    /** @param listen of the proxy that gets the route */
-    SourceRoute sourceRoute(Object tree, Settings settings, Listen listen);
+    /** @param proxy that gets the route */
+    SourceRoute sourceRoute(Object tree, Settings settings, Proxy proxy);
 
     SourceRoute.Source source(String text);
 
-    /** @param listen of the proxy that gets the route */
-    SniRoute sniRoute(Object tree, Settings settings, Listen listen);
+    /** @param proxy that gets the route */
+    SniRoute sniRoute(Object tree, Settings settings, Proxy proxy);
 
     /** The name of an SNI route, normalised. */
     String sniHostname(String text);
 
-    /** @param listen of the proxy that gets the targets */
-    Group group(Object tree, Settings settings, Listen listen);
+    /** @param proxy that gets the targets */
+    Group group(Object tree, Settings settings, Proxy proxy);
 
     /** @param base has the values that the tree leaves out */
     HealthCheck healthCheck(Object tree, HealthCheck base);

@@ -3,6 +3,7 @@ package io.weir.admin;
 import io.weir.api.Cluster;
 import io.weir.api.Connections;
 import io.weir.api.Operations;
+import io.weir.api.Persistence;
 import io.weir.api.Stats;
 import io.weir.engine.Notice;
 import io.weir.model.BgpStatus;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntFunction;
+import java.util.function.IntUnaryOperator;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -24,6 +26,8 @@ import java.util.function.Supplier;
  *
  * @param operations the Java API
  * @param connections the connections in the flow table
+ * @param persistence the stored clients
+ * @param openConnections of the target with an index, as they count against its limit
  * @param stats statistics of connections
  * @param cluster the node's cluster
  * @param config reads and writes configurations by the rules of the file
@@ -43,6 +47,8 @@ import java.util.function.Supplier;
 public record ManagedNode(
         Operations operations,
         Connections connections,
+        Persistence persistence,
+        IntUnaryOperator openConnections,
         Stats stats,
         Cluster cluster,
         ConfigCodec config,

@@ -75,7 +75,7 @@ public interface Operations extends AutoCloseable {
     /** Turns flow events and the totals of each connection on or off. */
     void enableStatistics(boolean enabled);
 
-    /** With least connections: adapts the weights now instead of at the next interval. Does nothing with other algorithms. */
+    /** Does nothing: least connections always compares the present connections. */
     void rebalance();
 
     /** The present state. Does not block. */

@@ -96,8 +96,8 @@ public final class Announcer implements AutoCloseable {
         for (ProxyStatus proxy : snapshot.proxies()) {
             proxy.proxy()
                     .listen()
-                    .address()
-                    .ifPresent(vip -> withheld.put(
+                    .addresses()
+                    .forEach(vip -> withheld.put(
                             vip, withheld.getOrDefault(vip, unready).or(() -> unhealthy(proxy))));
         }
         return withheld.entrySet().stream()

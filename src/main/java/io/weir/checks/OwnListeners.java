@@ -1,7 +1,6 @@
 package io.weir.checks;
 
 import io.weir.engine.Snapshot.ProxyStatus;
-import io.weir.model.HealthCheck;
 import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
@@ -26,8 +25,8 @@ public final class OwnListeners {
             Proxy proxy = status.proxy();
             if (proxy.listen().protocols().contains(Protocol.TCP)) {
                 proxy.listen()
-                        .address()
-                        .ifPresent(vip -> proxies.computeIfAbsent(vip, _ -> new ArrayList<>())
+                        .addresses()
+                        .forEach(vip -> proxies.computeIfAbsent(vip, _ -> new ArrayList<>())
                                 .add(proxy));
             }
         }
@@ -38,8 +37,7 @@ public final class OwnListeners {
         int port = probe.place().port();
         return proxies.getOrDefault(probe.place().address(), List.of()).stream()
                 .filter(proxy -> proxy.listen().ports().stream().anyMatch(ports -> ports.contains(port)))
-                .filter(_ -> probe.check().type() != HealthCheck.Type.NONE
-                        && probe.place().zone().isEmpty())
+                .filter(_ -> probe.check().needsPort() && probe.place().zone().isEmpty())
                 .findFirst()
                 .map(Proxy::name)
                 .map(proxy -> target + ": its checks go to " + probe.place() + ", where proxy " + proxy

@@ -6,10 +6,10 @@ import io.weir.engine.facts.CheckResults;
 import io.weir.engine.facts.Event;
 import io.weir.engine.loop.Engine;
 import io.weir.metrics.CheckLatencies;
-import io.weir.model.ControlPlane;
 import io.weir.model.HealthCheck;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
+import io.weir.model.Settings;
 import io.weir.policy.HealthTrack;
 import io.weir.policy.LocalFault;
 import io.weir.policy.SharedFact;
@@ -65,7 +65,9 @@ final class TargetChecks implements AutoCloseable {
 
     TargetChecks(Engine engine, Detours detours) {
         this.engine = engine;
-        this.checks = new HealthChecks(detours);
+        this.checks = new HealthChecks(
+                detours,
+                () -> engine.snapshot().settings().map(Settings::commands).orElse(Map.of()));
         this.prober = new HealthProber(new EngineReporter(engine, latencies), checks);
     }
 
@@ -78,9 +80,11 @@ final class TargetChecks implements AutoCloseable {
      *
      * @param remembered those of host names, also of earlier answers, which keep their status
      */
-    synchronized void update(Snapshot snapshot, ControlPlane.HealthChecks settings, Set<ProxyTarget> remembered) {
+    synchronized void update(Snapshot snapshot, Settings settings, Set<ProxyTarget> remembered) {
         Map<ProxyTarget, Probe> probes = probes(snapshot.proxies(), settings);
-        Set<ProxyTarget> absent = new HashSet<>(settings.enabled() ? remembered : Set.of());
+        Set<ProxyTarget> absent = new HashSet<>(remembered);
+        Set<String> checked = probes.keySet().stream().map(ProxyTarget::proxy).collect(Collectors.toSet());
+        absent.removeIf(target -> !settings.control().health().enabled() && !checked.contains(target.proxy()));
         absent.removeAll(probes.keySet());
         CheckResults results = engine.state().checks();
         updateLocal(probes, absent, results);
@@ -92,16 +96,19 @@ final class TargetChecks implements AutoCloseable {
     }
 
     /** A target that is in several groups of a proxy is checked as the first of them says. */
-    private static Map<ProxyTarget, Probe> probes(List<ProxyStatus> proxies, ControlPlane.HealthChecks settings) {
+    private static Map<ProxyTarget, Probe> probes(List<ProxyStatus> proxies, Settings settings) {
         Map<ProxyTarget, Probe> probes =
                 new LinkedHashMap<>(); // in order, so that a group gets its first results together
-        if (settings.enabled()) {
-            for (ProxyStatus proxy : proxies) {
+        for (ProxyStatus proxy : proxies) {
+            if (proxy.proxy().isChecked(settings)) {
                 proxy.allTargets()
                         .forEach(target -> target.endpoint()
                                 .ifPresent(endpoint -> probes.putIfAbsent(
                                         new ProxyTarget(proxy.proxy().name(), endpoint),
-                                        Probe.of(target.target(), endpoint, settings.defaults())
+                                        Probe.of(
+                                                        target.target(),
+                                                        endpoint,
+                                                        proxy.proxy().healthDefaults(settings))
                                                 .behind(proxy.proxy()))));
             }
         }

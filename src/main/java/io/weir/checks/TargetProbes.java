@@ -110,7 +110,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         }
         try {
             names.update(snapshot.proxies(), snapshot.settings().get());
-            checks.update(snapshot, snapshot.settings().get().control().health(), names.remembered(snapshot.proxies()));
+            checks.update(snapshot, snapshot.settings().get(), names.remembered(snapshot.proxies()));
             updatedFor = results;
         } catch (RuntimeException broken) {
             LOG.error("checks and names stay as they were", broken);

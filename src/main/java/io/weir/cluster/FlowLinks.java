@@ -10,6 +10,8 @@ import io.weir.flow.FlowKind;
 import io.weir.flow.PeerLink;
 import io.weir.flow.Replication;
 import io.weir.model.NodeId;
+import io.weir.persistence.PersistenceExchange;
+import io.weir.persistence.PersistenceFrames;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -21,6 +23,7 @@ final class FlowLinks implements AutoCloseable {
     private final Links links;
     private final Map<NodeId, Route> routes = new HashMap<>();
     private Optional<Replication> replication = Optional.empty();
+    private volatile Optional<PersistenceExchange> persistence = Optional.empty();
 
     /** The link to one process of a node, and whether replication knows that it is up. */
     private static final class Route {
@@ -42,6 +45,10 @@ final class FlowLinks implements AutoCloseable {
     synchronized void replicate(Replication listener) {
         replication = Optional.of(listener);
         routes.forEach(this::dial);
+    }
+
+    void share(PersistenceExchange exchange) {
+        persistence = Optional.of(exchange);
     }
 
     /** A node joined or restarted. */
@@ -72,7 +79,9 @@ final class FlowLinks implements AutoCloseable {
     private synchronized void isUp(NodeId node, Route route, Identity peer) {
         if (!route.over && peer.node().equals(node)) {
             route.up = true;
-            replication.ifPresent(listener -> listener.up(new Link(node, route, holds(peer))));
+            Link link = new Link(node, route, holds(peer));
+            replication.ifPresent(listener -> listener.up(link));
+            persistence.filter(_ -> peer.holdsPersistence()).ifPresent(exchange -> exchange.up(node, link::offer));
         }
     }
 
@@ -87,6 +96,7 @@ final class FlowLinks implements AutoCloseable {
         if (route.up) {
             route.up = false;
             replication.ifPresent(listener -> listener.down(node));
+            persistence.ifPresent(exchange -> exchange.down(node));
         }
     }
 
@@ -111,6 +121,10 @@ final class FlowLinks implements AutoCloseable {
     }
 
     void frame(NodeId peer, byte[] frame) {
+        if (PersistenceFrames.isOne(frame)) {
+            persistence.ifPresent(exchange -> exchange.receive(frame));
+            return;
+        }
         Optional<Replication> listener;
         synchronized (this) {
             listener = replication;

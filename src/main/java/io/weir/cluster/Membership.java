@@ -17,6 +17,7 @@ import io.weir.model.Cluster.Seed;
 import io.weir.model.Feed;
 import io.weir.model.NodeId;
 import io.weir.model.Subscription;
+import io.weir.persistence.PersistenceExchange;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -144,7 +145,8 @@ public final class Membership implements AutoCloseable {
                 hostName,
                 true,
                 true,
-                standing.get());
+                standing.get(),
+                true);
     }
 
     /** @param present what this node tells each caller; must not block */
@@ -242,6 +244,11 @@ public final class Membership implements AutoCloseable {
     /** Starts replication of flows over a link to each member. */
     public void replicateFlows(Replication replication) {
         flows.replicate(replication);
+    }
+
+    /** Exchanges stored clients over the links for flows. Call it before {@link #start}. */
+    public void sharePersistence(PersistenceExchange exchange) {
+        flows.share(exchange);
     }
 
     /** Changes the keys and requirements of all links. No queued frame is lost to a peer that fulfils them. */

@@ -101,6 +101,7 @@ public final class Changes {
             compare(path, before == null ? List.of() : before, after == null ? List.of() : after);
         } else if (before instanceof List<?> earlier
                 && after instanceof List<?> later
+                && !path.endsWith(".steps")
                 && areMaps(earlier)
                 && areMaps(later)) {
             Map<String, Object> old = named(earlier);

@@ -190,7 +190,11 @@ public final class ConfigFile {
 
     /** What is good to know of a configuration that needs no change, one line each. */
     public List<String> notes() {
-        return Stream.concat(Exposures.note(desired).stream(), Ineffective.quicNotes(desired))
+        return Stream.of(
+                        Exposures.note(desired).stream(),
+                        Ineffective.quicNotes(desired),
+                        Ineffective.weightNotes(desired))
+                .flatMap(notes -> notes)
                 .toList();
     }
 

@@ -49,32 +49,33 @@ public final class ConfigParts {
     /**
      * One item of {@code :source-routes}.
      *
-     * @param listen of its proxy: if that has several ports, targets need none
+     * @param proxy has the defaults of the targets
      */
-    public static SourceRoute sourceRoute(Object tree, Settings settings, Listen listen) {
-        return read(tree, RouteKeys.ofSources(group(settings, listen)));
+    public static SourceRoute sourceRoute(Object tree, Settings settings, Proxy proxy) {
+        return read(tree, RouteKeys.ofSources(group(settings, proxy)));
     }
 
     /**
      * One item of {@code :sni-routes}.
      *
-     * @param listen of its proxy: if that has several ports, targets need none
+     * @param proxy has the defaults of the targets
      */
-    public static SniRoute sniRoute(Object tree, Settings settings, Listen listen) {
-        return read(tree, RouteKeys.ofNames(group(settings, listen)));
+    public static SniRoute sniRoute(Object tree, Settings settings, Proxy proxy) {
+        return read(tree, RouteKeys.ofNames(group(settings, proxy)));
     }
 
     /**
      * One target, or a list of them.
      *
-     * @param listen of its proxy: if that has several ports, targets need none
+     * @param proxy has the defaults of the targets
      */
-    public static Group group(Object tree, Settings settings, Listen listen) {
-        return read(tree, group(settings, listen));
+    public static Group group(Object tree, Settings settings, Proxy proxy) {
+        return read(tree, group(settings, proxy));
     }
 
-    private static Kind<Group> group(Settings settings, Listen listen) {
-        return new GroupKind(settings.control().health().defaults(), listen.hasPorts() ? listen.ports() : List.of());
+    private static Kind<Group> group(Settings settings, Proxy proxy) {
+        Listen listen = proxy.listen();
+        return new GroupKind(proxy.healthDefaults(settings), listen.hasPorts() ? listen.ports() : List.of());
     }
 
     /**

@@ -8,6 +8,7 @@ import io.weir.model.Desired;
 import io.weir.model.Settings;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -37,6 +38,12 @@ public final class FilePaths {
                                 + " there and run 'weir reload'");
             }
         });
+        Map<String, List<String>> commands = wanted.settings().commands();
+        if (!running.settings().commands().entrySet().containsAll(commands.entrySet())) {
+            wrong.put(
+                    Paths.key(SETTINGS, "commands"),
+                    "only the configuration file may name a program: write it there and run 'weir reload'");
+        }
         return wrong;
     }
 

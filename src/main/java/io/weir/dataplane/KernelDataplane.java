@@ -15,6 +15,7 @@ import io.weir.dataplane.flows.FlowEvents;
 import io.weir.dataplane.flows.FlowOrders;
 import io.weir.dataplane.flows.FlowTable;
 import io.weir.dataplane.flows.HalfOpenTargets;
+import io.weir.dataplane.flows.KernelPersistence;
 import io.weir.dataplane.flows.OwnFlowTable;
 import io.weir.dataplane.flows.ProxyNames;
 import io.weir.dataplane.flows.ShadowTable;
@@ -45,6 +46,7 @@ import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import io.weir.model.Settings;
+import io.weir.persistence.PersistenceTable;
 import io.weir.stats.Cursor;
 import io.weir.stats.EventSource;
 import io.weir.stats.TrackedFlows;
@@ -222,6 +224,14 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
     }
 
     @Override
+    public void tidy() {
+        KernelErrors.translate(() -> {
+            tables.tidy();
+            return true;
+        });
+    }
+
+    @Override
     public Optional<String> loadDelayedBinding() {
         return KernelErrors.translate(() -> {
             bindLate();
@@ -297,6 +307,16 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
     /** For any thread, until this closes. */
     public CheckTable checks() {
         return new CheckTable(loaded.objects().map(MapShape.CHECKS));
+    }
+
+    /** For any thread, until this closes. */
+    public PersistenceTable persistence() {
+        return new KernelPersistence(loaded.objects().map(MapShape.PERSISTENCE), loaded.jiffies(), orders::now);
+    }
+
+    /** The connections of a target that count against its limit. For any thread, until this closes. */
+    public int openConnections(int target) {
+        return tables.loads().open(target);
     }
 
     /** Counters of packets, targets and tables; readable from any thread until this closes. */

@@ -8,6 +8,7 @@ import io.weir.cli.CommandFailure;
 import io.weir.cli.Configuration;
 import io.weir.cli.Finding;
 import io.weir.dataplane.TrialLoad;
+import io.weir.host.HostListeners;
 import io.weir.host.HostObstacles;
 import io.weir.host.PinLock;
 import io.weir.host.StandbyFile;
@@ -56,7 +57,9 @@ public final class Doctor {
         }
         look(
                 "the configuration",
-                () -> configuration(load).map(Configuration::desired).ifPresent(desired -> examine(file, desired)));
+                () -> configuration(load)
+                        .map(Configuration::desired)
+                        .ifPresent(desired -> examine(file, HostListeners.resolved(desired))));
         return findings.stream().distinct().toList();
     }
 

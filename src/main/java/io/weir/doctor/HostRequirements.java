@@ -7,6 +7,7 @@ import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.engine.DataplaneException;
 import io.weir.files.OwnFiles;
 import io.weir.files.UntrustedFileException;
+import io.weir.host.HostListeners;
 import io.weir.host.HostObstacles;
 import io.weir.host.ListeningAddress;
 import io.weir.libbpf.Interfaces;
@@ -74,7 +75,7 @@ public final class HostRequirements {
     /** What the kernel says to the programs. Takes a second or two. */
     public static TrialLoad programs(Desired desired) {
         try {
-            return TrialLoad.of(desired, ObjectFiles.shipped());
+            return TrialLoad.of(HostListeners.resolved(desired), ObjectFiles.shipped());
         } catch (DataplaneException failed) {
             String why = String.valueOf(failed.getMessage()).lines().findFirst().orElse("");
             return new TrialLoad(List.of(), List.of("cannot try whether the kernel takes the programs: " + why));

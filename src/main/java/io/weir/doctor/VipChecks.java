@@ -71,7 +71,7 @@ public final class VipChecks {
                 findings.add(warning(vip + " of " + proxy.name()
                         + " is no address of this host: unless routers lead it here, ip address add " + vip + "/"
                         + vip.family().bits() + " dev "
-                        + proxy.listen().interfaces().getFirst()));
+                        + proxy.listen().interfaces().stream().findFirst().orElse("IFACE")));
             }
         });
         return findings;

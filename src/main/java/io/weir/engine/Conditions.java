@@ -17,7 +17,7 @@ import java.util.Optional;
  * @param circuits circuit breakers; absent: closed, without errors
  * @param drains drains, also finished ones until the target is drained again or removed
  * @param backSince when the recovery of a target began; absent once it has all of its weight
- * @param balances of groups, with the least-connections algorithm
+ * @param balances always empty: the data path compares the connections itself
  * @param tallies the last counters of each endpoint
  */
 public record Conditions(

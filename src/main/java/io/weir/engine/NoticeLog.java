@@ -82,6 +82,12 @@ public final class NoticeLog implements AutoCloseable {
                 boolean isBad = to.state() == CircuitStatus.State.OPEN;
                 yield new Line(isBad, "circuit of target " + target + " is " + word(to.state()) + because(to.why()));
             }
+            case Notice.DrainNotice(var target, var status)
+            when status.timeout().isZero() && status.state() == DrainStatus.State.DRAINING ->
+                new Line(
+                        true,
+                        "target " + target + " is replaced by a backup, and stays out until 'weir undrain "
+                                + target.endpoint() + "'");
             case Notice.DrainNotice(var target, var status) -> {
                 boolean isBad = status.state() == DrainStatus.State.TIMEOUT;
                 yield new Line(

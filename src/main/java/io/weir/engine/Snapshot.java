@@ -2,17 +2,21 @@ package io.weir.engine;
 
 import io.weir.model.Cidr;
 import io.weir.model.Desired;
+import io.weir.model.Destination;
 import io.weir.model.Endpoint;
+import io.weir.model.Group;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
 import io.weir.model.Target;
 import io.weir.policy.Weights;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
@@ -160,6 +164,36 @@ public record Snapshot(
     public Optional<Desired> desired() {
         return settings.map(
                 known -> new Desired(proxies.stream().map(ProxyStatus::proxy).toList(), known));
+    }
+
+    /**
+     * The targets that an operator means by an address without a port, by a host name, or by a target's own name.
+     *
+     * @param proxy empty: of all proxies
+     */
+    public List<Endpoint> targetsCalled(String name, Optional<String> proxy) {
+        Set<Endpoint> found = new TreeSet<>();
+        for (ProxyStatus status : proxies) {
+            if (proxy.isEmpty() || proxy.get().equals(status.proxy().name())) {
+                Iterator<Group> groups = status.proxy().groups().iterator();
+                status.groups().forEach(targets -> {
+                    Group group = groups.next();
+                    targets.stream()
+                            .filter(target -> isCalled(name, group, target))
+                            .forEach(target -> target.endpoint().ifPresent(found::add));
+                });
+            }
+        }
+        return List.copyOf(found);
+    }
+
+    private static boolean isCalled(String name, Group group, TargetStatus target) {
+        return group.options(target.target()).name().filter(name::equals).isPresent()
+                || target.target().destination() instanceof Destination.Named named
+                        && (named.host().equals(name) || named.text().equals(name))
+                || target.endpoint()
+                        .filter(endpoint -> endpoint.address().toString().equals(name))
+                        .isPresent();
     }
 
     public Optional<ProxyStatus> proxy(String name) {

@@ -23,9 +23,7 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
 
     /** Reads those of the calling thread's network namespace. */
     public static HostAddresses read() {
-        Map<Integer, String> names = NetworkLink.all().stream()
-                .filter(link -> link.hardwareType() == Interfaces.ARPHRD_ETHER && !link.isKind("dummy"))
-                .collect(Collectors.toMap(NetworkLink::index, NetworkLink::name, (_, later) -> later));
+        Map<Integer, String> names = ethernetLinks();
         HostAddresses host = new HostAddresses(new HashSet<>(), new HashMap<>(), new HashSet<>());
         for (OwnAddresses.Held own : OwnAddresses.held()) {
             IpAddress address = IpAddress.ofBytes(own.address());
@@ -37,6 +35,13 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
             }
         }
         return host;
+    }
+
+    /** The names of the interfaces that have neighbours, by their indices. */
+    static Map<Integer, String> ethernetLinks() {
+        return NetworkLink.all().stream()
+                .filter(link -> link.hardwareType() == Interfaces.ARPHRD_ETHER && !link.isKind("dummy"))
+                .collect(Collectors.toMap(NetworkLink::index, NetworkLink::name, (_, later) -> later));
     }
 
     /** Whether packets to the address end here. */

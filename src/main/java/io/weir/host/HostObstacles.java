@@ -14,7 +14,6 @@ import io.weir.model.Outage;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
 import io.weir.model.Settings;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -88,8 +87,7 @@ public final class HostObstacles {
 
     /** Before a start. Host names are not looked up. */
     public static List<String> before(Desired desired) {
-        Set<String> listening = new HashSet<>();
-        desired.proxies().forEach(proxy -> listening.addAll(proxy.listen().interfaces()));
+        Set<String> listening = HostListeners.interfaces(desired);
         Predicate<String> catchesReplies = name -> listening.contains(name)
                 || desired.settings()
                         .replyInterfaces()
@@ -141,14 +139,15 @@ public final class HostObstacles {
 
     private static List<Served> served(Snapshot snapshot) {
         return snapshot.proxies().stream()
-                .map(status -> new Served(status.proxy(), status.endpoints().collect(Collectors.toSet())))
+                .flatMap(status -> HostListeners.resolved(Stream.of(status.proxy()))
+                        .map(proxy -> new Served(proxy, status.endpoints().collect(Collectors.toSet()))))
                 .toList();
     }
 
     private static Look fixed(Desired desired) {
         return Look.at(
                 desired.settings(),
-                desired.proxies().stream()
+                HostListeners.resolved(desired.proxies().stream())
                         .map(proxy -> new Served(proxy, fixedTargets(proxy)))
                         .toList());
     }

@@ -2,6 +2,7 @@ package io.weir.host;
 
 import io.weir.libbpf.Interfaces;
 import io.weir.libbpf.RoutingTable;
+import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import java.util.HashMap;
 import java.util.Map;
@@ -13,6 +14,11 @@ public interface HostView {
     /** All interface indices, by interface name. */
     Map<String, Integer> interfaces();
 
+    /** See {@link HostListeners#networks}. */
+    default Map<String, Set<Cidr>> networks() {
+        return Map.of();
+    }
+
     /** The interface that leads to each target. A target without a route is absent. */
     Map<Endpoint, String> paths(Set<Endpoint> targets);
 
@@ -22,6 +28,11 @@ public interface HostView {
             @Override
             public Map<String, Integer> interfaces() {
                 return Interfaces.all();
+            }
+
+            @Override
+            public Map<String, Set<Cidr>> networks() {
+                return HostListeners.networks();
             }
 
             @Override

@@ -4,6 +4,7 @@ import io.weir.engine.Snapshot;
 import io.weir.engine.facts.Event;
 import io.weir.engine.loop.Engine;
 import io.weir.libbpf.NetworkChanges;
+import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import java.util.HashMap;
 import java.util.Map;
@@ -118,7 +119,10 @@ public final class HostWatch implements AutoCloseable {
 
     private void report(Set<Endpoint> targets) {
         Map<String, Event.Link> links = new HashMap<>();
-        host.interfaces().forEach((name, index) -> links.put(name, new Event.Link(index)));
+        Map<String, Set<Cidr>> networks = host.networks();
+        host.interfaces()
+                .forEach((name, index) ->
+                        links.put(name, new Event.Link(index, networks.getOrDefault(name, Set.of()))));
         engine.tell(new Event.LinksChanged(links));
         engine.tell(new Event.PathsChanged(host.paths(targets)));
         reportedTargets = targets;

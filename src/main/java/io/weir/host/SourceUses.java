@@ -76,7 +76,9 @@ public final class SourceUses {
         if (!listed.isEmpty()) {
             return listed.stream().map(source -> new SourceUse(proxy.name(), Optional.of(source), Origin.LISTED, 1));
         }
-        Optional<IpAddress> vip = proxy.listen().address().filter(route.get()::isInNetwork);
+        Optional<IpAddress> vip = proxy.listen().addresses().stream()
+                .filter(route.get()::isInNetwork)
+                .findFirst();
         SourceUse asVip = new SourceUse(proxy.name(), vip, Origin.VIP, 1);
         SourceUse asHost = new SourceUse(proxy.name(), Optional.of(route.get().source()), Origin.HOST, 1);
         // Without an address of its own, a listener has as many VIPs as this host has addresses.

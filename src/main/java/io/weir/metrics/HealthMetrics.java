@@ -48,7 +48,10 @@ final class HealthMetrics {
     private static boolean isHealthy(Snapshot snapshot, ProxyTarget target) {
         Conditions conditions = snapshot.conditions();
         boolean isChecked = snapshot.settings()
-                .filter(settings -> settings.control().health().enabled())
+                .filter(settings -> settings.control().health().enabled()
+                        || snapshot.proxy(target.proxy())
+                                .filter(status -> status.proxy().isChecked(settings))
+                                .isPresent())
                 .isPresent();
         return Optional.ofNullable(conditions.forced().get(target))
                 .or(() -> Optional.ofNullable(conditions.health().get(target))

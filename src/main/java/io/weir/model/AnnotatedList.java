@@ -2,7 +2,9 @@
 package io.weir.model;
 
 import java.util.AbstractList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.RandomAccess;
 
 /**
@@ -13,21 +15,25 @@ import java.util.RandomAccess;
 public final class AnnotatedList<T> extends AbstractList<T> implements RandomAccess {
 
     private final List<T> elements;
-    private final Object note;
+    /** Each note by the value that a plain list stands for. */
+    private final Map<Object, Object> notes;
 
-    private AnnotatedList(List<T> elements, Object note) {
+    private AnnotatedList(List<T> elements, Map<Object, Object> notes) {
         this.elements = elements;
-        this.note = note;
+        this.notes = notes;
     }
 
     /**
-     * Returns the elements with this note, which replaces any note of the given list.
+     * Returns the elements with this note, which replaces one of the same kind. Notes of other kinds stay.
      *
-     * @param none the note that a plain list stands for
+     * @param none the note that a plain list stands for, which also names the kind
      */
     public static <T, N> List<T> of(List<T> elements, N note, N none) {
         List<T> plain = elements instanceof AnnotatedList<T> other ? other.elements : List.copyOf(elements);
-        return note.equals(none) ? plain : new AnnotatedList<>(plain, note);
+        Map<Object, Object> notes = new HashMap<>(elements instanceof AnnotatedList<T> other ? other.notes : Map.of());
+        notes.put(none, note);
+        notes.remove(none, none);
+        return notes.isEmpty() ? plain : new AnnotatedList<>(plain, Map.copyOf(notes));
     }
 
     /** As {@link List#copyOf}, but the note stays. */
@@ -35,9 +41,9 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
         return list instanceof AnnotatedList ? list : List.copyOf(list);
     }
 
-    @SuppressWarnings("unchecked") // each component has notes of one type
+    @SuppressWarnings("unchecked") // a note has the type of its kind
     public static <N> N note(List<?> list, N none) {
-        return list instanceof AnnotatedList<?> annotated ? (N) annotated.note : none;
+        return list instanceof AnnotatedList<?> annotated ? (N) annotated.notes.getOrDefault(none, none) : none;
     }
 
     @Override

@@ -25,12 +25,12 @@ final class AnyPortTargets {
 
     /** Finds targets whose health check does not know its port. Few listeners have several ports, so this is cheap. */
     static void checkHealthPorts(List<Proxy> proxies, Settings settings, Consumer<Contradiction> found) {
-        ControlPlane.HealthChecks health = settings.control().health();
-        for (int i = 0; i < proxies.size() && health.enabled(); i++) {
+        for (int i = 0; i < proxies.size(); i++) {
             int number = i;
-            if (proxies.get(i).listen().hasPorts()) {
-                in(proxies.get(i))
-                        .filter(target -> lacksPort(target.healthCheck().orElse(health.defaults())))
+            Proxy proxy = proxies.get(i);
+            if (proxy.listen().hasPorts() && proxy.isChecked(settings)) {
+                in(proxy)
+                        .filter(target -> lacksPort(target.healthCheck().orElse(proxy.healthDefaults(settings))))
                         .forEach(target ->
                                 found.accept(new Contradiction.NoPort(number, target.destination(), Why.CHECKED)));
             }
@@ -38,7 +38,7 @@ final class AnyPortTargets {
     }
 
     private static boolean lacksPort(HealthCheck check) {
-        return check.type() != HealthCheck.Type.NONE && check.port().isEmpty();
+        return check.needsPort() && check.port().isEmpty();
     }
 
     private static Stream<Target> in(Proxy proxy) {

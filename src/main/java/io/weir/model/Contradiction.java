@@ -24,6 +24,7 @@ public sealed interface Contradiction {
     /** @param first position of the route that has the name already */
     record SniNameTaken(int proxy, int route, int first, String hostname) implements Contradiction {}
 
+    /** No longer reported: weights are relative. */
     record WrongSum(int proxy, GroupPlace group, int sum) implements Contradiction {}
 
     record TargetTwice(int proxy, GroupPlace group) implements Contradiction {}

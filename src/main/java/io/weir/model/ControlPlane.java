@@ -52,7 +52,7 @@ public record ControlPlane(
     /**
      * @param algorithm how a target is chosen
      * @param weighted whether least-connections multiplies by the configured weight
-     * @param updateInterval how often least-connections reads the counters
+     * @param updateInterval has no effect: the data path compares the present connections
      */
     public record LoadBalancing(Algorithm algorithm, boolean weighted, Duration updateInterval) {
         public static final LoadBalancing DEFAULT =
@@ -63,7 +63,12 @@ public record ControlPlane(
     public enum Algorithm {
         WEIGHTED_RANDOM,
         MAGLEV,
-        LEAST_CONNECTIONS
+        LEAST_CONNECTIONS,
+        ROUND_ROBIN;
+
+        public boolean hashes() {
+            return this == WEIGHTED_RANDOM || this == MAGLEV;
+        }
     }
 
     /** Limits of new connections, by client (IPv6 clients by /64) and by target. */

@@ -35,17 +35,20 @@ public record DirectReturn(Encapsulation encapsulation, int guePort) {
             found.add(
                     "SNI routes must change the targets' answers, which pass Weir by in :mode :dsr: write :mode :full-nat");
         }
+        if (proxy.option(ProxyOption.RETRIES) > 0) {
+            found.add(
+                    "in :mode :dsr a target's refusal goes straight to the client, so Weir cannot retry: leave :retries out");
+        }
         if (proxy.option(ProxyOption.PROXY_PROTOCOL).isPresent()) {
             found.add(
                     "in :mode :dsr targets see the client itself, and can get no PROXY header: leave :proxy-protocol out");
         }
-        proxy.listen()
-                .address()
+        proxy.listen().addresses().stream()
                 .filter(vip -> proxy.hasTunnel()
                         && proxy.option(ProxyOption.SOURCE_ADDRESSES)
                                 .orElse(List.of())
                                 .contains(vip))
-                .ifPresent(vip -> found.add("a target drops a tunnel's packets from " + vip
+                .forEach(vip -> found.add("a target drops a tunnel's packets from " + vip
                         + ", which is its own address too: take it out of :source-addresses"));
         proxy.groups()
                 .flatMap(group -> group.targets().stream())

@@ -1,6 +1,8 @@
 package io.weir.model;
 
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The weighted targets of a proxy or a route.
@@ -11,13 +13,47 @@ public record Group(List<Target> targets) {
 
     public static final int MAX_TARGETS = 1024;
 
-    /** In groups of up to this size, weights are percentages with the sum 100; in larger ones they are relative. */
+    /** Weights are relative. Those of a group of up to this size are often meant as percentages. */
     public static final int MAX_PERCENT_TARGETS = 8;
 
     public Group {
-        targets = List.copyOf(targets);
+        targets = AnnotatedList.copyOf(targets);
         if (targets.isEmpty() || targets.size() > MAX_TARGETS) {
             throw new IllegalArgumentException("a group has 1 to " + MAX_TARGETS + " targets, not " + targets.size());
         }
+    }
+
+    /** @param options of some of the targets; they are attached to {@link #targets()}, see {@link AnnotatedList} */
+    public Group(List<Target> targets, Map<Destination, TargetOptions> options) {
+        this(AnnotatedList.of(targets, stated(options), Map.of()));
+    }
+
+    private static Map<Destination, TargetOptions> stated(Map<Destination, TargetOptions> options) {
+        Map<Destination, TargetOptions> stated = new HashMap<>(options);
+        stated.values().removeIf(TargetOptions.NONE::equals);
+        return Map.copyOf(stated);
+    }
+
+    /** Of the targets that have any. */
+    public Map<Destination, TargetOptions> options() {
+        return AnnotatedList.note(targets, Map.of());
+    }
+
+    public TargetOptions options(Target target) {
+        return options().isEmpty()
+                ? TargetOptions.NONE
+                : options().getOrDefault(target.destination(), TargetOptions.NONE);
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof Group group
+                && targets.equals(group.targets)
+                && options().equals(group.options());
+    }
+
+    @Override
+    public int hashCode() {
+        return targets.hashCode();
     }
 }

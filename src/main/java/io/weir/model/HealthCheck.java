@@ -3,6 +3,7 @@ package io.weir.model;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /**
  * The settings of a health check.
@@ -34,7 +35,16 @@ public record HealthCheck(
         TCP,
         HTTP,
         HTTPS,
-        NONE
+        NONE,
+        TLS,
+        UDP,
+        DNS,
+        MYSQL,
+        POSTGRES,
+        REDIS,
+        SMTP,
+        PING,
+        COMMAND
     }
 
     public static final HealthCheck DEFAULT = new HealthCheck(
@@ -51,5 +61,62 @@ public record HealthCheck(
 
     public HealthCheck {
         expectedCodes = AnnotatedList.copyOf(expectedCodes);
+    }
+
+    /** They are attached to {@link #expectedCodes()}, see {@link AnnotatedList}. */
+    public CheckOptions options() {
+        return AnnotatedList.note(expectedCodes, CheckOptions.NONE);
+    }
+
+    public HealthCheck with(CheckOptions options) {
+        return withCodes(AnnotatedList.of(expectedCodes, options, CheckOptions.NONE));
+    }
+
+    /** @param codes with the notes that the new check has */
+    public HealthCheck withCodes(List<Integer> codes) {
+        return new HealthCheck(
+                type, path, interval, timeout, healthyThreshold, unhealthyThreshold, codes, host, port, verifyTls);
+    }
+
+    /** Whether it asks a port of the target. */
+    public boolean needsPort() {
+        return switch (type) {
+            case TCP, HTTP, HTTPS, TLS, UDP, DNS, MYSQL, POSTGRES, REDIS, SMTP -> true;
+            case NONE, PING, COMMAND -> false;
+        };
+    }
+
+    /** Everything that tells one check from another, as text that is the same in each process. Without options it is that of earlier versions. */
+    public String identity() {
+        return withCodes(expectedCodes.stream().sorted().toList()).with(options()).values().stream()
+                .filter(value -> !value.equals(CheckOptions.NONE))
+                .map(Object::toString)
+                .collect(Collectors.joining("\n"));
+    }
+
+    /** The components and the options, which the generated methods of a record would leave out. */
+    private List<Object> values() {
+        return List.of(
+                type,
+                path,
+                interval,
+                timeout,
+                healthyThreshold,
+                unhealthyThreshold,
+                expectedCodes,
+                host,
+                port,
+                verifyTls,
+                options());
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return this == other || other instanceof HealthCheck check && values().equals(check.values());
+    }
+
+    @Override
+    public int hashCode() {
+        return values().hashCode();
     }
 }

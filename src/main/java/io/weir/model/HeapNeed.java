@@ -3,6 +3,7 @@ package io.weir.model;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Estimates the heap that a node needs for a configuration: to run it, to reload one of the same size in which
@@ -29,6 +30,9 @@ public final class HeapNeed {
     /** The part of {@link #NODE} that is for addresses of names. */
     private static final long NODE_ADDRESSES = 1 << 20;
 
+    /** A prefix of :allow or :deny is there twice during a reload. */
+    private static final long PREFIX = 160;
+
     private HeapNeed() {}
 
     /**
@@ -44,9 +48,9 @@ public final class HeapNeed {
 
         /** @param limit of the heap, in bytes */
         public static AddressRoom of(Desired desired, long limit) {
-            long target = proxyTarget(desired.settings());
             Map<String, Long> each = new HashMap<>();
             for (Proxy proxy : desired.proxies()) {
+                long target = proxyTarget(proxy.isChecked(desired.settings()));
                 proxy.names().forEach(name -> each.merge(name.host(), TARGET + ADDRESS, Long::sum));
                 proxy.names().distinct().forEach(name -> each.merge(name.host(), target, Long::sum));
             }
@@ -84,12 +88,19 @@ public final class HeapNeed {
                 .count();
         return proxy.listen().listeners() * LISTENER
                 + proxy.groups().mapToLong(HeapNeed::written).sum()
-                + endpoints * proxyTarget(settings);
+                + endpoints * proxyTarget(proxy.isChecked(settings))
+                + PREFIX
+                        * Stream.of(ProxyOption.ALLOW, ProxyOption.DENY)
+                                .flatMap(option -> proxy.option(option).stream())
+                                .mapToLong(list -> list.all().size())
+                                .sum();
     }
 
     /** What a group adds at most, in bytes. */
     public static long of(Group group, Settings settings) {
-        return written(group) + group.targets().size() * proxyTarget(settings);
+        return written(group)
+                + group.targets().size()
+                        * proxyTarget(settings.control().health().enabled());
     }
 
     /**
@@ -106,8 +117,8 @@ public final class HeapNeed {
                         + Heap.ADVICE);
     }
 
-    private static long proxyTarget(Settings settings) {
-        return settings.control().health().enabled() ? CHECKED_PROXY_TARGET : PROXY_TARGET;
+    private static long proxyTarget(boolean isChecked) {
+        return isChecked ? CHECKED_PROXY_TARGET : PROXY_TARGET;
     }
 
     private static long written(Group group) {

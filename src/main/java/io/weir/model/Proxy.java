@@ -63,6 +63,11 @@ public record Proxy(
                 name, listen, group, sourceRoutes, sniRoutes, sessionPersistence, circuitBreaker, whenNoTarget);
     }
 
+    public Proxy withListen(Listen other) {
+        return new Proxy(
+                name, other, defaultGroup, sourceRoutes, sniRoutes, sessionPersistence, circuitBreaker, whenNoTarget);
+    }
+
     public Proxy withSourceRoutes(List<SourceRoute> routes) {
         return new Proxy(
                 name, listen, defaultGroup, routes, sniRoutes, sessionPersistence, circuitBreaker, whenNoTarget);
@@ -103,6 +108,24 @@ public record Proxy(
 
     private Map<ProxyOption<?>, Object> options() {
         return AnnotatedList.note(sniRoutes, Map.of());
+    }
+
+    /** Its own algorithm, or that of the settings. */
+    public ControlPlane.Algorithm algorithm(Settings settings) {
+        return option(ProxyOption.ALGORITHM)
+                .orElse(settings.control().loadBalancing().algorithm());
+    }
+
+    /** Whether its targets are checked. */
+    public boolean isChecked(Settings settings) {
+        return settings.control().health().enabled()
+                || option(ProxyOption.HEALTH_CHECK).isPresent();
+    }
+
+    /** The check of those of its targets that have none of their own. */
+    public HealthCheck healthDefaults(Settings settings) {
+        return option(ProxyOption.HEALTH_CHECK)
+                .orElse(settings.control().health().defaults());
     }
 
     /** Whether some or all connections get a source address of the balancer. */

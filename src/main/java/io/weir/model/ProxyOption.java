@@ -1,5 +1,6 @@
 package io.weir.model;
 
+import io.weir.model.ControlPlane.Algorithm;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -54,6 +55,56 @@ public final class ProxyOption<T> {
     /** When the VIP is announced by BGP. */
     public static final ProxyOption<Announce> ANNOUNCE = new ProxyOption<>("announce", Announce.ALWAYS, _ -> {});
 
+    /** How targets are chosen. Empty for the algorithm of the settings. */
+    public static final ProxyOption<Optional<Algorithm>> ALGORITHM =
+            new ProxyOption<>("algorithm", Optional.empty(), _ -> {});
+
+    /** The check of targets without their own. It switches checks on for this proxy. */
+    public static final ProxyOption<Optional<HealthCheck>> HEALTH_CHECK =
+            new ProxyOption<>("healthCheck", Optional.empty(), _ -> {});
+
+    /** In place of {@link Settings.Timeouts#established}: 1 second to a week, in whole seconds. */
+    public static final ProxyOption<Optional<Duration>> CONNECTION_TIMEOUT = new ProxyOption<>(
+            "connectionTimeout", Optional.empty(), value -> value.ifPresent(ProxyOption::checkSeconds));
+
+    /** The same for {@link Settings.Timeouts#udp}. */
+    public static final ProxyOption<Optional<Duration>> UDP_TIMEOUT =
+            new ProxyOption<>("udpTimeout", Optional.empty(), value -> value.ifPresent(ProxyOption::checkSeconds));
+
+    /** The backups of a group serve while fewer of its other targets can. */
+    public static final ProxyOption<Integer> MIN_TARGETS =
+            new ProxyOption<>("minTargets", 1, within(1, Group.MAX_TARGETS));
+
+    public static final ProxyOption<UseBackups> USE_BACKUPS =
+            new ProxyOption<>("useBackups", UseBackups.FIRST, _ -> {});
+
+    /** Whether a target that has recovered takes its traffic back from a backup. If not, it stays drained. */
+    public static final ProxyOption<Boolean> FAILBACK = new ProxyOption<>("failback", true, _ -> {});
+
+    /** The data path counts retries in four bits. */
+    public static final int MAX_RETRIES = 15;
+
+    /** To how many other targets a refused or unanswered SYN may go. */
+    public static final ProxyOption<Integer> RETRIES = new ProxyOption<>("retries", 0, within(0, MAX_RETRIES));
+
+    public static final ProxyOption<OnUnhealthy> ON_UNHEALTHY =
+            new ProxyOption<>("onUnhealthy", OnUnhealthy.KEEP, _ -> {});
+
+    /** It takes the place of {@link Proxy#sessionPersistence}, and also applies to the source routes. */
+    public static final ProxyOption<Optional<StoredPersistence>> STORED_PERSISTENCE =
+            new ProxyOption<>("storedPersistence", Optional.empty(), _ -> {});
+
+    /** With it, all other clients are denied. Of this list and {@link #DENY}, the most specific prefix wins. */
+    public static final ProxyOption<Optional<Prefixes>> ALLOW = new ProxyOption<>("allow", Optional.empty(), _ -> {});
+
+    public static final ProxyOption<Optional<Prefixes>> DENY = new ProxyOption<>("deny", Optional.empty(), _ -> {});
+
+    /** The name of a program in {@link Settings#commands} that runs when a target's health changes. */
+    public static final ProxyOption<Optional<String>> NOTIFY = new ProxyOption<>("notify", Optional.empty(), _ -> {});
+
+    /** The data path compares 32-bit ticks: a week is far below their wrap-around of 49 days. */
+    public static final long MAX_TIMEOUT_SECONDS = 604_800;
+
     /** {@code FAMILY_SOURCES} of {@code bpf/abi/service.h}. */
     private static final int SOURCES_OF_FAMILY = 16;
 
@@ -99,6 +150,21 @@ public final class ProxyOption<T> {
                 throw new IllegalArgumentException("there can be " + SOURCES_OF_FAMILY
                         + " source addresses of each family, and " + address + " is one more");
             }
+        }
+    }
+
+    private static Consumer<Integer> within(int least, int most) {
+        return number -> {
+            if (number < least || number > most) {
+                throw new IllegalArgumentException("it is " + least + " to " + most + ", not " + number);
+            }
+        };
+    }
+
+    static void checkSeconds(Duration timeout) {
+        if (timeout.toSeconds() < 1 || timeout.toSeconds() > MAX_TIMEOUT_SECONDS || timeout.getNano() != 0) {
+            throw new IllegalArgumentException(
+                    "a timeout is 1 to " + MAX_TIMEOUT_SECONDS + " whole seconds, not " + timeout);
         }
     }
 

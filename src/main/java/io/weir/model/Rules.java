@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Checks that the parts of a configuration fit together, for files, the Java API and the admin API. */
@@ -59,7 +60,7 @@ public final class Rules {
             Proxy proxy = proxies.get(i);
             rules.name(i, proxy.name());
             if (!listenAsBefore) {
-                rules.listeners(i, proxy.listen());
+                rules.listeners(i, proxy.listen(), proxies);
             }
             if (known.get(i).isEmpty() || known.get(i).get() != proxy) {
                 rules.parts(i, proxy, known.get(i).filter(last -> hasSameClients(last, proxy)));
@@ -70,20 +71,27 @@ public final class Rules {
     }
 
     private static boolean hasSameClients(Proxy one, Proxy other) {
-        return vip(one).equals(vip(other))
+        return one.listen().addresses().equals(other.listen().addresses())
                 && one.hasTunnel() == other.hasTunnel()
                 && one.listen().hasPorts() == other.listen().hasPorts();
     }
 
     private static Optional<Family> vip(Proxy proxy) {
-        return proxy.listen().address().map(IpAddress::family);
+        return proxy.listen().family();
     }
 
     private void parts(int number, Proxy proxy, Optional<Proxy> known) {
         hasPorts = proxy.listen().hasPorts();
         hasTunnel = proxy.hasTunnel();
         if (known.filter(last -> last.defaultGroup() == proxy.defaultGroup()).isEmpty()) {
-            group(number, new GroupPlace.Default(), proxy.defaultGroup(), vip(proxy));
+            group(
+                    number,
+                    new GroupPlace.Default(),
+                    proxy.defaultGroup(),
+                    proxy.listen().addresses().stream()
+                            .map(IpAddress::family)
+                            .distinct()
+                            .toList());
         }
         int[] positions = Alignment.of(known.map(Proxy::sourceRoutes).orElse(List.of()), proxy.sourceRoutes());
         sourceRoutes(number, proxy.sourceRoutes(), positions, vip(proxy));
@@ -102,9 +110,9 @@ public final class Rules {
      * Reports a listener conflict once for each pair of proxies. A listener on one port may be within the range of another one, and
      * goes before it.
      */
-    private void listeners(int proxy, Listen listen) {
+    private void listeners(int proxy, Listen listen, List<Proxy> all) {
         Set<Integer> told = new HashSet<>();
-        for (Listener listener : listenersOf(listen)) {
+        for (Listener listener : listenersOf(listen, all)) {
             Integer first =
                     listener.ports().isOnePort() ? listeners.putIfAbsent(listener, proxy) : ranged(proxy, listener);
             if (first != null && first != proxy && told.add(first)) {
@@ -121,12 +129,15 @@ public final class Rules {
                 .orElse(null);
     }
 
-    private static List<Listener> listenersOf(Listen listen) {
-        List<Place> places = listen.address()
-                .map(vip -> List.<Place>of(new Place.Vip(vip)))
-                .orElseGet(() -> listen.interfaces().stream()
-                        .<Place>map(Place.Interface::new)
-                        .toList());
+    /** A listener that names neither an address nor an interface may be on any interface that another one names. */
+    private static List<Listener> listenersOf(Listen listen, List<Proxy> all) {
+        Stream<String> interfaces = listen.interfaces().isEmpty()
+                ? Stream.concat(Stream.of("*"), all.stream().flatMap(other -> other.listen().interfaces().stream()))
+                        .distinct()
+                : listen.interfaces().stream();
+        List<Place> places = listen.address().isPresent()
+                ? listen.addresses().stream().<Place>map(Place.Vip::new).toList()
+                : interfaces.<Place>map(Place.Interface::new).toList();
         List<Listener> listeners = new ArrayList<>();
         for (Place place : places) {
             for (Protocol protocol : new TreeSet<>(listen.protocols())) {
@@ -163,7 +174,11 @@ public final class Rules {
                 found.accept(new Contradiction.SourceTaken(proxy, i, first, route.source()));
             }
             if (known[i] < 0) {
-                group(proxy, new GroupPlace.OfSourceRoute(i), route.group(), clients);
+                group(
+                        proxy,
+                        new GroupPlace.OfSourceRoute(i),
+                        route.group(),
+                        clients.stream().toList());
             }
         }
     }
@@ -178,16 +193,18 @@ public final class Rules {
                 found.accept(new Contradiction.SniNameTaken(proxy, i, first, route.hostname()));
             }
             if (known[i] < 0) {
-                group(proxy, new GroupPlace.OfSniRoute(i), route.group(), vip);
+                group(
+                        proxy,
+                        new GroupPlace.OfSniRoute(i),
+                        route.group(),
+                        vip.stream().toList());
             }
         }
     }
 
-    /** @param clients the family of all clients, if they have one */
-    private void group(int proxy, GroupPlace place, Group group, Optional<Family> clients) {
+    /** @param clients the families that must be served */
+    private void group(int proxy, GroupPlace place, Group group, List<Family> clients) {
         List<Target> targets = group.targets();
-        wrongSum(targets.stream().map(Target::weight).toList())
-                .ifPresent(sum -> found.accept(new Contradiction.WrongSum(proxy, place, sum)));
         if (targets.stream()
                         .map(target -> target.destination().text())
                         .distinct()
@@ -198,8 +215,10 @@ public final class Rules {
         if (!hasPorts) {
             AnyPortTargets.checkListenerPort(proxy, group, found);
         }
-        clients.filter(family -> !hasTunnel && targets.stream().noneMatch(target -> mayServe(target, family)))
-                .ifPresent(family -> found.accept(new Contradiction.FamilyUnserved(proxy, place, family)));
+        clients.stream()
+                .filter(family -> (!hasTunnel || clients.size() > 1)
+                        && targets.stream().noneMatch(target -> mayServe(target, family)))
+                .forEach(family -> found.accept(new Contradiction.FamilyUnserved(proxy, place, family)));
     }
 
     /** A host name may have addresses of any family, so only addresses are checked. */
@@ -210,7 +229,7 @@ public final class Rules {
         };
     }
 
-    /** What the weights of a group sum to, if they should sum to 100 and do not. */
+    /** What the weights of a group sum to, if they could be percentages and the sum is not 100. */
     public static OptionalInt wrongSum(List<Integer> weights) {
         int sum = weights.stream().mapToInt(Integer::intValue).sum();
         boolean percent = weights.size() > 1 && weights.size() <= Group.MAX_PERCENT_TARGETS;

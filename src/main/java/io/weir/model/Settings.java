@@ -3,6 +3,7 @@ package io.weir.model;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -223,8 +224,8 @@ public record Settings(
     }
 
     /** The settings that are younger than this record's release. They are attached to {@link #control()}, see {@link AnnotatedList}. */
-    private record Attached(List<IpAddress> sourceAddresses, Bgp bgp) {
-        static final Attached NONE = new Attached(List.of(), Bgp.DEFAULT);
+    private record Attached(List<IpAddress> sourceAddresses, Bgp bgp, Map<String, List<String>> commands) {
+        static final Attached NONE = new Attached(List.of(), Bgp.DEFAULT, Map.of());
     }
 
     private Attached attached() {
@@ -239,7 +240,7 @@ public record Settings(
     /** @throws IllegalArgumentException if they cannot be source addresses */
     public Settings withSourceAddresses(List<IpAddress> addresses) {
         ProxyOption.checkSourceAddresses(addresses);
-        return with(control, new Attached(List.copyOf(addresses), bgp()));
+        return with(control, new Attached(List.copyOf(addresses), bgp(), commands()));
     }
 
     public Bgp bgp() {
@@ -247,7 +248,16 @@ public record Settings(
     }
 
     public Settings withBgp(Bgp other) {
-        return with(control, new Attached(sourceAddresses(), other));
+        return with(control, new Attached(sourceAddresses(), other, commands()));
+    }
+
+    /** The programs that checks and notifications may run, each with its arguments, by name. */
+    public Map<String, List<String>> commands() {
+        return attached().commands();
+    }
+
+    public Settings withCommands(Map<String, List<String>> other) {
+        return with(control, new Attached(sourceAddresses(), bgp(), Map.copyOf(other)));
     }
 
     private Settings with(ControlPlane plain, Attached attached) {

@@ -6,14 +6,14 @@ import java.util.Optional;
  * A target of a group, as configured.
  *
  * @param destination its address or name, with the port
- * @param weight its share: a percentage in groups of up to 8 targets, relative in larger ones
+ * @param weight its share of new connections, relative to the other targets; 0 for none
  * @param healthCheck its own check; empty for the defaults
  */
 public record Target(Destination destination, int weight, Optional<HealthCheck> healthCheck) {
 
     public Target {
-        if (weight < 1 || weight > 65535) {
-            throw new IllegalArgumentException("a weight is 1 to 65535, not " + weight);
+        if (weight < 0 || weight > 65535) {
+            throw new IllegalArgumentException("a weight is 0 to 65535, not " + weight);
         }
     }
 

@@ -41,7 +41,7 @@ final class EngineDrains implements Drains {
     @Override
     public CompletionStage<List<DrainReport>> start(
             Optional<String> proxy, Endpoint target, Optional<Duration> timeout) {
-        Snapshot begun = commands.decide(new Event.StartDrain(proxy, target, timeout));
+        Snapshot begun = commands.decide(new Event.StartDrain(proxy, target, timeout.map(EngineDrains::aboveZero)));
         Map<ProxyTarget, DrainStatus> drains = new HashMap<>();
         of(target, begun)
                 .filter(status ->
@@ -50,6 +50,11 @@ final class EngineDrains implements Drains {
         CompletableFuture<List<DrainReport>> ended = new CompletableFuture<>();
         Thread.ofVirtual().name("drain of " + target).start(() -> follow(drains, begun, ended));
         return ended.minimalCompletionStage();
+    }
+
+    /** A drain without a timeout is a failover's. */
+    private static Duration aboveZero(Duration timeout) {
+        return timeout.toMillis() < 1 ? Duration.ofMillis(1) : timeout;
     }
 
     private void follow(

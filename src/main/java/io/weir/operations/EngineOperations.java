@@ -117,7 +117,7 @@ public final class EngineOperations implements Operations {
 
     @Override
     public void rebalance() {
-        commands.carryOut(new Event.Rebalance());
+        // The data path compares the present connections for each new one.
     }
 
     @Override

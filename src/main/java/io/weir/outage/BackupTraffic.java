@@ -78,7 +78,9 @@ public final class BackupTraffic {
                 status.proxy()
                         .listen()
                         .address()
-                        .filter(vip -> !host.has(vip) && (masters == 0 || host.isOnLink(vip)))
+                        .filter(vip ->
+                                status.proxy().listen().addresses().stream().noneMatch(host::has)
+                                        && (masters == 0 || host.isOnLink(vip)))
                         .ifPresent(vip -> foreign.put(status.number(), vip));
             }
         }

@@ -2,10 +2,12 @@ package io.weir.outage;
 
 import io.weir.engine.Snapshot;
 import io.weir.host.HostAddresses;
+import io.weir.host.HostListeners;
 import io.weir.host.UnansweredAddresses;
 import io.weir.model.IpAddress;
 import io.weir.model.Outage;
 import io.weir.model.Outage.Kind;
+import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import io.weir.outage.VipHoldings.Holding;
 import io.weir.policy.VipRole;
@@ -123,8 +125,9 @@ public final class MissingVips {
     /** Each with an interface of its listener. */
     private static Map<IpAddress, String> vips(Snapshot snapshot) {
         Map<IpAddress, String> vips = new TreeMap<>();
-        snapshot.proxies().stream()
-                .map(status -> status.proxy().listen())
+        HostListeners.resolved(snapshot.proxies().stream().map(Snapshot.ProxyStatus::proxy))
+                .map(Proxy::listen)
+                .filter(listen -> !listen.interfaces().isEmpty())
                 .forEach(listen -> listen.address()
                         .ifPresent(
                                 vip -> vips.putIfAbsent(vip, listen.interfaces().getFirst())));

@@ -9,12 +9,12 @@ import java.util.stream.Stream;
 /**
  * One target of a group with everything that affects its share of new connections.
  *
- * @param weight as configured, 1 to 65535
+ * @param weight as configured, 0 to 65535
  * @param among how many candidates share that weight equally: the addresses of one host name; else 1
  * @param exclusions all that apply, foremost first
  * @param halfOpenShare while the circuit is half-open: how much of its weight it gets, 0 to 1
  * @param recoveryPercent 1 to 100; 100: it is not recovering
- * @param connectionsFactor of {@link LeastConnections}; 1 with other algorithms
+ * @param connectionsFactor what least connections without weights multiplies the weight by; else 1
  */
 public record Candidate(
         int weight,
@@ -25,7 +25,7 @@ public record Candidate(
         double connectionsFactor) {
 
     public Candidate {
-        require(weight >= 1 && weight <= 65535, "a weight is 1 to 65535", weight);
+        require(weight >= 0 && weight <= 65535, "a weight is 0 to 65535", weight);
         require(among >= 1, "a weight is shared among 1 or more", among);
         require(recoveryPercent >= 1 && recoveryPercent <= 100, "a recovery is 1 to 100 %", recoveryPercent);
         double share = halfOpenShare.orElse(1);
@@ -43,7 +43,8 @@ public record Candidate(
 
     /** A target with its configured weight. */
     public static Candidate of(int weight) {
-        return new Candidate(weight, 1, List.of(), OptionalDouble.empty(), 100, 1);
+        return new Candidate(
+                weight, 1, weight == 0 ? List.of(Exclusion.NO_WEIGHT) : List.of(), OptionalDouble.empty(), 100, 1);
     }
 
     /** One of several addresses that share the weight of their name. */
@@ -96,6 +97,15 @@ public record Candidate(
     /** Whether it is out for certain, so that it gets no connection even if all other targets fail. */
     boolean isFirmlyOut() {
         return exclusions.stream().anyMatch(exclusion -> exclusion.cause().isFirm());
+    }
+
+    boolean has(Cause cause) {
+        return exclusions.stream().anyMatch(exclusion -> exclusion.cause() == cause);
+    }
+
+    /** Whether it is meant to get nothing. Then the others do not take its weight over. */
+    boolean isSpare() {
+        return has(Cause.BACKUP) || has(Cause.NO_WEIGHT);
     }
 
     /** Whether it is neither excluded nor half-open. */

@@ -13,7 +13,13 @@ public enum Cause {
     CIRCUIT_OPEN(false, "circuit open", "cut off"),
     UNHEALTHY(false, "unhealthy", "unhealthy"),
     HALF_OPEN(false, "circuit half-open", "half-open"),
-    RECOVERING(false, "recovering", "recovering");
+    RECOVERING(false, "recovering", "recovering"),
+    /** A backup has replaced it, and its proxy does not fail back. */
+    FAILED_OVER(true, "replaced by a backup, until 'weir undrain'", "replaced"),
+    /** It is a backup that is not needed. */
+    BACKUP(true, "backup, standing by", "standing by"),
+    /** Its configured weight is 0. */
+    NO_WEIGHT(true, "weight 0", "weightless");
 
     private final boolean firm;
     private final String text;

@@ -110,7 +110,15 @@ public sealed interface Drain {
         };
     }
 
+    /** Whether it only keeps a target out that a backup has replaced. The engine begins such a drain, and it has no timeout. */
+    default boolean isFailover() {
+        return withholdsWeight() && course().timeout().isZero();
+    }
+
     private Transition<Drain> onStart(Event.Start start, long now) {
+        if (isFailover() && !start.timeout().isZero()) {
+            return Transition.to(start(start, now), "drained by the operator");
+        }
         return switch (this) {
             case Draining draining -> Transition.refused(draining, "it is being drained already");
             case Completed completed -> Transition.refused(completed, "it is drained already");
@@ -125,7 +133,7 @@ public sealed interface Drain {
             when counted.current() == 0 && counted.uncounted().isEmpty() ->
                 Transition.to(new Completed(counted, now), "all connections have ended");
             case Draining draining
-            when now >= counted.deadline() ->
+            when now >= counted.deadline() && !isFailover() ->
                 Transition.to(
                         new TimedOut(counted, now),
                         Plural.of(counted.current(), "connection was", "connections were") + " left after "
@@ -165,6 +173,6 @@ public sealed interface Drain {
 
     /** The latest time for the next count. */
     default OptionalLong nextChange() {
-        return this instanceof Draining ? OptionalLong.of(course().deadline()) : OptionalLong.empty();
+        return this instanceof Draining && !isFailover() ? OptionalLong.of(course().deadline()) : OptionalLong.empty();
     }
 }

@@ -14,6 +14,10 @@ public record Exclusion(Cause cause, String detail) {
     public static final Exclusion NO_INTERFACE = new Exclusion(Cause.NO_INTERFACE, "");
     public static final Exclusion CIRCUIT_OPEN = new Exclusion(Cause.CIRCUIT_OPEN, "");
 
+    public static final Exclusion FAILED_OVER = new Exclusion(Cause.FAILED_OVER, "");
+    public static final Exclusion BACKUP = new Exclusion(Cause.BACKUP, "");
+    public static final Exclusion NO_WEIGHT = new Exclusion(Cause.NO_WEIGHT, "");
+
     public Exclusion {
         if (cause == Cause.HALF_OPEN || cause == Cause.RECOVERING) {
             throw new IllegalArgumentException("'" + cause.text() + "' lowers a weight, it excludes nobody");

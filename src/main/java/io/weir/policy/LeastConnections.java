@@ -5,7 +5,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Adjusts the shares of one group to its live connections: a target with fewer connections for its weight than the others gets
+ * Only for programs that use it: the data path compares the connections itself.
+ *
+ * <p>Adjusts the shares of one group to its live connections: a target with fewer connections for its weight than the others gets
  * more new ones.
  *
  * <p>A target's load is its connections divided by its weight, or its connections if weights are ignored. The goal of its level

@@ -72,15 +72,15 @@ public final class Maglev {
                 .toArray();
         int[] quotas =
                 Apportionment.of(Arrays.stream(order).map(i -> weights[i]).toArray(), size);
-        Turns turns = new Turns(size, order.length);
+        Filling filling = new Filling(size, order.length);
         for (int place = 0; place < order.length; place++) {
-            turns.join(place, names[order[place]]);
+            filling.join(place, names[order[place]]);
         }
-        return turns.take(quotas, order);
+        return filling.take(quotas, order);
     }
 
     /** The table while it is being filled. */
-    private static final class Turns {
+    private static final class Filling {
         private final int size;
         private final int[] next;
         private final int[] skip;
@@ -89,7 +89,7 @@ public final class Maglev {
                 taken; // one bit for each slot, so that it fits into the processor's nearest cache: the last turns
         // probe many slots
 
-        Turns(int size, int targets) {
+        Filling(int size, int targets) {
             this.size = size;
             this.next = new int[targets];
             this.skip = new int[targets];

@@ -49,7 +49,7 @@ public final class TableSize {
         int smallest = Integer.MAX_VALUE;
         for (int weight : weights) {
             total += weight;
-            smallest = Math.min(smallest, weight);
+            smallest = weight == 0 ? smallest : Math.min(smallest, weight);
         }
         long wanted = Math.max(
                 Math.max(USUAL_MINIMUM, (long) SLOTS_PER_SHARE * weights.length),

@@ -1,5 +1,6 @@
 package io.weir.policy;
 
+import io.weir.model.Group;
 import io.weir.model.WhenNoTarget;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -139,9 +140,11 @@ public final class Weights {
                 candidates,
                 anySound ? Weights::share : candidate -> isOut(candidate, isFinal) ? 0 : candidate.configured());
         boolean anyLeft = Arrays.stream(parts).anyMatch(part -> part > 0);
-        int whole = (int) Math.round(
-                candidates.stream().mapToDouble(Candidate::configured).sum());
-        int[] shares = anyLeft ? Apportionment.of(parts, whole) : parts;
+        int whole = (int) Math.round(candidates.stream()
+                .filter(candidate -> !candidate.isSpare())
+                .mapToDouble(Candidate::configured)
+                .sum());
+        int[] shares = anyLeft ? shares(parts, whole) : parts;
         Reason undisturbed = undisturbed(candidates);
         List<Effective> result = new ArrayList<>(parts.length);
         for (int i = 0; i < parts.length; i++) {
@@ -152,6 +155,17 @@ public final class Weights {
             result.add(new Effective(shares[i], parts[i], reason));
         }
         return List.copyOf(result);
+    }
+
+    /** Of small weights each is rounded alone: 1 1 1 without the middle one is 2 0 2, and not 2 0 1. */
+    private static int[] shares(int[] parts, int whole) {
+        if (whole >= 100 || parts.length > Group.MAX_PERCENT_TARGETS) {
+            return Apportionment.of(parts, whole);
+        }
+        double sum = Arrays.stream(parts).asDoubleStream().sum();
+        return Arrays.stream(parts)
+                .map(part -> part == 0 ? 0 : (int) Math.max(1, Math.round(whole * (part / sum))))
+                .toArray();
     }
 
     private static double share(Candidate candidate) {
@@ -200,6 +214,7 @@ public final class Weights {
             return new Reason.FewestConnections();
         }
         Set<Cause> causes = candidates.stream()
+                .filter(candidate -> !candidate.isSpare())
                 .flatMap(candidate -> candidate.cause().stream())
                 .collect(Collectors.toCollection(() -> EnumSet.noneOf(Cause.class)));
         return causes.isEmpty() ? new Reason.Configured() : new Reason.Redistributed(causes);

@@ -1,8 +1,13 @@
 package io.weir.probe;
 
+import io.weir.model.CheckOptions;
 import io.weir.model.Endpoint;
 import io.weir.policy.LocalFault;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
 import java.net.Inet6Address;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
@@ -24,7 +29,8 @@ final class CheckConnection implements AutoCloseable {
     enum Phase {
         CONNECT("no answer to the connection"),
         TLS_HANDSHAKE("connected, but the TLS handshake did not end"),
-        HTTP_REQUEST("connected, but no whole answer");
+        ANSWER("connected, but no whole answer"),
+        DATAGRAM("no answer");
 
         private final String missed;
 
@@ -34,15 +40,20 @@ final class CheckConnection implements AutoCloseable {
     }
 
     private final Socket socket = new Socket();
+    private final Tls tls;
+    private final Detours detours;
     private final Duration timeout;
     private final long start = System.nanoTime();
     private final Future<?> deadline;
+    private volatile Optional<DatagramSocket> datagrams = Optional.empty();
     private volatile boolean expired;
     private volatile boolean abandoned;
     private Phase phase = Phase.CONNECT;
     private Optional<InetSocketAddress> destination = Optional.empty();
 
-    CheckConnection(Duration timeout, ScheduledExecutorService deadlines) {
+    CheckConnection(Duration timeout, ScheduledExecutorService deadlines, Tls tls, Detours detours) {
+        this.tls = tls;
+        this.detours = detours;
         this.timeout = timeout;
         this.deadline = deadlines.schedule(this::expire, timeout.toNanos(), TimeUnit.NANOSECONDS);
     }
@@ -58,25 +69,80 @@ final class CheckConnection implements AutoCloseable {
         closeSocket();
     }
 
-    /** @throws NoInterfaceException if the target has a link-local address and its interface does not exist */
-    Socket connect(Endpoint place) throws IOException {
+    /** Connects as the proxy's clients do, and with TLS if the check's type has it. */
+    Socket stream(Probe probe) throws IOException {
+        ClientWay way = probe.way();
+        if (way.detour().isPresent()) {
+            socket.bind(new InetSocketAddress(0));
+            detours.put(
+                    socket.getLocalPort(),
+                    probe.place(),
+                    way.detour().get().listen(),
+                    way.detour().get().directReturn());
+        }
         socket.setTcpNoDelay(true);
-        destination = Optional.of(address(place));
+        destination = Optional.of(address(probe.place()));
         socket.connect(destination.get());
-        return socket;
+        if (way.header().isPresent()) {
+            ProxyHeader.send(way.header().get(), socket);
+        }
+        Socket stream = probe.hasTls() ? tls.over(socket, probe, this) : socket;
+        enter(Phase.ANSWER);
+        return stream;
     }
 
-    /** Chooses the connection's own port, and returns it. */
-    int bind() throws IOException {
-        socket.bind(new InetSocketAddress(0));
-        return socket.getLocalPort();
+    Dialogue dialogue(Probe probe) throws IOException {
+        Socket stream = stream(probe);
+        return dialogue(stream.getInputStream(), stream.getOutputStream());
     }
 
-    boolean isConnected() {
-        return socket.isConnected();
+    Dialogue dialogue(InputStream in, OutputStream out) {
+        return new Dialogue(out::write, in::read, this::hasExpired);
     }
 
-    private static InetSocketAddress address(Endpoint place) throws IOException {
+    /** Datagrams go to the target's own address, also in direct server return. */
+    Dialogue datagrams(Probe probe) throws IOException {
+        DatagramSocket udp = new DatagramSocket();
+        datagrams = Optional.of(udp);
+        if (socket.isClosed()) { // the deadline has missed this socket
+            udp.close();
+        }
+        destination = Optional.of(address(probe.place()));
+        udp.connect(destination.get());
+        enter(Phase.DATAGRAM);
+        return new Dialogue(
+                bytes -> udp.send(new DatagramPacket(bytes, bytes.length)),
+                buffer -> {
+                    DatagramPacket packet = new DatagramPacket(buffer, buffer.length);
+                    udp.receive(packet);
+                    return packet.getLength();
+                },
+                this::hasExpired);
+    }
+
+    /** Whether the check has failed before it could open its TCP connection. */
+    boolean isConnecting() {
+        return phase == Phase.CONNECT && datagrams.isEmpty();
+    }
+
+    boolean hasExpired() {
+        return expired;
+    }
+
+    CheckResult passed(String message) {
+        return new CheckResult.Passed(elapsed(), message);
+    }
+
+    /** The result for a database that has told its role. */
+    CheckResult hasRole(boolean isPrimary, CheckOptions.Role wanted) {
+        String message = isPrimary ? "it is the primary" : "it is a replica";
+        return isPrimary == (wanted == CheckOptions.Role.PRIMARY)
+                ? passed(message)
+                : new CheckResult.Failed(CheckError.BAD_RESPONSE, elapsed(), message);
+    }
+
+    /** @throws NoInterfaceException if the target has a link-local address and its interface does not exist */
+    static InetSocketAddress address(Endpoint place) throws IOException {
         Optional<String> zone = place.zone();
         if (zone.isEmpty()) {
             return new InetSocketAddress(place.address().toInetAddress(), place.port());
@@ -105,11 +171,13 @@ final class CheckConnection implements AutoCloseable {
         if (abandoned) {
             return new CheckResult.NotMade("health checks have ended");
         }
-        CheckResult result = expired
+        CheckResult result = expired && !(failure instanceof Dialogue.UnexpectedException)
                 ? new CheckResult.Failed(
                         CheckError.TIMEOUT, elapsed(), phase.missed + " within " + timeout.toMillis() + " ms")
                 : FailureClassifier.classify(failure, phase, elapsed());
-        return result instanceof CheckResult.Failed failed && phase == Phase.CONNECT && destination.isPresent()
+        return result instanceof CheckResult.Failed failed
+                        && (phase == Phase.CONNECT || phase == Phase.DATAGRAM)
+                        && destination.isPresent()
                 ? FailureClassifier.blame(failed, destination.get())
                 : result;
     }
@@ -121,6 +189,7 @@ final class CheckConnection implements AutoCloseable {
     }
 
     private void closeSocket() {
+        datagrams.ifPresent(DatagramSocket::close);
         try {
             socket.close();
         } catch (IOException alreadyGone) {

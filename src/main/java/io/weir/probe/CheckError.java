@@ -18,9 +18,9 @@ public enum CheckError {
     NETWORK_UNREACHABLE,
     /** The interface of a link-local target does not exist. */
     NO_INTERFACE,
-    /** An HTTP status that is not among the expected codes. */
+    /** An HTTP status that is not among the expected codes, or an exit code that is not 0. */
     UNEXPECTED_STATUS,
-    /** An answer that is not HTTP. */
+    /** An answer that is not of the protocol, or not the expected one. */
     BAD_RESPONSE,
     /** No common protocol version or cipher, or the server does not use TLS. */
     TLS_FAILED,

@@ -13,10 +13,11 @@ import java.util.Optional;
  *
  * @param header what the connection begins with
  * @param detour in direct server return
+ * @param proxy its name, for a command
  */
-record ClientWay(Optional<ProxyProtocol> header, Optional<Detour> detour) {
+record ClientWay(Optional<ProxyProtocol> header, Optional<Detour> detour, String proxy) {
 
-    static final ClientWay PLAIN = new ClientWay(Optional.empty(), Optional.empty());
+    static final ClientWay PLAIN = new ClientWay(Optional.empty(), Optional.empty(), "");
 
     record Detour(Listen listen, DirectReturn directReturn) {
 
@@ -34,6 +35,7 @@ record ClientWay(Optional<ProxyProtocol> header, Optional<Detour> detour) {
                 proxy.option(ProxyOption.PROXY_PROTOCOL),
                 proxy.directReturn()
                         .filter(_ -> proxy.listen().address().isPresent())
-                        .map(directReturn -> new Detour(proxy.listen(), directReturn)));
+                        .map(directReturn -> new Detour(proxy.listen(), directReturn)),
+                proxy.name());
     }
 }

@@ -12,6 +12,7 @@ import java.net.DatagramSocket;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.NoRouteToHostException;
+import java.net.PortUnreachableException;
 import java.net.SocketException;
 import java.security.cert.CertificateException;
 import java.time.Duration;
@@ -38,7 +39,9 @@ final class FailureClassifier {
 
     static CheckResult classify(IOException failure, Phase phase, Duration elapsed) {
         String text = text(failure);
-        if (failure instanceof BindException || LOCAL_PROBLEMS.stream().anyMatch(text::contains)) {
+        boolean quotesTarget = failure instanceof Dialogue.UnexpectedException;
+        if (failure instanceof BindException
+                || !quotesTarget && LOCAL_PROBLEMS.stream().anyMatch(text::contains)) {
             return new CheckResult.NotMade("this host could not check: " + text);
         }
         CheckError error = error(failure, text, phase);
@@ -80,7 +83,8 @@ final class FailureClassifier {
     private static CheckError error(IOException failure, String text, Phase phase) {
         return switch (failure) {
             case NoInterfaceException _ -> CheckError.NO_INTERFACE;
-            case MalformedException _ -> CheckError.BAD_RESPONSE;
+            case PortUnreachableException _ -> CheckError.CONNECTION_REFUSED;
+            case MalformedException _, Dialogue.UnexpectedException _ -> CheckError.BAD_RESPONSE;
             case NoRouteToHostException _ -> CheckError.NO_ROUTE;
             case ConnectException _ when text.contains("timed out") -> CheckError.TIMEOUT;
             case ConnectException _ -> CheckError.CONNECTION_REFUSED;

@@ -4,15 +4,16 @@ import io.weir.model.Endpoint;
 import io.weir.model.HealthCheck;
 import io.weir.model.HealthCheck.Type;
 import java.io.IOException;
-import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.function.Supplier;
 
 /**
  * Makes single health checks. Each runs on a virtual thread and over its own connection. It leaves this host like a
@@ -26,23 +27,26 @@ public final class HealthChecks implements AutoCloseable {
 
     private final Tls tls;
     private final Detours detours;
+    private final Supplier<Map<String, List<String>>> commands;
     private final Set<CheckConnection> running = ConcurrentHashMap.newKeySet();
     private final ScheduledThreadPoolExecutor deadlines = new ScheduledThreadPoolExecutor(
             1, Thread.ofPlatform().name("weir-checks").daemon().factory());
 
     public HealthChecks() {
-        this(Detours.NONE);
+        this(Detours.NONE, Map::of);
     }
 
-    public HealthChecks(Detours detours) {
-        this(Tls.ofThisHost(), detours);
+    /** @param commands gives {@link io.weir.model.Settings#commands} as they are at present */
+    public HealthChecks(Detours detours, Supplier<Map<String, List<String>>> commands) {
+        this(Tls.ofThisHost(), detours, commands);
     }
 
     HealthChecks(Tls tls) {
-        this(tls, Detours.NONE);
+        this(tls, Detours.NONE, Map::of);
     }
 
-    private HealthChecks(Tls tls, Detours detours) {
+    private HealthChecks(Tls tls, Detours detours, Supplier<Map<String, List<String>>> commands) {
+        this.commands = commands;
         this.tls = tls;
         this.detours = detours;
         deadlines.setRemoveOnCancelPolicy(true);
@@ -57,16 +61,16 @@ public final class HealthChecks implements AutoCloseable {
 
     /** Runs a check on the calling thread. */
     public CheckResult run(Probe probe) {
-        try (CheckConnection connection = begin(probe.check())) {
+        try (CheckConnection connection = begin(probe)) {
             running.add(connection);
             try {
                 if (deadlines.isShutdown()) { // close() has cancelled the deadlines, and may have missed this check
                     connection.abandon();
                 }
-                return check(probe, connection);
+                return Check.of(probe.check().type(), commands).run(probe, connection);
             } catch (IOException failed) {
                 CheckResult result = connection.failureResult(failed);
-                return connection.isConnected() ? result : explain(result, probe);
+                return connection.isConnecting() ? explain(result, probe) : result;
             } finally {
                 running.remove(connection);
             }
@@ -89,11 +93,11 @@ public final class HealthChecks implements AutoCloseable {
     }
 
     /** The time that the first check takes to prepare TLS is not the target's. */
-    private CheckConnection begin(HealthCheck check) {
-        if (check.type() == Type.HTTPS) {
-            tls.context(check.verifyTls());
+    private CheckConnection begin(Probe probe) {
+        if (probe.hasTls()) {
+            tls.context(probe.check().verifyTls());
         }
-        return new CheckConnection(check.timeout(), deadlines);
+        return new CheckConnection(probe.check().timeout(), deadlines, tls, detours);
     }
 
     /** Checks whether the target accepts a TCP connection. */
@@ -114,29 +118,6 @@ public final class HealthChecks implements AutoCloseable {
     private static HealthCheck of(Type type, String path, Duration timeout, List<Integer> expectedCodes) {
         return new HealthCheck(
                 type, path, timeout, timeout, 1, 1, expectedCodes, Optional.empty(), Optional.empty(), false);
-    }
-
-    private CheckResult check(Probe probe, CheckConnection connection) throws IOException {
-        if (probe.check().type() == Type.NONE) {
-            return new CheckResult.Passed(Duration.ZERO, "not checked");
-        }
-        ClientWay way = probe.way();
-        if (way.detour().isPresent()) {
-            detours.put(
-                    connection.bind(),
-                    probe.place(),
-                    way.detour().get().listen(),
-                    way.detour().get().directReturn());
-        }
-        Socket socket = connection.connect(probe.place());
-        if (way.header().isPresent()) {
-            ProxyHeader.send(way.header().get(), socket);
-        }
-        return switch (probe.check().type()) {
-            case HTTP -> HttpExchange.over(socket, probe, connection);
-            case HTTPS -> HttpExchange.over(tls.over(socket, probe, connection), probe, connection);
-            default -> new CheckResult.Passed(connection.elapsed(), "connected");
-        };
     }
 
     /** Ends all running checks at once, with {@link CheckResult.NotMade}. No new check starts. */

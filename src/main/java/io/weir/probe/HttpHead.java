@@ -1,23 +1,33 @@
 package io.weir.probe;
 
+import java.io.ByteArrayInputStream;
 import java.io.EOFException;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.SequenceInputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Reads the header of an HTTP/1 answer and returns its status (RFC 9112, sections 3 and 4). */
+/** Reads the header of an HTTP/1 answer and gives its status and its body (RFC 9112, sections 3 and 4). */
 final class HttpHead {
 
     static final int MAX_BYTES = 16_384;
 
     private static final Pattern STATUS_LINE = Pattern.compile("HTTP/1\\.[0-9] ([1-5][0-9]{2})( .*)?");
     private static final int SWITCHING_PROTOCOLS = 101;
+    private static final Pattern CHUNKED = Pattern.compile("(?im)^transfer-encoding:.*chunked");
 
     private final InputStream in;
     private final byte[] bytes = new byte[MAX_BYTES];
     private int length;
+    private int status;
+
+    /** Where the header of the final answer begins, and where its body does. */
+    private int start;
+
+    private int bodyStart;
 
     private HttpHead(InputStream in) {
         this.in = in;
@@ -31,18 +41,54 @@ final class HttpHead {
      * @throws EOFException if the stream ends early
      * @throws MalformedException if the answer is not HTTP/1, or its header is longer than {@link #MAX_BYTES}
      */
-    static int status(InputStream in) throws IOException {
-        return new HttpHead(in).status();
+    static HttpHead read(InputStream in) throws IOException {
+        HttpHead head = new HttpHead(in);
+        while (head.status < 200 && head.status != SWITCHING_PROTOCOLS) {
+            head.start = head.bodyStart;
+            head.status = statusOf(head.line(head.start));
+            head.bodyStart = head.end(head.start);
+        }
+        return head;
     }
 
-    private int status() throws IOException {
-        int from = 0;
-        while (true) {
-            int status = statusOf(line(from));
-            from = end(from);
-            if (status >= 200 || status == SWITCHING_PROTOCOLS) {
-                return status;
+    int status() {
+        return status;
+    }
+
+    /** The body, without the framing of chunks. */
+    InputStream body() {
+        InputStream body = new SequenceInputStream(new ByteArrayInputStream(bytes, bodyStart, length - bodyStart), in);
+        return CHUNKED.matcher(new String(bytes, start, bodyStart - start, StandardCharsets.ISO_8859_1))
+                        .find()
+                ? new Chunks(body)
+                : body;
+    }
+
+    /** RFC 9112, section 7.1. */
+    private static final class Chunks extends FilterInputStream {
+        private static final Pattern SIZE = Pattern.compile("\\s*(\\p{XDigit}{1,7})[^\\n]*\\n");
+
+        private int left;
+
+        Chunks(InputStream in) {
+            super(in);
+        }
+
+        @Override
+        public int read(byte[] buffer, int offset, int most) throws IOException {
+            StringBuilder line = new StringBuilder();
+            while (left == 0) {
+                int next = in.read();
+                Matcher size = SIZE.matcher(line.append((char) next));
+                if (next < 0
+                        || line.length() > MAX_BYTES
+                        || next == '\n' && size.matches() && (left = Integer.parseInt(size.group(1), 16)) == 0) {
+                    return -1;
+                }
             }
+            int read = in.read(buffer, offset, Math.min(most, left));
+            left -= Math.max(0, read);
+            return read;
         }
     }
 

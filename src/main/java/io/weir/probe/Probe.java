@@ -46,7 +46,7 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
         boolean isServed = target.hasPort()
                 ? port == target.port()
                 : proxy.listen().ports().stream().anyMatch(ports -> ports.contains(port));
-        return with(isServed ? ClientWay.of(proxy) : ClientWay.PLAIN);
+        return with(isServed || check.type() == Type.COMMAND ? ClientWay.of(proxy) : ClientWay.PLAIN);
     }
 
     /** It is kept in an {@link AnnotatedList}, because this record is released. */
@@ -55,20 +55,11 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
     }
 
     private Probe with(ClientWay way) {
-        return new Probe(
-                target,
-                name,
-                new HealthCheck(
-                        check.type(),
-                        check.path(),
-                        check.interval(),
-                        check.timeout(),
-                        check.healthyThreshold(),
-                        check.unhealthyThreshold(),
-                        AnnotatedList.of(check.expectedCodes(), way, ClientWay.PLAIN),
-                        check.host(),
-                        check.port(),
-                        check.verifyTls()));
+        return new Probe(target, name, check.withCodes(AnnotatedList.of(check.expectedCodes(), way, ClientWay.PLAIN)));
+    }
+
+    boolean hasTls() {
+        return check.type() == Type.HTTPS || check.type() == Type.TLS;
     }
 
     @Override

@@ -10,7 +10,6 @@ import io.weir.config.ConfigTree;
 import io.weir.model.Desired;
 import io.weir.model.Group;
 import io.weir.model.HealthCheck;
-import io.weir.model.Listen;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import io.weir.model.SniRoute;
@@ -55,8 +54,8 @@ public final class FileCodec implements ConfigCodec {
     }
 
     @Override
-    public SourceRoute sourceRoute(Object tree, Settings settings, Listen listen) {
-        return checked(() -> ConfigParts.sourceRoute(tree, settings, listen));
+    public SourceRoute sourceRoute(Object tree, Settings settings, Proxy proxy) {
+        return checked(() -> ConfigParts.sourceRoute(tree, settings, proxy));
     }
 
     @Override
@@ -65,8 +64,8 @@ public final class FileCodec implements ConfigCodec {
     }
 
     @Override
-    public SniRoute sniRoute(Object tree, Settings settings, Listen listen) {
-        return checked(() -> ConfigParts.sniRoute(tree, settings, listen));
+    public SniRoute sniRoute(Object tree, Settings settings, Proxy proxy) {
+        return checked(() -> ConfigParts.sniRoute(tree, settings, proxy));
     }
 
     @Override
@@ -75,8 +74,8 @@ public final class FileCodec implements ConfigCodec {
     }
 
     @Override
-    public Group group(Object tree, Settings settings, Listen listen) {
-        return checked(() -> ConfigParts.group(tree, settings, listen));
+    public Group group(Object tree, Settings settings, Proxy proxy) {
+        return checked(() -> ConfigParts.group(tree, settings, proxy));
     }
 
     @Override

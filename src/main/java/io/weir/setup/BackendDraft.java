@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  *
  * @param tunnels the families in which tunnels lead to the servers
  */
-public record BackendDraft(String proxy, IpAddress vip, DirectReturn directReturn, List<Family> tunnels) {
+public record BackendDraft(String proxy, List<IpAddress> vips, DirectReturn directReturn, List<Family> tunnels) {
 
     /** Empty for a proxy in another mode. A host name is taken to have an address of the VIP's family. */
     public static Optional<BackendDraft> of(Proxy proxy) {
@@ -26,7 +26,7 @@ public record BackendDraft(String proxy, IpAddress vip, DirectReturn directRetur
                 .flatMap(group -> group.targets().stream())
                 .flatMap(target -> target.destination() instanceof Destination.Fixed fixed
                         ? Stream.of(fixed.endpoint().address())
-                        : proxy.listen().address().stream())
+                        : proxy.listen().addresses().stream())
                 .map(IpAddress::family)
                 .filter(_ -> proxy.hasTunnel())
                 .distinct()
@@ -34,7 +34,7 @@ public record BackendDraft(String proxy, IpAddress vip, DirectReturn directRetur
                 .toList();
         return proxy.directReturn()
                 .map(directReturn ->
-                        new BackendDraft(proxy.name(), proxy.listen().address().orElseThrow(), directReturn, tunnels));
+                        new BackendDraft(proxy.name(), proxy.listen().addresses(), directReturn, tunnels));
     }
 
     /** Why a proxy has none. */
@@ -42,35 +42,37 @@ public record BackendDraft(String proxy, IpAddress vip, DirectReturn directRetur
         return proxy + " is not in :mode :dsr, so its servers need neither the VIP nor a tunnel";
     }
 
-    private boolean isV4() {
-        return vip.family() == Family.V4;
-    }
-
     /**
      * The settings come before the address, so that the server never answers ARP for it. Neighbour discovery needs none: IPv6 answers
      * only for the addresses of the interface that is asked.
      */
     public List<String> commands() {
+        return vips.stream().flatMap(vip -> commands(vip).stream()).distinct().toList();
+    }
+
+    private List<String> commands(IpAddress vip) {
+        boolean isV4 = vip.family() == Family.V4;
         List<String> commands = new ArrayList<>();
-        if (isV4()) {
+        if (isV4) {
             commands.addAll(List.of(setting("all/arp_ignore", 1), setting("all/arp_announce", 2)));
         }
-        tunnels.forEach(outer -> commands.addAll(tunnel(outer)));
-        if (!isV4() || tunnels.isEmpty()) {
-            commands.add(address(isV4() ? "lo" : "lo nodad preferred_lft 0"));
+        tunnels.forEach(outer -> commands.addAll(tunnel(vip, outer)));
+        if (!isV4 || tunnels.isEmpty()) {
+            commands.add(address(vip, isV4 ? "lo" : "lo nodad preferred_lft 0"));
         }
         return commands;
     }
 
     /** Each module makes a device that takes packets from any address. */
-    private List<String> tunnel(Family outer) {
+    private List<String> tunnel(IpAddress vip, Family outer) {
+        boolean isV4 = vip.family() == Family.V4;
         record Device(String module, String name) {}
         boolean outerIsV4 = outer == Family.V4;
         Device device = !outerIsV4
                 ? new Device("ip6_tunnel", "ip6tnl0")
-                : isV4() ? new Device("ipip", "tunl0") : new Device("sit", "sit0");
+                : isV4 ? new Device("ipip", "tunl0") : new Device("sit", "sit0");
         List<String> commands = new ArrayList<>(List.of("modprobe " + device.module()));
-        if (!outerIsV4 && isV4()) {
+        if (!outerIsV4 && isV4) {
             commands.add("ip -6 tunnel change ip6tnl0 mode any");
         }
         commands.add("ip link set " + device.name() + " up");
@@ -79,13 +81,13 @@ public record BackendDraft(String proxy, IpAddress vip, DirectReturn directRetur
             commands.add("modprobe " + (outerIsV4 ? "fou" : "fou6"));
             commands.add("ip fou show | grep -qx \"" + port + " *\" || ip fou add " + port);
         }
-        if (isV4()) { // the higher of this and the setting for all interfaces counts, and 2 needs an address here
-            commands.addAll(List.of(setting(device.name() + "/rp_filter", 2), address(device.name())));
+        if (isV4) { // the higher of this and the setting for all interfaces counts, and 2 needs an address here
+            commands.addAll(List.of(setting(device.name() + "/rp_filter", 2), address(vip, device.name())));
         }
         return commands;
     }
 
-    private String address(String device) {
+    private static String address(IpAddress vip, String device) {
         return "ip address replace " + vip + "/" + vip.family().bits() + " dev " + device;
     }
 
@@ -113,7 +115,7 @@ public record BackendDraft(String proxy, IpAddress vip, DirectReturn directRetur
                 [Install]
                 WantedBy=multi-user.target
                 """.formatted(
-                        vip,
+                        vips.stream().map(IpAddress::toString).collect(Collectors.joining(", ")),
                         proxy,
                         commands().stream()
                                 .map(command -> "ExecStart=sh -c '" + command + "'\n")

@@ -15,9 +15,6 @@ final class ConfigurationDraft {
 
     private static final int CLUSTER_PORT = 7946;
 
-    /** Above so many targets, weights are relative and need not be 100 together. */
-    private static final int MOST_WITH_SUM = 8;
-
     private ConfigurationDraft() {}
 
     static String of(Wish wish, Placement place) {
@@ -116,9 +113,7 @@ final class ConfigurationDraft {
         List<String> lines = new ArrayList<>();
         for (int i = 0; i < targets.size(); i++) {
             Endpoint target = targets.get(i);
-            lines.add("{:ip \"" + target.scopedAddress() + "\""
-                    + port(target, wish)
-                    + (targets.size() == 1 ? "" : " :weight " + weight(i, targets.size())) + "}");
+            lines.add("{:ip \"" + target.scopedAddress() + "\"" + port(target, wish) + "}");
         }
         return String.join("\n                    ", lines);
     }
@@ -138,15 +133,10 @@ final class ConfigurationDraft {
         return wish.protocol() == Protocol.UDP ? "" : " :health-check {:port " + first.replaceFirst("-.*", "") + "}";
     }
 
-    /** Equal shares. Where they do not come to 100, the first targets have one more. */
-    static int weight(int index, int count) {
-        return count > MOST_WITH_SUM ? 1 : 100 / count + (index < 100 % count ? 1 : 0);
-    }
-
-    /** There is no check by UDP. */
+    /** Only the operator knows what a UDP service answers to. */
     private static String checks(Wish wish) {
         return wish.protocol() == Protocol.UDP ? """
-                  ;; There is no check by UDP. To check the hosts by another port: {:type :tcp :port 22}
+                  ;; To check the targets, give the proxy a :health-check such as {:type :dns}, {:type :udp} or {:type :ping}
                   :health-check-enabled false""" : """
                   :health-check-enabled true
                   :health-check-defaults {:type :tcp :interval-ms 2000 :timeout-ms 1000}""";

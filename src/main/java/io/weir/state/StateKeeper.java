@@ -10,6 +10,7 @@ import io.weir.host.PinLock;
 import io.weir.host.StateDirectory;
 import io.weir.model.Desired;
 import io.weir.model.IpAddress;
+import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.HealthTrack;
 import java.io.IOException;
@@ -24,6 +25,7 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -134,11 +136,13 @@ public final class StateKeeper implements AutoCloseable {
                 .loss()
                 .ifPresent(_ -> LOG.warn("{} cannot be read: all targets are checked anew", observations.path()));
         inherited.ifPresent(image -> InheritedWeights.explain(image, desired, addresses, state, engine.now()));
-        boolean isChecking = desired.settings().control().health().enabled();
+        Set<String> checked = desired.proxies().stream()
+                .filter(proxy -> proxy.isChecked(desired.settings()))
+                .map(Proxy::name)
+                .collect(Collectors.toSet());
+        state.health().keySet().removeIf(target -> !checked.contains(target.proxy()));
         // A new data path has sent nothing to a target yet, and must not begin because of an old result.
-        state.health()
-                .values()
-                .removeIf(health -> !isChecking || !isAdopted && health.status() == HealthTrack.Status.HEALTHY);
+        state.health().values().removeIf(health -> !isAdopted && health.status() == HealthTrack.Status.HEALTHY);
         if (cluster.isEmpty()) {
             state.draining().clear();
         }

@@ -36,7 +36,9 @@ import io.weir.model.Target;
 import io.weir.operations.EngineOperations;
 import io.weir.operations.NodeStats;
 import io.weir.operations.Probes;
+import io.weir.operations.StoredClients;
 import io.weir.operations.TrackedConnections;
+import io.weir.persistence.MemoryPersistence;
 import io.weir.policy.VipRole;
 import io.weir.probe.CheckResult;
 import io.weir.probe.NameStatus;
@@ -234,10 +236,14 @@ public final class Rig implements AutoCloseable {
         }
     };
 
+    public final MemoryPersistence persistence = new MemoryPersistence(() -> 0);
+
     public ManagedNode node() {
         return new ManagedNode(
                 operations,
                 connections,
+                new StoredClients(persistence, engine::snapshot),
+                limit -> 0,
                 new Measured(),
                 cluster,
                 new FileCodec(),

@@ -32,7 +32,8 @@ class NodeNamesTest {
                 Optional.of(host),
                 true,
                 true,
-                Identity.Standing.UNKNOWN));
+                Identity.Standing.UNKNOWN,
+                true));
     }
 
     @Test

@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.weir.config.edn.Edn;
 import io.weir.config.edn.PlainTree;
 import io.weir.config.schema.Keyword;
-import io.weir.model.Listen;
-import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import io.weir.testing.Seed;
@@ -15,14 +13,14 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 final class ConfigPartsTest {
 
     private static final Map<String, Object> TARGET = Map.of("ip", "10.0.0.1", "port", 80);
     private static final Map<String, Object> LISTEN = Map.of("interfaces", List.of("eth0"), "port", 80);
-    private static final Listen ON_80 = new Listen(List.of("eth0"), 80, Optional.empty(), Set.of(Protocol.TCP));
+    private static final Proxy ON_80 =
+            ConfigParts.proxy(Map.of("name", "web", "listen", LISTEN, "default-target", TARGET), Settings.DEFAULT);
 
     @Test
     void a_configuration_is_the_same_when_its_keywords_have_become_strings() {
@@ -52,7 +50,7 @@ final class ConfigPartsTest {
     void a_part_is_read_and_its_errors_have_paths_that_begin_at_it() {
         Proxy proxy =
                 ConfigParts.proxy(Map.of("name", "web", "listen", LISTEN, "default-target", TARGET), Settings.DEFAULT);
-        assertThat(proxy.defaultGroup()).isEqualTo(ConfigParts.group(TARGET, Settings.DEFAULT, proxy.listen()));
+        assertThat(proxy.defaultGroup()).isEqualTo(ConfigParts.group(TARGET, Settings.DEFAULT, proxy));
 
         assertThatThrownBy(() -> ConfigParts.group(
                         List.of(Map.of("ip", "10.0.0.1", "port", 80, "weight", 10), Map.of("ip", "x", "port", 0)),

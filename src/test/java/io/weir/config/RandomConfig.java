@@ -2,6 +2,8 @@ package io.weir.config;
 
 import io.weir.model.AccessLog;
 import io.weir.model.AdminApi;
+import io.weir.model.CheckOptions;
+import io.weir.model.CheckOptions.Payload.Form;
 import io.weir.model.CircuitBreaker;
 import io.weir.model.Cluster;
 import io.weir.model.ControlPlane;
@@ -16,7 +18,9 @@ import io.weir.model.HealthCheck;
 import io.weir.model.IpAddress;
 import io.weir.model.Listen;
 import io.weir.model.Mode;
+import io.weir.model.OnUnhealthy;
 import io.weir.model.PortRange;
+import io.weir.model.Prefixes;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
@@ -25,12 +29,17 @@ import io.weir.model.Settings;
 import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
 import io.weir.model.Target;
+import io.weir.model.TargetOptions;
+import io.weir.model.UseBackups;
 import io.weir.model.WhenNoName;
 import io.weir.model.WhenNoTarget;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Random;
@@ -85,7 +94,22 @@ final class RandomConfig {
                 .with(ProxyOption.GUE_PORT, random.nextInt(1, 65_536))
                 .with(ProxyOption.HAIRPIN, random.nextBoolean())
                 .with(ProxyOption.SOURCE_ADDRESSES, maybe(this::sources))
-                .with(ProxyOption.PROXY_PROTOCOL, maybe(() -> pick(ProxyProtocol.values())));
+                .with(ProxyOption.PROXY_PROTOCOL, maybe(() -> pick(ProxyProtocol.values())))
+                .with(ProxyOption.ALGORITHM, maybe(() -> pick(ControlPlane.Algorithm.values())))
+                .with(ProxyOption.CONNECTION_TIMEOUT, maybe(() -> seconds(1, 604_800)))
+                .with(ProxyOption.UDP_TIMEOUT, maybe(() -> seconds(1, 604_800)))
+                .with(ProxyOption.HEALTH_CHECK, open ? Optional.empty() : maybe(this::check))
+                .with(ProxyOption.MIN_TARGETS, number(1, 3))
+                .with(ProxyOption.USE_BACKUPS, pick(UseBackups.values()))
+                .with(ProxyOption.FAILBACK, random.nextBoolean())
+                .with(ProxyOption.RETRIES, number(0, 15))
+                .with(ProxyOption.ON_UNHEALTHY, pick(OnUnhealthy.values()))
+                .with(ProxyOption.ALLOW, maybe(this::prefixes))
+                .with(ProxyOption.DENY, maybe(this::prefixes));
+    }
+
+    private Prefixes prefixes() {
+        return Prefixes.of(several(1, 3, () -> io.weir.model.Cidr.of(v4())));
     }
 
     private List<IpAddress> sources() {
@@ -108,19 +132,19 @@ final class RandomConfig {
     /** A group with at least one IPv4 target, so that it can serve every VIP. */
     private Group group() {
         int size = pick(1, 1, 2, 3, 8, 9, 40);
-        int[] weights = IntStream.range(0, size)
-                .map(i -> size == 1 ? number(1, 100) : size <= 8 ? 100 / size : number(1, 65535))
-                .toArray();
-        if (size > 1 && size <= 8) {
-            weights[0] += 100 % size;
-        }
+        Map<Destination, TargetOptions> options = new HashMap<>();
         List<Target> targets = new ArrayList<>();
         for (int i = 0; i < size; i++) {
             Destination destination = i == 0 ? new Destination.Fixed(endpoint(v4())) : destination();
             targets.add(new Target(
-                    destination, weights[i], destination.port() == 0 ? Optional.of(noCheck()) : maybe(this::check)));
+                    destination,
+                    number(i == 0 ? 1 : 0, 65535),
+                    destination.port() == 0 ? Optional.of(noCheck()) : maybe(this::check)));
+            options.put(
+                    destination,
+                    new TargetOptions(maybe(() -> "t" + serial++), i > 0 && random.nextBoolean(), number(0, 1000)));
         }
-        return new Group(targets);
+        return new Group(targets, options);
     }
 
     private Destination destination() {
@@ -144,31 +168,61 @@ final class RandomConfig {
     private HealthCheck noCheck() {
         HealthCheck check = check();
         return new HealthCheck(
-                HealthCheck.Type.NONE,
-                check.path(),
-                check.interval(),
-                check.timeout(),
-                check.healthyThreshold(),
-                check.unhealthyThreshold(),
-                check.expectedCodes(),
-                check.host(),
-                check.port(),
-                check.verifyTls());
+                        HealthCheck.Type.NONE,
+                        check.path(),
+                        check.interval(),
+                        check.timeout(),
+                        check.healthyThreshold(),
+                        check.unhealthyThreshold(),
+                        check.expectedCodes(),
+                        check.host(),
+                        check.port(),
+                        check.verifyTls())
+                .with(CheckOptions.NONE);
     }
 
     private HealthCheck check() {
         Duration interval = millis(1000, 300_000);
+        HealthCheck.Type type =
+                pick(EnumSet.complementOf(EnumSet.of(HealthCheck.Type.COMMAND)).toArray(HealthCheck.Type[]::new));
         return new HealthCheck(
-                pick(HealthCheck.Type.values()),
-                "/" + pick("", "health", "a?b=\"c\"\\", "ü"),
-                interval,
-                millis(100, (int) Math.min(60_000, interval.toMillis())),
-                number(1, 10),
-                number(1, 10),
-                several(1, 4, () -> number(100, 599)),
-                maybe(() -> "check.example"),
-                maybe(this::port),
-                random.nextBoolean());
+                        type,
+                        "/" + pick("", "health", "a?b=\"c\"\\", "ü"),
+                        interval,
+                        millis(100, (int) Math.min(60_000, interval.toMillis())),
+                        number(1, 10),
+                        number(1, 10),
+                        several(1, 4, () -> number(100, 599)),
+                        maybe(() -> "check.example"),
+                        maybe(this::port),
+                        random.nextBoolean())
+                .with(options(type));
+    }
+
+    private CheckOptions options(HealthCheck.Type type) {
+        boolean isHttp = type == HealthCheck.Type.HTTP || type == HealthCheck.Type.HTTPS;
+        boolean talks = Set.of(HealthCheck.Type.TCP, HealthCheck.Type.TLS, HealthCheck.Type.UDP)
+                .contains(type);
+        Optional<String> user =
+                maybe(() -> "weir").filter(_ -> type == HealthCheck.Type.MYSQL || type == HealthCheck.Type.POSTGRES);
+        return new CheckOptions(
+                several(
+                        0,
+                        talks ? 3 : isHttp ? 1 : 0,
+                        () -> new CheckOptions.Step(
+                                maybe(() -> payload(Form.TEXT, Form.HEX)).filter(_ -> talks),
+                                Optional.of(payload(Form.values())))),
+                maybe(() -> "HEAD").filter(_ -> isHttp),
+                several(0, isHttp ? 1 : 0, () -> "Accept: */*"),
+                maybe(() -> "example.com").filter(_ -> type == HealthCheck.Type.DNS),
+                user,
+                user.map(_ -> pick(CheckOptions.Role.values())),
+                Optional.empty());
+    }
+
+    private CheckOptions.Payload payload(Form... forms) {
+        Form form = pick(forms);
+        return new CheckOptions.Payload(form, form == Form.HEX ? "0a ff" : "OK\r\n");
     }
 
     private CircuitBreaker breaker() {

@@ -16,6 +16,7 @@ import io.weir.model.Settings;
 import io.weir.testing.Namespaces;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -35,7 +36,8 @@ abstract class KernelDataplaneFixture {
                     Optional.of(new ControlPlane.Rate(5, 100_000_000))),
             1L << 40,
             new HashSeed("a seed that nobody knows").key(),
-            Set.of(2, 7));
+            Set.of(2, 7),
+            Map.of());
 
     static final Endpoint V4 = Endpoint.of("10.0.2.2", 8080);
     static final Endpoint V6 = Endpoint.of("2001:db8::2", 8080);

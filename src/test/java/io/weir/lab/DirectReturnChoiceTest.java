@@ -61,11 +61,9 @@ class DirectReturnChoiceTest {
 
     @Test
     void least_connections_and_a_drain_count_what_the_clients_hold_open() throws IOException {
-        office.run(
-                PROXIES,
-                ":admin-api {:enabled true} :load-balancing {:algorithm :least-connections :update-interval-ms 200}");
+        office.run(PROXIES, ":admin-api {:enabled true} :load-balancing {:algorithm :least-connections }");
         List<Conversation> held = open(office.far, IN_RANGE, 20);
-        Await.until("the busy server is spared", () -> shareOfNear() > 75);
+        assertThat(servers(open(office.client, IN_RANGE, 15))).containsOnly("near");
 
         office.balancer.run(
                 "curl -sf -H 'Content-Type: application/json' -d '{\"target\": \"192.0.2.11:any\"}' http://127.0.0.1:8081/api/v1/drains");
@@ -93,10 +91,6 @@ class DirectReturnChoiceTest {
             servers.add(one.ask());
         }
         return servers;
-    }
-
-    private int shareOfNear() {
-        return office.api("health/range").at("/effective-weights/0").asInt();
     }
 
     private String drain(String key) {

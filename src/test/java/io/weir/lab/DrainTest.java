@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Drains under traffic, and weights that follow the number of connections. */
+/** Drains under traffic. */
 @LabTest
 class DrainTest {
 
@@ -135,27 +135,6 @@ class DrainTest {
                 assertThat(console.reason(1)).isEqualTo("drained; no target is left");
                 assertThat(control.weir().verdict("no_target")).isPositive();
             }
-        }
-    }
-
-    @Test
-    void least_connections_spares_the_server_that_is_slow_and_moves_nobody() throws Exception {
-        String algorithm = ":load-balancing {:algorithm :least-connections :update-interval-ms 200}";
-        try (ControlSite control = ControlSite.start(2, "", algorithm)) {
-            Console console = control.console();
-            List<Conversation> slow = openOn("web2", 2 * MANY, control);
-
-            Await.until("the slow server is spared", () -> console.weights().getFirst() > 75);
-
-            assertThat(console.reason(1)).isEqualTo("least connections");
-            Map<String, Integer> answers = control.ask(100);
-            assertThat(answers.get("web1")).isGreaterThan(answers.getOrDefault("web2", 0));
-            for (Conversation conversation : slow) {
-                assertThat(conversation.ask()).isEqualTo("web2");
-                conversation.close();
-            }
-            Await.until("both are equal again", () -> Math.abs(console.weights().getFirst() - 50) <= 5);
-            Proof.say("with %d connections kept by one server, the other got %s of 100 new ones", slow.size(), answers);
         }
     }
 }

@@ -55,6 +55,7 @@ public final class DataPath implements AutoCloseable {
     private Hellos hellos;
     private boolean poisoned;
     private Modes modes = Modes.NONE;
+    private Pooling pooling = Pooling.NONE;
     private boolean forgetsSums;
     private Counters last; // the counters after the last packet, valid while nothing else can have counted
     private long knownCount;
@@ -89,6 +90,9 @@ public final class DataPath implements AutoCloseable {
         installation.write(setup);
         if (!modes.equals(Modes.NONE)) {
             modes.write(objects, surroundings);
+        }
+        if (!pooling.equals(Pooling.NONE)) {
+            pooling.write(objects);
         }
         tables.buckets(setup.buckets());
         tables.limits(setup.limits());
@@ -130,6 +134,14 @@ public final class DataPath implements AutoCloseable {
         if (isFirst) {
             Modes.forgetPorts(objects);
         }
+    }
+
+    /** The same for the choice of targets, from the next setup on. */
+    void pool(Pooling wanted) {
+        if (pooling.equals(Pooling.NONE) != wanted.equals(Pooling.NONE)) {
+            Pooling.forget(objects);
+        }
+        pooling = wanted;
     }
 
     public BpfObjects objects() {

@@ -9,6 +9,7 @@ import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.OrderAbi;
+import io.weir.dataplane.abi.PoolAbi;
 import io.weir.dataplane.abi.TargetAbi;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.libbpf.BpfMap;
@@ -245,6 +246,10 @@ public final class DataPathTables implements AutoCloseable {
             map(MapShape.FLOWS).update(number(index), bucket);
         }));
         rewrite(map(MapShape.FRAGMENTS), fragment -> earlier(FlowAbi.Fragment.SEEN, fragment, jiffies));
+        rewrite(
+                map(MapShape.PERSISTENCE),
+                stored -> List.of(PoolAbi.Persistence.SINCE, PoolAbi.Persistence.EXPIRES)
+                        .forEach(time -> earlier(time, stored, jiffies)));
         try (Arena arena = Arena.ofConfined()) {
             ageHops(jiffies, arena);
             limits.perSource()
@@ -259,7 +264,7 @@ public final class DataPathTables implements AutoCloseable {
         MemorySegment flow = record.flow();
         earlier(FlowAbi.Flow.SEEN, flow, jiffies);
         earlier(FlowAbi.Flow.CREATED, flow, jiffies);
-        if (record.number(FlowAbi.Flow.PROTOCOL) == Transport.UDP) {
+        if (record.number(FlowAbi.Flow.PROTOCOL) == Transport.UDP && !isHalfOpen(record.number(FlowAbi.Flow.STATE))) {
             earlier(FlowAbi.Flow.ACKNOWLEDGMENT, flow, jiffies); // when its target was asked for last
         }
         earlier(FlowAbi.Flow.HOP_CHECKED, flow, jiffies / MOMENT);

@@ -18,6 +18,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -208,6 +209,7 @@ final class Installation {
                             setup.members(of, false).size()));
                     list.addAll(setup.members(of, true));
                     list.addAll(setup.members(of, false));
+                    setup.members(of, true).forEach(target -> list.add(Collections.frequency(slots, target)));
                     for (int i = 0; i < list.size(); i++) {
                         members.writeShorts(
                                 Math.ceilDiv(offset, 16) + i, list.get(i).shortValue());

@@ -42,7 +42,9 @@ final class Rows {
                         FullNatRows.all(),
                         DirectReturnRows.all(),
                         SourcePortRows.all(),
-                        ProxyProtocolRows.all())
+                        ProxyProtocolRows.all(),
+                        PoolRows.all(),
+                        RetryRows.all())
                 .flatMap(List::stream)
                 .toList();
     }

@@ -36,6 +36,7 @@ public final class Story {
         this.path = path;
         path.tables().clear();
         path.forgetSums(false);
+        path.pool(Pooling.NONE);
         path.install(setup, Modes.NONE);
     }
 
@@ -64,6 +65,12 @@ public final class Story {
     /** Gives all listeners these modes. */
     void forwardBy(Modes modes) {
         path.install(setup, modes);
+    }
+
+    /** Gives all listeners these options. */
+    void pool(Pooling pooling) {
+        path.pool(pooling);
+        path.install(setup);
     }
 
     /** Sets the targets of the group. */

@@ -132,7 +132,7 @@ class WeightsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"0", "65536", "50-r0", "50-r101", "50-h101", "50-f0", "50-s0"})
+    @ValueSource(strings = {"65536", "50-r0", "50-r101", "50-h101", "50-f0", "50-s0"})
     void a_number_that_makes_no_sense_is_refused(String candidate) {
         assertThatThrownBy(() -> candidate(candidate))
                 .isInstanceOf(IllegalArgumentException.class)

@@ -28,7 +28,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class SetupTest {
 
@@ -283,13 +282,13 @@ class SetupTest {
     }
 
     @Test
-    void weights_of_a_few_targets_are_100_together() throws IOException {
+    void targets_have_equal_weights() throws IOException {
         Proxy proxy = read(Setup.of(
                         single(Protocol.TCP, List.of("80"), "192.0.2.80", "10.0.0.1:1", "10.0.0.2:1", "10.0.0.3:1"),
                         new FirstHost()))
                 .proxies()
                 .getFirst();
-        assertThat(proxy.defaultGroup().targets()).extracting(Target::weight).containsExactly(34, 33, 33);
+        assertThat(proxy.defaultGroup().targets()).extracting(Target::weight).containsExactly(100, 100, 100);
     }
 
     @Test
@@ -442,15 +441,5 @@ class SetupTest {
             }
         });
         assertThat(setup.keepalived().orElseThrow()).contains("router_id my-lb-1-\n");
-    }
-
-    @ParameterizedTest
-    @ValueSource(ints = {1, 2, 3, 6, 7, 8})
-    void weights_come_to_100(int count) {
-        int sum = 0;
-        for (int i = 0; i < count; i++) {
-            sum += ConfigurationDraft.weight(i, count);
-        }
-        assertThat(sum).isEqualTo(100);
     }
 }

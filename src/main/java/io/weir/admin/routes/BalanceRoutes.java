@@ -25,7 +25,7 @@ final class BalanceRoutes {
                 Route.get("lb", "How targets are chosen")
                         .answers(Shape.of(LoadBalancingView.class))
                         .by(request -> Answer.ok(view())),
-                Route.post("lb/update", "Count connections and work out weights by them now, with least connections")
+                Route.post("lb/update", "Changes nothing: least connections always compares the present connections")
                         .answers(Shape.of(LoadBalancingView.class))
                         .by(this::update),
                 Route.put("statistics", "Keep statistics of every connection, or stop it")

@@ -4,7 +4,6 @@ import io.weir.admin.ManagedNode;
 import io.weir.admin.Refusal;
 import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot;
-import io.weir.model.ControlPlane;
 import io.weir.model.Endpoint;
 import io.weir.model.HealthCheck;
 import io.weir.model.HealthCheck.Type;
@@ -54,10 +53,13 @@ final class CheckRoutes {
                 proxy.map(name -> configured(name, target)).orElseGet(() -> new Probe(target, HealthCheck.DEFAULT));
         keys.putIfAbsent(INTERVAL, LONGEST_TIMEOUT_MS);
         HealthCheck check = node.config().healthCheck(keys, base.check());
-        if (check.type() == Type.NONE) {
-            throw Refusal.invalid("type", "write tcp, http or https");
+        if (check.type() == Type.COMMAND) {
+            throw Refusal.invalid("type", "a command runs only for a configured target: POST to its own check");
         }
-        if (!target.hasPort() && check.port().isEmpty()) {
+        if (check.type() == Type.NONE) {
+            throw Refusal.invalid("type", "write a kind of check, such as tcp or http");
+        }
+        if (check.needsPort() && !target.hasPort() && check.port().isEmpty()) {
             throw Refusal.invalid("port", "is missing: the target '" + target + "' has none to check");
         }
         Probe probe = new Probe(target, base.name(), check);
@@ -81,15 +83,12 @@ final class CheckRoutes {
     private Probe configured(String proxy, Endpoint target) {
         ProxyRoutes.require(node, proxy);
         Snapshot snapshot = node.operations().status();
-        HealthCheck defaults = snapshot.settings()
-                .map(Settings::control)
-                .map(ControlPlane::health)
-                .orElse(ControlPlane.HealthChecks.DEFAULT)
-                .defaults();
+        Settings settings = snapshot.settings().orElse(Settings.DEFAULT);
         return snapshot.proxy(proxy).stream()
-                .flatMap(status -> status.allTargets())
-                .filter(known -> known.endpoint().filter(target::equals).isPresent())
-                .map(known -> Probe.of(known.target(), target, defaults))
+                .flatMap(status -> status.allTargets()
+                        .filter(known -> known.endpoint().filter(target::equals).isPresent())
+                        .map(known ->
+                                Probe.of(known.target(), target, status.proxy().healthDefaults(settings))))
                 .findFirst()
                 .orElseThrow(() -> new RefusedException(
                         RefusedException.Reason.UNKNOWN_TARGET, "proxy '" + proxy + "' has no target " + target));

@@ -8,7 +8,6 @@ import io.weir.engine.Snapshot;
 import io.weir.model.Group;
 import io.weir.model.Heap;
 import io.weir.model.HeapNeed;
-import io.weir.model.Listen;
 import io.weir.model.MappedList;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
@@ -96,7 +95,7 @@ final class ProxyRoutes {
 
     private Answer replaceTargets(Request request) {
         String name = request.path("name");
-        Listen listen = require(node, name).proxy().listen();
+        Proxy owner = require(node, name).proxy();
         node.operations()
                 .proxies()
                 .replaceTargets(
@@ -104,7 +103,7 @@ final class ProxyRoutes {
                         group(
                                 node,
                                 request,
-                                listen,
+                                owner,
                                 require(node, name)
                                         .proxy()
                                         .defaultGroup()
@@ -119,8 +118,8 @@ final class ProxyRoutes {
      * @param replaced how many targets they replace
      * @throws Refusal if they are invalid, or the heap has no room for them
      */
-    static Group group(ManagedNode node, Request request, Listen listen, int replaced) {
-        Group group = node.config().group(request.body(), settings(node), listen);
+    static Group group(ManagedNode node, Request request, Proxy owner, int replaced) {
+        Group group = node.config().group(request.body(), settings(node), owner);
         if (group.targets().size() > replaced) {
             requireHeap(node, HeapNeed.of(group, settings(node)));
         }

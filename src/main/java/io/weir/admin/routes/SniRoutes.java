@@ -6,8 +6,8 @@ import io.weir.admin.views.Views;
 import io.weir.admin.views.Views.SniRouteView;
 import io.weir.model.Group;
 import io.weir.model.HeapNeed;
-import io.weir.model.Listen;
 import io.weir.model.MappedList;
+import io.weir.model.Proxy;
 import io.weir.model.SniRoute;
 import java.util.List;
 
@@ -90,8 +90,8 @@ final class SniRoutes {
 
     private Answer replaceTargets(Request request) {
         SniRouteView route = addressed(request);
-        Group group = ProxyRoutes.group(
-                node, request, listen(request), route.targets().size());
+        Group group =
+                ProxyRoutes.group(node, request, proxy(request), route.targets().size());
         node.operations().sniRoutes(request.path("name")).replaceTargets(route.sniHostname(), group);
         return Answer.ok(addressed(request));
     }
@@ -102,14 +102,14 @@ final class SniRoutes {
         return Answer.done("the route for " + hostname + " is removed; established connections go on");
     }
 
-    private Listen listen(Request request) {
-        return ProxyRoutes.require(node, request.path("name")).proxy().listen();
+    private Proxy proxy(Request request) {
+        return ProxyRoutes.require(node, request.path("name")).proxy();
     }
 
     /** The route in the body. */
     private SniRoute sent(Request request) {
-        Listen listen = listen(request);
-        return node.config().sniRoute(request.body(), ProxyRoutes.settings(node), listen);
+        Proxy owner = proxy(request);
+        return node.config().sniRoute(request.body(), ProxyRoutes.settings(node), owner);
     }
 
     /** The route that the path names. */

@@ -6,8 +6,8 @@ import io.weir.admin.views.Views;
 import io.weir.admin.views.Views.SourceRouteView;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.HeapNeed;
-import io.weir.model.Listen;
 import io.weir.model.MappedList;
+import io.weir.model.Proxy;
 import io.weir.model.SourceRoute;
 import io.weir.model.SourceRoute.Source;
 import java.net.URLEncoder;
@@ -64,8 +64,8 @@ final class SourceRoutes {
 
     private Answer add(Request request) {
         String proxy = request.path("name");
-        Listen listen = ProxyRoutes.require(node, proxy).proxy().listen();
-        SourceRoute route = node.config().sourceRoute(request.body(), ProxyRoutes.settings(node), listen);
+        Proxy owner = ProxyRoutes.require(node, proxy).proxy();
+        SourceRoute route = node.config().sourceRoute(request.body(), ProxyRoutes.settings(node), owner);
         ProxyRoutes.requireHeap(node, HeapNeed.of(route.group(), ProxyRoutes.settings(node)));
         node.operations().routes(proxy).add(route);
         String path = Route.API + "proxies/" + proxy + "/routes/"
@@ -90,8 +90,8 @@ final class SourceRoutes {
         String proxy = request.path("name");
         Source source = node.config().source(request.path("source"));
         int replaced = find(proxy, source).targets().size();
-        Listen listen = ProxyRoutes.require(node, proxy).proxy().listen();
-        node.operations().routes(proxy).replaceTargets(source, ProxyRoutes.group(node, request, listen, replaced));
+        Proxy owner = ProxyRoutes.require(node, proxy).proxy();
+        node.operations().routes(proxy).replaceTargets(source, ProxyRoutes.group(node, request, owner, replaced));
         return Answer.ok(find(proxy, source));
     }
 }

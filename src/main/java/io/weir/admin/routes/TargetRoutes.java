@@ -9,22 +9,26 @@ import io.weir.admin.views.TargetViews.HealthView;
 import io.weir.api.Circuits;
 import io.weir.api.DrainReport;
 import io.weir.api.TargetHealth;
+import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.Endpoint;
 import io.weir.model.MappedList;
 import io.weir.model.ProxyTarget;
+import io.weir.model.TargetName;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /** Health, drains and circuits of targets. */
 final class TargetRoutes {
 
     static final String TARGET = "address and port, as in 10.0.0.1:8080 or [2001:db8::1]:8080";
+    private static final String TARGETS = TARGET + "; or the address or name of a host, or a target's name";
     private static final String PROXY = "only there; without it in every proxy that has the target";
     static final long LONGEST_DRAIN_MS = 3_600_000;
 
@@ -77,11 +81,12 @@ final class TargetRoutes {
                 .creates(Shape.listOf(DrainView.class))
                 .by(this::drain));
         routes.add(Route.get("drains/{target}", "The drains of a target, one for each proxy")
-                .with("target", TARGET)
+                .with("target", TARGETS)
                 .answers(Shape.listOf(DrainView.class))
-                .by(request -> Answer.ok(drains(target(request.path("target"))))));
+                .by(request ->
+                        Answer.ok(drains(request.path("target"), targets(request.path("target"), Optional.empty())))));
         routes.add(Route.delete("drains/{target}", "Give a drained target its weight back")
-                .with("target", TARGET)
+                .with("target", TARGETS)
                 .query("proxy", PROXY, Shape.of(String.class))
                 .by(this::undrain));
         routes.add(Route.get("circuits", "The circuits of all targets")
@@ -114,7 +119,7 @@ final class TargetRoutes {
     private List<HealthView> health(List<ProxyStatus> proxies) {
         Map<ProxyTarget, TargetHealth> known = node.operations().health().list().stream()
                 .collect(Collectors.toMap(TargetHealth::target, health -> health, (one, _) -> one));
-        return MappedList.of(proxies, proxy -> TargetViews.health(proxy, known, node.cluster()::nameOf));
+        return MappedList.of(proxies, proxy -> TargetViews.health(proxy, known, node));
     }
 
     /** @throws Refusal if the text is not a target */
@@ -148,8 +153,10 @@ final class TargetRoutes {
                 .toList();
     }
 
-    private List<DrainView> drains(Endpoint target) {
-        List<DrainView> drains = views(node.operations().drains().find(target));
+    private List<DrainView> drains(String target, List<Endpoint> endpoints) {
+        List<DrainView> drains = views(endpoints.stream()
+                .flatMap(endpoint -> node.operations().drains().find(endpoint).stream())
+                .toList());
         if (drains.isEmpty()) {
             throw new Refusal(404, "unknown-drain", target + " is not drained");
         }
@@ -158,20 +165,60 @@ final class TargetRoutes {
 
     private Answer drain(Request request) {
         Fields fields = request.fields();
-        String text = fields.requiredText("target", "write " + TARGET);
+        String text = fields.requiredText("target", "write " + TARGETS);
         Optional<String> proxy = fields.text("proxy", "write the name of a proxy");
         Optional<Duration> timeout =
                 fields.whole("timeout-ms", 1_000, LONGEST_DRAIN_MS).map(Duration::ofMillis);
         fields.close();
-        Endpoint target = target(text);
-        node.operations().drains().start(proxy, target, timeout); // the end of the drain is an event
-        return Answer.created(drains(target), Route.API + "drains/" + SourceRoutes.encoded(target.toString()));
+        List<Endpoint> targets = targets(text, proxy);
+        // The end of a drain is an event.
+        forAny(targets, target -> node.operations().drains().start(proxy, target, timeout));
+        return Answer.created(
+                drains(text, targets), Route.API + "drains/" + SourceRoutes.encoded(called(text, targets)));
     }
 
     private Answer undrain(Request request) {
-        Endpoint target = target(request.path("target"));
-        node.operations().drains().undrain(request.query("proxy"), target);
-        return Answer.done(target + " gets new connections again");
+        List<Endpoint> targets = targets(request.path("target"), request.query("proxy"));
+        forAny(targets, target -> node.operations().drains().undrain(request.query("proxy"), target));
+        return Answer.done(called(request.path("target"), targets) + " gets new connections again");
+    }
+
+    private static String called(String text, List<Endpoint> targets) {
+        return targets.size() == 1 ? targets.getFirst().toString() : text;
+    }
+
+    /** One target by its address and port, or all that have this host or name. */
+    private List<Endpoint> targets(String text, Optional<String> proxy) {
+        List<Endpoint> called = TargetName.of(text)
+                .map(name -> node.operations().status().targetsCalled(name.text(), proxy))
+                .orElse(List.of());
+        if (!called.isEmpty()) {
+            return called;
+        }
+        if (TargetName.of(text).isPresent()) {
+            proxy.ifPresent(name -> ProxyRoutes.require(node, name));
+            throw new RefusedException(
+                    RefusedException.Reason.UNKNOWN_TARGET, "no target has the address or name " + text);
+        }
+        return List.of(target(text));
+    }
+
+    /** Targets that are in the wanted state already are skipped, unless all are. */
+    private static void forAny(List<Endpoint> targets, Consumer<Endpoint> change) {
+        List<RefusedException> refusals = new ArrayList<>();
+        for (Endpoint target : targets) {
+            try {
+                change.accept(target);
+            } catch (RefusedException refused) {
+                if (refused.reason() != RefusedException.Reason.NOT_NOW) {
+                    throw refused;
+                }
+                refusals.add(refused);
+            }
+        }
+        if (refusals.size() == targets.size()) {
+            throw refusals.getFirst();
+        }
     }
 
     private Answer circuit(Request request, CircuitAction action) {

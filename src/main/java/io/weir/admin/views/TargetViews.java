@@ -1,5 +1,6 @@
 package io.weir.admin.views;
 
+import io.weir.admin.ManagedNode;
 import io.weir.api.CircuitReport;
 import io.weir.api.DrainReport;
 import io.weir.api.TargetHealth;
@@ -10,11 +11,19 @@ import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.Snapshot.RouteStatus;
 import io.weir.engine.Snapshot.SniRouteStatus;
 import io.weir.engine.Snapshot.TargetStatus;
+import io.weir.model.ControlPlane.Algorithm;
 import io.weir.model.Endpoint;
+import io.weir.model.Group;
 import io.weir.model.NodeId;
+import io.weir.model.Plural;
+import io.weir.model.ProxyOption;
 import io.weir.model.ProxyTarget;
+import io.weir.model.Settings;
 import io.weir.model.SourceRoute.Source;
+import io.weir.model.TargetOptions;
+import io.weir.policy.Exclusion;
 import io.weir.policy.HealthTrack;
+import io.weir.policy.Weights;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -32,6 +41,7 @@ public final class TargetViews {
     /**
      * @param targetId its address and port; its name and port while the name has no address
      * @param destination as configured
+     * @param name its own, else null
      * @param source of its source route, else null
      * @param sniHostname of its SNI route, else null
      * @param status result of the checks; unknown without checks, and before the first result
@@ -45,6 +55,7 @@ public final class TargetViews {
     record TargetHealthView(
             String targetId,
             String destination,
+            Optional<String> name,
             Optional<String> source,
             Optional<String> sniHostname,
             HealthTrack.Status status,
@@ -101,58 +112,85 @@ public final class TargetViews {
             boolean held) {}
 
     /** @param health of all targets */
-    public static HealthView health(
-            ProxyStatus proxy, Map<ProxyTarget, TargetHealth> health, Function<NodeId, String> nameOf) {
+    public static HealthView health(ProxyStatus proxy, Map<ProxyTarget, TargetHealth> health, ManagedNode node) {
         List<TargetStatus> targets = proxy.allTargets().toList();
         return new HealthView(
                 proxy.proxy().name(),
-                views(proxy, health, nameOf),
+                new Rows(proxy, health, node).all(),
                 targets.stream().map(target -> target.target().weight()).toList(),
                 targets.stream().map(TargetStatus::weight).toList());
     }
 
-    private static List<TargetHealthView> views(
-            ProxyStatus proxy, Map<ProxyTarget, TargetHealth> health, Function<NodeId, String> nameOf) {
-        String name = proxy.proxy().name();
-        List<TargetHealthView> views = new ArrayList<>();
-        proxy.targets()
-                .forEach(target -> views.add(view(new GroupName(name, Optional.empty()), target, health, nameOf)));
-        for (RouteStatus route : proxy.routes()) {
-            GroupName group = new GroupName(name, Optional.of(route.route().source()));
-            route.targets().forEach(target -> views.add(view(group, target, health, nameOf)));
+    private record Rows(ProxyStatus proxy, Map<ProxyTarget, TargetHealth> health, ManagedNode node) {
+        List<TargetHealthView> all() {
+            String name = proxy.proxy().name();
+            List<TargetHealthView> views = new ArrayList<>();
+            proxy.targets()
+                    .forEach(target -> views.add(view(
+                            new GroupName(name, Optional.empty()), proxy.proxy().defaultGroup(), target)));
+            for (RouteStatus route : proxy.routes()) {
+                GroupName group = new GroupName(name, Optional.of(route.route().source()));
+                route.targets()
+                        .forEach(target -> views.add(view(group, route.route().group(), target)));
+            }
+            for (SniRouteStatus route : proxy.sniRoutes()) {
+                GroupName group = GroupName.of(name, route.route());
+                route.targets()
+                        .forEach(target -> views.add(view(group, route.route().group(), target)));
+            }
+            return views;
         }
-        for (SniRouteStatus route : proxy.sniRoutes()) {
-            GroupName group = GroupName.of(name, route.route());
-            route.targets().forEach(target -> views.add(view(group, target, health, nameOf)));
-        }
-        return views;
-    }
 
-    private static TargetHealthView view(
-            GroupName group,
-            TargetStatus status,
-            Map<ProxyTarget, TargetHealth> health,
-            Function<NodeId, String> nameOf) {
-        Optional<TargetHealth> known =
-                status.endpoint().map(endpoint -> health.get(new ProxyTarget(group.proxy(), endpoint)));
-        Set<NodeId> checkers = known.map(TargetHealth::checkedBy).orElse(Set.of());
-        return new TargetHealthView(
-                status.endpoint()
-                        .map(Endpoint::toString)
-                        .orElse(status.target().destination().text()),
-                status.target().destination().text(),
-                group.route().map(Source::text),
-                group.serverName(),
-                known.map(TargetHealth::status).orElse(HealthTrack.Status.UNKNOWN),
-                known.flatMap(TargetHealth::forced),
-                known.map(TargetHealth::error).orElse(""),
-                known.flatMap(TargetHealth::since).map(TargetViews::millisSince),
-                known.flatMap(TargetHealth::checks).isPresent(),
-                names(checkers, NodeId::name),
-                names(checkers, nameOf),
-                status.target().weight(),
-                status.weight(),
-                status.reason().text());
+        private TargetHealthView view(GroupName name, Group group, TargetStatus status) {
+            Optional<TargetHealth> known =
+                    status.endpoint().map(endpoint -> health.get(new ProxyTarget(name.proxy(), endpoint)));
+            Set<NodeId> checkers = known.map(TargetHealth::checkedBy).orElse(Set.of());
+            TargetOptions options = group.options(status.target());
+            return new TargetHealthView(
+                    status.endpoint()
+                            .map(Endpoint::toString)
+                            .orElse(status.target().destination().text()),
+                    status.target().destination().text(),
+                    options.name(),
+                    name.route().map(Source::text),
+                    name.serverName(),
+                    known.map(TargetHealth::status).orElse(HealthTrack.Status.UNKNOWN),
+                    known.flatMap(TargetHealth::forced),
+                    known.map(TargetHealth::error).orElse(""),
+                    known.flatMap(TargetHealth::since).map(TargetViews::millisSince),
+                    known.flatMap(TargetHealth::checks).isPresent(),
+                    names(checkers, NodeId::name),
+                    names(checkers, node.cluster()::nameOf),
+                    status.target().weight(),
+                    status.weight(),
+                    reason(status, options));
+        }
+
+        /** With what decides beside the weight whether the target gets a connection. */
+        private String reason(TargetStatus status, TargetOptions options) {
+            Settings settings = node.operations().status().settings().orElse(Settings.DEFAULT);
+            boolean isPlain = status.reason() instanceof Weights.Reason.Configured;
+            List<String> parts = new ArrayList<>();
+            parts.add(
+                    isPlain && proxy.proxy().algorithm(settings) == Algorithm.ROUND_ROBIN
+                            ? "round robin"
+                            : status.reason().text());
+            if (!(status.reason() instanceof Weights.Reason.Excluded excluded)) {
+                if (options.backup()) {
+                    parts.addFirst("backup, serving");
+                }
+            } else if (proxy.proxy().option(ProxyOption.STORED_PERSISTENCE).isPresent()
+                    && !excluded.isLast()
+                    && List.of(Exclusion.DRAINED, Exclusion.NO_WEIGHT).contains(excluded.exclusion())) {
+                parts.add("keeps its stored clients");
+            }
+            if (options.maxConnections() > 0 && status.index() != 0) {
+                int open = node.openConnections().applyAsInt(status.index());
+                parts.add((open >= options.maxConnections() ? "full: " : "") + open + " of "
+                        + Plural.of(options.maxConnections(), "connection"));
+            }
+            return String.join("; ", parts);
+        }
     }
 
     private static long millisSince(Instant moment) {

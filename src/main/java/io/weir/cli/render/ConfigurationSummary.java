@@ -27,14 +27,16 @@ public final class ConfigurationSummary {
 
     private static String listeners(Desired desired) {
         return desired.proxies().stream()
-                .map(proxy ->
-                        proxy.name() + " on " + String.join("+", proxy.listen().interfaces()) + " "
-                                + address(proxy.listen()) + ":" + proxy.listen().portsText() + sniRoutes(proxy)
-                                + switch (proxy.option(ProxyOption.MODE)) {
-                                    case NAT -> "";
-                                    case FULL_NAT -> " in full NAT";
-                                    case DSR -> " with direct return";
-                                })
+                .map(proxy -> proxy.name() + " on "
+                        + (proxy.listen().interfaces().isEmpty()
+                                ? ""
+                                : String.join("+", proxy.listen().interfaces()) + " ")
+                        + address(proxy.listen()) + ":" + proxy.listen().portsText() + sniRoutes(proxy)
+                        + switch (proxy.option(ProxyOption.MODE)) {
+                            case NAT -> "";
+                            case FULL_NAT -> " in full NAT";
+                            case DSR -> " with direct return";
+                        })
                 .collect(Collectors.joining(", "));
     }
 
@@ -50,7 +52,8 @@ public final class ConfigurationSummary {
     public static List<String> warnings(Desired desired) {
         return forwardsPackets()
                 ? desired.proxies().stream()
-                        .filter(proxy -> proxy.listen().address().isEmpty())
+                        .filter(proxy -> proxy.listen().address().isEmpty()
+                                && !proxy.listen().isLocal())
                         .map(ConfigurationSummary::warning)
                         .toList()
                 : List.of();
@@ -59,11 +62,13 @@ public final class ConfigurationSummary {
     private static String warning(Proxy proxy) {
         return "proxy '" + proxy.name() + "' listens without :address on a host that forwards: it also takes port "
                 + proxy.listen().portsText()
-                + " of traffic that is only routed through; give it the :address of the service";
+                + " of traffic that is only routed through; give it the :address of the service, or :address :local";
     }
 
     private static String address(Listen listen) {
-        return listen.address().map(IpAddress::beforePort).orElse("*");
+        return listen.address().isEmpty()
+                ? "*"
+                : listen.addresses().stream().map(IpAddress::beforePort).collect(Collectors.joining("+"));
     }
 
     private static boolean forwardsPackets() {

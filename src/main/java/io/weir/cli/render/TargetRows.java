@@ -69,7 +69,12 @@ public final class TargetRows {
         for (JsonNode row : rows) {
             tables.computeIfAbsent(
                             group(row), _ -> new Table(prepend("  TARGET", head).toArray(String[]::new)))
-                    .row(prepend("  " + row.path("target-id").asText(), cells.apply(row))
+                    .row(prepend(
+                                    "  " + row.path("target-id").asText()
+                                            + (row.path("name").isTextual()
+                                                    ? " " + row.path("name").asText()
+                                                    : ""),
+                                    cells.apply(row))
                             .toArray());
         }
         boolean isFirst = true;

@@ -72,7 +72,13 @@ final class BackendCommand extends PrintingCommand {
                 %sUNIT
                 systemctl enable %4$s
                 """.formatted(
-                        name, draft.vip(), String.join("\n", draft.commands()), draft.unitName(), draft.unit())));
+                        name,
+                        String.join(
+                                ", ",
+                                draft.vips().stream().map(Object::toString).toList()),
+                        String.join("\n", draft.commands()),
+                        draft.unitName(),
+                        draft.unit())));
         out().flush();
         return ExitCode.DONE;
     }

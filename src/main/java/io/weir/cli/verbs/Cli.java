@@ -97,6 +97,7 @@ public final class Cli {
         commands.put("drain", () -> new DrainCommand(services));
         commands.put("undrain", () -> new UndrainCommand(services));
         commands.put("connections", () -> new ConnectionsCommand(services));
+        commands.put("persistence", () -> new PersistenceCommand(services));
         commands.put("top", () -> new TopCommand(services));
         commands.put("cluster", () -> new ClusterCommand(services));
         commands.put("standby", () -> new StandbyCommand(services));

@@ -40,7 +40,10 @@ final class DrainCommand extends NodeCommand {
     /** How long a wait goes on without an answer. The drain outlives a restart of the node. */
     private static final Duration RESTART = Duration.ofSeconds(60);
 
-    @Parameters(paramLabel = "TARGET", description = "Address and port, as in 10.0.0.1:8080 or [2001:db8::1]:8080")
+    @Parameters(
+            paramLabel = "TARGET",
+            description =
+                    "Address and port, as in 10.0.0.1:8080 or [2001:db8::1]:8080; an address or host name alone for all of its ports; or a target's name")
     private String target = "";
 
     @Option(names = "--proxy", paramLabel = "NAME", description = "Only there (default: in every proxy that has it)")
@@ -61,7 +64,7 @@ final class DrainCommand extends NodeCommand {
 
     @Override
     void validateOptions() {
-        target(target);
+        requireTargets(target);
         if (timeout != null && (timeout < 1 || timeout > MAX_TIMEOUT_SECONDS)) {
             throw misuse("--timeout is 1 to " + MAX_TIMEOUT_SECONDS + " seconds, not " + timeout);
         }

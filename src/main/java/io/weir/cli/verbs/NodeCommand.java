@@ -7,6 +7,7 @@ import io.weir.cli.client.NodeAddress;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.client.NodeOptions;
 import io.weir.model.Endpoint;
+import io.weir.model.TargetName;
 import picocli.CommandLine.Mixin;
 
 /** A command that calls the admin API of a node. */
@@ -43,6 +44,13 @@ abstract class NodeCommand extends PrintingCommand {
             return Endpoint.parseTarget(text);
         } catch (IllegalArgumentException none) {
             throw new CommandFailure(ExitCode.USAGE, none.getMessage() + "; 'weir status' lists the targets", none);
+        }
+    }
+
+    /** @throws CommandFailure if the text is neither an endpoint, nor a host or a name */
+    static void requireTargets(String text) {
+        if (TargetName.of(text).isEmpty()) {
+            target(text);
         }
     }
 

@@ -15,7 +15,10 @@ import picocli.CommandLine.Parameters;
 @Command(name = "undrain", description = "Give a drained target its weight back")
 final class UndrainCommand extends NodeCommand {
 
-    @Parameters(paramLabel = "TARGET", description = "Address and port, as in 10.0.0.1:8080 or [2001:db8::1]:8080")
+    @Parameters(
+            paramLabel = "TARGET",
+            description =
+                    "Address and port, as in 10.0.0.1:8080 or [2001:db8::1]:8080; an address or host name alone for all of its ports; or a target's name")
     private String target = "";
 
     @Option(names = "--proxy", paramLabel = "NAME", description = "Only there (default: wherever it is drained)")
@@ -27,7 +30,7 @@ final class UndrainCommand extends NodeCommand {
 
     @Override
     void validateOptions() {
-        target(target);
+        requireTargets(target);
     }
 
     @Override

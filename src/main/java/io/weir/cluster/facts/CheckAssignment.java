@@ -6,14 +6,12 @@ import io.weir.model.ProxyTarget;
 import io.weir.policy.CheckShare;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 
 /**
  * Divides the health checks among the nodes, if each target is checked by some nodes only. A node shares the work only
@@ -67,23 +65,8 @@ final class CheckAssignment {
 
     /** Hashes text, because hash codes of records and enums differ between processes. */
     private static long fingerprint(ProxyTarget target, HealthCheck check) {
-        List<Object> all = List.of(
-                target.proxy(),
-                target.endpoint(),
-                check.type(),
-                check.path(),
-                check.interval(),
-                check.timeout(),
-                check.healthyThreshold(),
-                check.unhealthyThreshold(),
-                check.expectedCodes().stream().sorted().toList(),
-                check.host(),
-                check.port(),
-                check.verifyTls());
-        byte[] text = all.stream()
-                .map(Object::toString)
-                .collect(Collectors.joining("\n"))
-                .getBytes(StandardCharsets.UTF_8);
+        byte[] text =
+                (target.proxy() + "\n" + target.endpoint() + "\n" + check.identity()).getBytes(StandardCharsets.UTF_8);
         return Buckets.fingerprint(text, text.length);
     }
 

@@ -28,6 +28,7 @@ import java.util.regex.Pattern;
  * @param holdsSources whether it reads frames with flows whose source is translated: the third bit of that byte
  * @param holdsDirect whether it reads frames with flows of direct server return: the fourth bit
  * @param standing at the moment of the handshake
+ * @param holdsPersistence whether it reads frames with stored clients: the seventh bit
  */
 public record Identity(
         NodeId node,
@@ -38,7 +39,8 @@ public record Identity(
         Optional<String> hostName,
         boolean holdsSources,
         boolean holdsDirect,
-        Standing standing) {
+        Standing standing,
+        boolean holdsPersistence) {
 
     /**
      * What a caller may want to know before it hands VIPs over or takes them.
@@ -75,6 +77,7 @@ public record Identity(
     private static final int DIRECT = 8;
     private static final int OUT = 16;
     private static final int MARKS = 32;
+    private static final int PERSISTENCE = 64;
 
     private static final Pattern HOST_NAME = Pattern.compile("[A-Za-z0-9._-]{1,64}");
 
@@ -84,7 +87,7 @@ public record Identity(
 
     /** A node of this version that goes by its id. */
     public Identity(NodeId node, UUID boot, PeerAddress address, Duration age) {
-        this(node, boot, address, age, true, Optional.empty(), true, true, Standing.UNKNOWN);
+        this(node, boot, address, age, true, Optional.empty(), true, true, Standing.UNKNOWN, true);
     }
 
     /** Its host name, else its id. */
@@ -106,6 +109,7 @@ public record Identity(
                         | (hostName.isPresent() ? NAMED : 0)
                         | (holdsSources ? SOURCES : 0)
                         | (holdsDirect ? DIRECT : 0)
+                        | (holdsPersistence ? PERSISTENCE : 0)
                         | (standing.isOut() ? OUT : 0)
                         | (standing.hasMarks() ? MARKS : 0));
             }
@@ -156,9 +160,8 @@ public record Identity(
                     (abilities & SOURCES) != 0,
                     (abilities & DIRECT) != 0,
                     new Standing(
-                            (abilities & OUT) != 0,
-                            hasMarks ? marks(in) : List.of(),
-                            hasMarks ? marks(in) : List.of()));
+                            (abilities & OUT) != 0, hasMarks ? marks(in) : List.of(), hasMarks ? marks(in) : List.of()),
+                    (abilities & PERSISTENCE) != 0);
         } catch (IOException | IllegalArgumentException malformed) {
             throw new RefusedLinkException(LinkRefusal.MALFORMED);
         }

@@ -18,11 +18,11 @@ public final class ControlKeys {
             "write a map such as {:algorithm :weighted-random}",
             LoadBalancing.DEFAULT,
             keys -> Optional.of(new LoadBalancing(
-                    keys.key("algorithm", "`:maglev` is the same as `:weighted-random`")
+                    keys.key("algorithm", "of proxies without their own; `:maglev` is the same as `:weighted-random`")
                             .optional(Kind.oneOf(Algorithm.class), LoadBalancing::algorithm),
-                    keys.key("weighted", "whether `:least-connections` multiplies by the weights")
+                    keys.key("weighted", "whether `:least-connections` divides the connections by the weights")
                             .optional(Kind.flag(), LoadBalancing::weighted),
-                    keys.key("update-interval-ms", "how often `:least-connections` looks at the counts")
+                    keys.key("update-interval-ms", "has no effect: `:least-connections` compares the present counts")
                             .optional(Kind.millis(100, 60_000), LoadBalancing::updateInterval))));
 
     public static final Structure<Rate> RATE = Structure.<Rate>of(

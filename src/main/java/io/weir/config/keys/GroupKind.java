@@ -2,6 +2,7 @@ package io.weir.config.keys;
 
 import io.weir.config.edn.Edn;
 import io.weir.config.keys.TargetKeys.Draft;
+import io.weir.config.keys.TargetKeys.Member;
 import io.weir.config.schema.JsonSchema;
 import io.weir.config.schema.Keys;
 import io.weir.config.schema.Kind;
@@ -12,16 +13,15 @@ import io.weir.model.Group;
 import io.weir.model.HealthCheck;
 import io.weir.model.MappedList;
 import io.weir.model.PortRange;
-import io.weir.model.Rules;
-import io.weir.model.Target;
+import io.weir.model.TargetOptions;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
+import java.util.function.Function;
 
-/** Reads and writes the targets of a group: a map for one target, a vector for several. */
+/** Reads and writes the targets of a group: a string or a map for one target, a vector for several. */
 public final class GroupKind implements Kind<Group> {
 
     /** For writing, and for the schema. Reading needs the defaults of the present settings. */
@@ -42,20 +42,21 @@ public final class GroupKind implements Kind<Group> {
     @Override
     public Optional<Group> read(Value value) {
         if (!(value.edn() instanceof Edn.Vector)) {
-            return build(value, List.of(value));
+            return build(List.of(value));
         }
         return value.items(TargetKeys.ALLOWED).flatMap(items -> {
             if (items.isEmpty() || items.size() > Group.MAX_TARGETS) {
                 return value.refuse(
                         "found " + items.size() + " targets; a group has 1 to " + Group.MAX_TARGETS + " targets");
             }
-            return build(value, items);
+            return build(items);
         });
     }
 
     @Override
     public List<Map<String, Object>> write(Group group) {
-        return MappedList.of(group.targets(), TargetKeys.STRUCTURE::write);
+        return MappedList.of(
+                group.targets(), target -> TargetKeys.STRUCTURE.write(new Member(target, group.options(target))));
     }
 
     @Override
@@ -65,33 +66,43 @@ public final class GroupKind implements Kind<Group> {
 
     /** The schema of the name {@code Targets}. */
     public static Map<String, Object> definition() {
-        Map<String, Object> one = TargetKeys.STRUCTURE.schema();
+        Map<String, Object> one = Map.of("oneOf", List.of(JsonSchema.type("string"), TargetKeys.STRUCTURE.schema()));
         Map<String, Object> several =
                 JsonSchema.type("array", "items", one, "minItems", 1, "maxItems", Group.MAX_TARGETS);
         return JsonSchema.inOrder(
                 "oneOf",
                 List.of(one, several),
                 "description",
-                "One target, or several with weights: up to 8 sum to 100, more are relative shares");
+                "One target or several, each as an object or as a string such as 10.0.0.1:8080");
     }
 
-    private Optional<Group> build(Value whole, List<Value> values) {
+    private Optional<Group> build(List<Value> values) {
         List<Draft> drafts = new ArrayList<>();
-        values.forEach(value -> Section.open(value, TargetKeys.ALLOWED)
-                .map(section ->
-                        TargetKeys.read(Keys.of(section, Optional.empty()), values.size(), healthCheck, listener))
+        values.forEach(value -> TargetKeys.expanded(value)
+                .flatMap(map -> Section.open(map, TargetKeys.ALLOWED))
+                .map(section -> TargetKeys.read(Keys.of(section, Optional.empty()), healthCheck, listener))
                 .ifPresent(drafts::add));
-        refuseDuplicates(drafts);
-        boolean weighted = refuseWrongSum(whole, values.size(), drafts);
-        List<Target> targets =
-                drafts.stream().flatMap(draft -> draft.target().stream()).toList();
-        return weighted && targets.size() == values.size() ? Optional.of(new Group(targets)) : Optional.empty();
+        refuseDuplicates(drafts, draft -> draft.destination().map(Destination::text));
+        refuseDuplicates(drafts, draft -> draft.options().name().map(name -> "the name " + name));
+        if (drafts.stream().anyMatch(draft -> draft.keys().has("weight"))) {
+            drafts.stream()
+                    .filter(draft -> !draft.keys().has("weight"))
+                    .forEach(draft -> draft.keys()
+                            .refuse("weight", "is missing; give each target of a group a weight, or none of them"));
+        }
+        List<Member> members =
+                drafts.stream().flatMap(draft -> draft.member().stream()).toList();
+        Map<Destination, TargetOptions> options = new HashMap<>();
+        members.forEach(member -> options.put(member.target().destination(), member.options()));
+        return members.size() == values.size()
+                ? Optional.of(new Group(members.stream().map(Member::target).toList(), options))
+                : Optional.empty();
     }
 
-    private static void refuseDuplicates(List<Draft> drafts) {
+    private static void refuseDuplicates(List<Draft> drafts, Function<Draft, Optional<String>> naming) {
         Map<String, Draft> seen = new HashMap<>();
         for (Draft draft : drafts) {
-            draft.destination().map(Destination::text).ifPresent(identity -> {
+            naming.apply(draft).ifPresent(identity -> {
                 Draft earlier = seen.putIfAbsent(identity, draft);
                 if (earlier != null) {
                     draft.keys()
@@ -100,18 +111,5 @@ public final class GroupKind implements Kind<Group> {
                 }
             });
         }
-    }
-
-    /** Whether all weights are valid and have a valid sum. */
-    private static boolean refuseWrongSum(Value whole, int size, List<Draft> drafts) {
-        List<Integer> weights =
-                drafts.stream().flatMap(draft -> draft.weight().stream()).toList();
-        if (weights.size() < size) {
-            return false;
-        }
-        OptionalInt sum = Rules.wrongSum(weights);
-        sum.ifPresent(wrong ->
-                whole.refuse("the weights sum to " + wrong + "; in a group of 2 to 8 targets they sum to exactly 100"));
-        return sum.isEmpty();
     }
 }

@@ -1,18 +1,27 @@
 package io.weir.config.keys;
 
+import io.weir.config.edn.Edn;
 import io.weir.config.schema.HostName;
+import io.weir.config.schema.JsonSchema;
 import io.weir.config.schema.Keys;
 import io.weir.config.schema.Kind;
 import io.weir.config.schema.Structure;
 import io.weir.model.HealthCheck;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /** The keys of {@code :health-check} and {@code :health-check-defaults}. */
 public final class HealthCheckKeys {
 
     private static final Kind<HealthCheck.Type> TYPE = Kind.oneOf(HealthCheck.Type.class);
     private static final Kind<String> PATH = Kind.text("/\\S*", "a path begins with /");
+
+    private static final Pattern RANGE = Pattern.compile("[1-5][0-9]{2}-[1-5][0-9]{2}");
+    private static final int SHORTEST_RANGE = 20;
 
     public static final Structure<HealthCheck> STRUCTURE = Structure.of(
                     "a health check is a map such as {:type :tcp}", HealthCheck.DEFAULT, HealthCheckKeys::read)
@@ -32,7 +41,7 @@ public final class HealthCheckKeys {
                 keys.key("healthy-threshold", "successes in a row").optional(thresholds, HealthCheck::healthyThreshold),
                 keys.key("unhealthy-threshold", "failures in a row")
                         .optional(thresholds, HealthCheck::unhealthyThreshold),
-                keys.key("expected-codes", "HTTP statuses that are a success")
+                keys.key("expected-codes", "HTTP statuses that are a success, also as ranges: `[\"200-399\" 401]`")
                         .optional(codes(), HealthCheck::expectedCodes),
                 keys.key("host", "Host header, sent as it is written; without a port, also the TLS name")
                         .inherited(
@@ -42,7 +51,13 @@ public final class HealthCheckKeys {
                 keys.key("port", "where to check").inherited(Kind.port(), "the target's", HealthCheck::port),
                 keys.key("verify-tls", "whether a certificate must be valid")
                         .optional(Kind.flag(), HealthCheck::verifyTls));
+        check = check.with(CheckOptionKeys.read(keys.part(HealthCheck::options), check.type()));
         keys.close();
+        if (check.type() == HealthCheck.Type.COMMAND
+                && check.options().command().isEmpty()
+                && !keys.has("command")) {
+            return keys.refuse("command", "is missing; write the name of a program under :commands");
+        }
         if (check.timeout().compareTo(check.interval()) > 0) {
             return keys.refuse(
                     "timeout-ms",
@@ -54,6 +69,37 @@ public final class HealthCheckKeys {
 
     private static Kind<List<Integer>> codes() {
         String allowed = "write a vector of HTTP codes, at least one";
-        return Kind.atLeastOne(Kind.vectorOf(Kind.whole("HTTP codes are", 100, 599), allowed), allowed);
+        Kind<Integer> code = Kind.whole("HTTP codes are", 100, 599);
+        Kind<List<Integer>> range = Kind.of(
+                value -> value.edn() instanceof Edn.Text(String text, int _) && text.contains("-")
+                        ? range(text).or(() -> value.refuseFor("write a range of 100-599 such as \"200-399\""))
+                        : code.read(value).map(List::of),
+                codes -> codes.size() == 1 ? codes.getFirst() : codes.getFirst() + "-" + codes.getLast(),
+                () -> Map.of("oneOf", List.of(code.schema(), JsonSchema.type("string", "pattern", "^" + RANGE + "$"))));
+        return Kind.atLeastOne(Kind.vectorOf(range, allowed), allowed)
+                .as(ranges -> ranges.stream().flatMap(List::stream).toList(), HealthCheckKeys::ranges);
+    }
+
+    private static Optional<List<Integer>> range(String text) {
+        return Optional.of(text)
+                .filter(RANGE.asMatchPredicate())
+                .map(_ -> IntStream.rangeClosed(
+                                Integer.parseInt(text.substring(0, 3)), Integer.parseInt(text.substring(4)))
+                        .boxed()
+                        .toList())
+                .filter(codes -> !codes.isEmpty());
+    }
+
+    /** Only long runs are written as ranges, so that earlier versions can read what they could have written. */
+    private static List<List<Integer>> ranges(List<Integer> codes) {
+        List<List<Integer>> ranges = new ArrayList<>();
+        for (int first = 0; first < codes.size(); first += ranges.getLast().size()) {
+            int end = first + 1;
+            while (end < codes.size() && codes.get(end) == codes.get(end - 1) + 1) {
+                end++;
+            }
+            ranges.add(codes.subList(first, end - first < SHORTEST_RANGE ? first + 1 : end));
+        }
+        return ranges;
     }
 }

@@ -2,6 +2,7 @@ package io.weir.config.keys;
 
 import io.weir.config.schema.JsonSchema;
 import io.weir.config.schema.Keys;
+import io.weir.config.schema.Keyword;
 import io.weir.config.schema.Kind;
 import io.weir.config.schema.Structure;
 import io.weir.config.schema.Value;
@@ -17,7 +18,7 @@ import java.util.Set;
 /** The keys of a proxy's {@code :listen}, and the rule for names of interfaces. */
 public final class ListenKeys {
 
-    static final String ALLOWED = "write a map such as {:interfaces [\"eth0\"] :port 80}";
+    static final String ALLOWED = "write a map such as {:address \"192.0.2.80\" :port 80}";
 
     private static final String SOME_INTERFACES = "write a vector of interface names, at least one";
     private static final String SOME_PROTOCOLS = "write a vector of :tcp and :udp, at least one";
@@ -31,6 +32,18 @@ public final class ListenKeys {
 
     static final Kind<List<String>> AT_LEAST_ONE = Kind.atLeastOne(INTERFACES, SOME_INTERFACES);
     private static final Kind<IpAddress> VIP = Kind.address().checked(ListenKeys::refuseNoHost);
+    private static final String SOME_ADDRESSES = "write a vector of addresses, at least one";
+
+    private static final Kind<List<IpAddress>> ADDRESSES =
+            Kind.atLeastOne(Kind.distinct(VIP, SOME_ADDRESSES), SOME_ADDRESSES);
+
+    private static final Kind<List<IpAddress>> ADDRESS = Kind.of(
+            value -> value.word().filter("local"::equals).isPresent()
+                    ? Optional.of(List.of())
+                    : VIP.read(value).map(List::of),
+            vips -> vips.isEmpty() ? new Keyword("local") : VIP.write(vips.getFirst()),
+            VIP::schema);
+
     private static final Kind<List<Protocol>> PROTOCOLS =
             Kind.atLeastOne(Kind.distinct(Kind.oneOf(Protocol.class), SOME_PROTOCOLS), SOME_PROTOCOLS);
 
@@ -52,28 +65,50 @@ public final class ListenKeys {
     }
 
     private static Optional<Listen> read(Keys<Listen> keys) {
-        Optional<List<String>> interfaces = keys.key("interfaces", "interfaces to attach to, at least one")
-                .required(AT_LEAST_ONE, SOME_INTERFACES, Listen::interfaces);
+        Optional<List<String>> interfaces = keys.key("interfaces", "interfaces to attach to")
+                .maybe(
+                        AT_LEAST_ONE,
+                        "those in whose network the address lies, else all that have an address",
+                        listen -> CommonKinds.some(listen.interfaces()));
         Optional<List<PortRange>> ports = ports(keys);
-        Optional<IpAddress> address = keys.key(
-                        "address", "the service's address (VIP), IPv4 or IPv6: only packets to it match")
-                .maybe(VIP, "every address", Listen::address);
+        Optional<List<IpAddress>> addresses = addresses(keys);
         Optional<List<Protocol>> protocols = keys.key("protocols", "`[:tcp]`, `[:udp]` or both")
                 .maybe(
                         PROTOCOLS,
                         "`[:tcp :udp]`",
                         listen ->
                                 Optional.of(listen.protocols().stream().sorted().toList()));
-        if (keys.has("address") && address.isEmpty() || keys.has("protocols") && protocols.isEmpty()) {
-            // Without its interfaces, the listener would match more than was meant, and seem to conflict with others.
+        if ((keys.has("address") || keys.has("addresses")) && addresses.isEmpty()
+                || keys.has("interfaces") && interfaces.isEmpty()
+                || keys.has("protocols") && protocols.isEmpty()) {
+            // The listener would match more than was meant, and seem to conflict with others.
             return Optional.empty();
         }
         Set<Protocol> taken = Set.copyOf(protocols.orElse(List.of(Protocol.values())));
-        return interfaces
-                .flatMap(names -> ports.map(some -> new Listen(names, some, address, taken)))
+        return ports.map(some -> new Listen(interfaces.orElse(List.of()), some, Optional.empty(), taken))
+                .map(listen -> addresses.map(listen::withAddresses).orElse(listen))
                 .flatMap(listen -> listen.listeners() > MAX_LISTENERS
                         ? keys.refuse(tooMany(listen.listeners()))
                         : Optional.of(listen));
+    }
+
+    /** {@code :local} is the empty list. */
+    private static Optional<List<IpAddress>> addresses(Keys<Listen> keys) {
+        Optional<List<IpAddress>> one = keys.key(
+                        "address",
+                        "the service's address (VIP), IPv4 or IPv6, or `:local` for every address of this host")
+                .maybe(
+                        ADDRESS,
+                        "with `:interfaces` every address, also of packets that are routed through; else `:local`",
+                        listen -> Optional.of(listen.addresses()).filter(vips -> vips.size() == 1 || listen.isLocal()));
+        Optional<List<IpAddress>> several = keys.key("addresses", "several VIPs, of both families")
+                .maybe(
+                        ADDRESSES,
+                        "this or `:address`",
+                        listen -> Optional.of(listen.addresses()).filter(vips -> vips.size() > 1));
+        return keys.has("address") && keys.has("addresses")
+                ? keys.refuse("found both :address and :addresses; a listener has one of them")
+                : one.or(() -> several);
     }
 
     /** {@code :ports} is written only for several. */
@@ -103,7 +138,7 @@ public final class ListenKeys {
 
     private static Optional<IpAddress> refuseNoHost(Value value, IpAddress address) {
         if (address.isUnspecified()) {
-            return value.refuse(address + " is every address; leave :address out to match any");
+            return value.refuse(address + " is every address; write :address :local for those of this host");
         }
         if (address.isMulticast()) {
             return value.refuse(address + " is a multicast address; a VIP is the address of one host");

@@ -1,5 +1,6 @@
 package io.weir.config.keys;
 
+import io.weir.config.keys.PoolKeys.Persistence;
 import io.weir.config.schema.Keys;
 import io.weir.config.schema.Kind;
 import io.weir.config.schema.Reader;
@@ -25,13 +26,10 @@ import io.weir.model.WhenNoTarget;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.UnaryOperator;
 
 /** The keys of a proxy. */
 public final class ProxyKeys {
 
-    private static final String NAMES = "names are 1 to 64 of A-Z a-z 0-9 . _ -";
-    private static final Kind<String> NAME = Kind.text("[A-Za-z0-9._-]{1,64}", NAMES);
     private static final Kind<Duration> HELLO_TIMEOUT =
             Kind.millis(ProxyOption.MIN_HELLO_TIMEOUT_MS, ProxyOption.MAX_HELLO_TIMEOUT_MS);
 
@@ -74,46 +72,51 @@ public final class ProxyKeys {
         return Structure.of("a proxy is a map with :name, :listen and :default-target", new ProxyKeys(settings)::read);
     }
 
-    private Targets targets(Optional<Listen> listen) {
-        return listen.filter(Listen::hasPorts)
-                .map(several -> new Targets(healthDefaults, several.ports()))
-                .orElse(targets);
+    private Targets targets(Optional<Listen> listen, Optional<HealthCheck> check) {
+        List<PortRange> ports =
+                listen.filter(Listen::hasPorts).map(Listen::ports).orElse(List.of());
+        return ports.isEmpty() && check.isEmpty() ? targets : new Targets(check.orElse(healthDefaults), ports);
     }
 
     private Optional<Proxy> read(Keys<Proxy> keys) {
-        Optional<String> name =
-                keys.key("name", "unique, 1–64 of `[A-Za-z0-9._-]`").required(NAME, NAMES, Proxy::name);
+        Optional<String> name = keys.key("name", "unique, 1–64 of `[A-Za-z0-9._-]`")
+                .required(CommonKinds.NAME, CommonKinds.NAMES, Proxy::name);
         Optional<Listen> listen =
                 keys.key("listen", "").required(ListenKeys.STRUCTURE, ListenKeys.ALLOWED, Proxy::listen);
-        Targets kinds = targets(listen);
+        OptionKeys options = new OptionKeys(keys);
+        Targets kinds = targets(
+                listen,
+                options.maybe(
+                        "health-check",
+                        "HEALTH-CHECK of its targets; it switches checks on for this proxy",
+                        HealthCheckKeys.STRUCTURE.over(healthDefaults),
+                        "the settings'",
+                        ProxyOption.HEALTH_CHECK));
         Optional<Group> defaultGroup = keys.key("default-target", "a TARGET, or a vector of them")
-                .required(
-                        kinds.group,
-                        "write where clients go, such as {:ip \"10.0.0.1\" :port 8080}",
-                        Proxy::defaultGroup);
+                .required(kinds.group, "write where clients go, such as \"10.0.0.1:8080\"", Proxy::defaultGroup);
         List<SourceRoute> bySource = keys.key(
                         "source-routes", "a vector of SOURCE-ROUTE; the most specific source wins")
-                .maybe(kinds.sourceRoutes, "none", proxy -> some(proxy.sourceRoutes()))
+                .maybe(kinds.sourceRoutes, "none", proxy -> CommonKinds.some(proxy.sourceRoutes()))
                 .orElse(List.of());
         List<SniRoute> byName = keys.key("sni-routes", "a vector of SNI-ROUTE")
-                .maybe(kinds.sniRoutes, "none", proxy -> some(proxy.sniRoutes()))
+                .maybe(kinds.sniRoutes, "none", proxy -> CommonKinds.some(proxy.sniRoutes()))
                 .orElse(List.of());
-        Optional<Duration> helloTimeout = keys.key(
-                        "hello-timeout-ms", "how long a client of a proxy with SNI routes may say nothing")
-                .maybe(
-                        HELLO_TIMEOUT,
-                        "3000; with `:when-no-name :reject` 30000",
-                        proxy -> proxy.option(ProxyOption.HELLO_TIMEOUT));
-        WhenNoName whenNoName = keys.key(
-                        "when-no-name",
-                        "a connection whose hello could not be read (silent, incomplete, no TLS) goes on as without SNI routes with "
-                                + "`:default`, and is reset with `:reject`")
-                .maybe(Kind.oneOf(WhenNoName.class), "`:default`", proxy -> changed(proxy, ProxyOption.WHEN_NO_NAME))
-                .orElse(WhenNoName.DEFAULT);
-        boolean persistent = keys.key(
+        options.maybe(
+                "hello-timeout-ms",
+                "how long a client of a proxy with SNI routes may say nothing",
+                HELLO_TIMEOUT,
+                "3000; with `:when-no-name :reject` 30000",
+                ProxyOption.HELLO_TIMEOUT);
+        options.optional(
+                "when-no-name",
+                "a connection whose hello could not be read (silent, incomplete, no TLS) goes on as without SNI routes with `:default`, and is reset with `:reject`",
+                Kind.oneOf(WhenNoName.class),
+                ProxyOption.WHEN_NO_NAME);
+        Persistence persistence = keys.key(
                         "session-persistence",
-                        "connections from one client address go to one target; a route may have its own value")
-                .optional(Kind.flag(), false, Proxy::sessionPersistence);
+                        "`true` chooses the target by the client's address alone, and a route may have its own value; PERSISTENCE stores each client's server")
+                .optional(Persistence.KIND, Persistence.NONE, Persistence::of);
+        options.set(ProxyOption.STORED_PERSISTENCE, persistence.stored());
         Optional<CircuitBreaker> breaker = keys.key("circuit-breaker", "CIRCUIT-BREAKER of this proxy")
                 .maybe(circuitBreaker, "the settings'", Proxy::circuitBreaker);
         WhenNoTarget whenNoTarget = keys.key(
@@ -121,79 +124,65 @@ public final class ProxyKeys {
                         "`:drop` lets clients wait. `:reject` refuses a connection at once that no target can take "
                                 + "(TCP reset, ICMP port unreachable); targets that have failed get none then")
                 .optional(Kind.oneOf(WhenNoTarget.class), WhenNoTarget.DROP, Proxy::whenNoTarget);
-        UnaryOperator<Proxy> forwarding = forwarding(keys, listen);
+        forwarding(keys, options, listen);
+        PoolKeys.read(options);
         keys.close();
         boolean tcp = listen.map(all -> all.protocols().contains(Protocol.TCP)).orElse(true);
         if (!tcp && !byName.isEmpty()) {
             keys.refuse("sni-routes", "this proxy takes no TCP; TLS names come with TCP only");
         }
-        return name.flatMap(called -> listen.flatMap(taken -> defaultGroup.map(
-                        to -> new Proxy(called, taken, to, bySource, byName, persistent, breaker, whenNoTarget))))
-                .map(proxy ->
-                        proxy.with(ProxyOption.HELLO_TIMEOUT, helloTimeout).with(ProxyOption.WHEN_NO_NAME, whenNoName))
-                .map(forwarding);
+        return name.flatMap(called -> listen.flatMap(taken -> defaultGroup.map(to -> new Proxy(
+                        called, taken, to, bySource, byName, persistence.isComputed(), breaker, whenNoTarget))))
+                .map(options::applied);
     }
 
-    /** Reads the keys that say how packets reach the targets, and returns what sets them in a proxy. */
-    private static UnaryOperator<Proxy> forwarding(Keys<Proxy> keys, Optional<Listen> listen) {
-        Mode mode = keys.key(
-                        "mode",
-                        "with `:nat` targets see the client's address and must answer through Weir; with `:full-nat` they see one of Weir's; with `:dsr` they have the VIP and answer directly")
-                .maybe(Kind.oneOf(Mode.class), "`:nat`", proxy -> changed(proxy, ProxyOption.MODE))
-                .orElse(Mode.NAT);
-        boolean hairpin = keys.key("hairpin", "in `:nat`, clients in a target's own network get a source address too")
-                .maybe(Kind.flag(), "`false`", proxy -> changed(proxy, ProxyOption.HAIRPIN))
-                .orElse(false);
-        Optional<List<IpAddress>> sources = keys.key(
-                        "source-addresses",
-                        "what targets see in place of the client, or as a tunnel's outer source; up to 16 of each family. `:auto`: the VIP where it lies in the target's network, else this host's address on the route to the target")
-                .maybe(SOURCE_ADDRESSES, "the settings'", proxy -> proxy.option(ProxyOption.SOURCE_ADDRESSES));
-        Optional<ProxyProtocol> header = keys.key(
-                        "proxy-protocol",
-                        "`:v1` or `:v2`: TCP connections and health checks begin with the header of the PROXY protocol")
-                .maybe(Kind.oneOf(ProxyProtocol.class), "none", proxy -> proxy.option(ProxyOption.PROXY_PROTOCOL));
-
-        Encapsulation encapsulation = keys.key(
-                        "encapsulation",
-                        "in `:dsr`, `:none` reaches targets by their MAC addresses, `:ipip` and `:gue` through a tunnel")
-                .maybe(Kind.oneOf(Encapsulation.class), "`:none`", proxy -> changed(proxy, ProxyOption.ENCAPSULATION))
-                .orElse(Encapsulation.NONE);
-        int guePort = keys.key("gue-port", "the targets' UDP port for `:gue`")
-                .maybe(Kind.port(), "6080", proxy -> changed(proxy, ProxyOption.GUE_PORT))
-                .orElse(ProxyOption.GUE_PORT.defaultValue());
-        Announce announce = keys.key(
-                        "announce",
-                        "when BGP announces the VIP: `:always`, or `:when-healthy` while it has a healthy target")
-                .maybe(Kind.oneOf(Announce.class), "`:always`", proxy -> changed(proxy, ProxyOption.ANNOUNCE))
-                .orElse(Announce.ALWAYS);
-
+    /** Reads the keys that say how packets reach the targets. */
+    private static void forwarding(Keys<Proxy> keys, OptionKeys options, Optional<Listen> listen) {
+        options.optional(
+                "mode",
+                "with `:nat` targets see the client's address and must answer through Weir; with `:full-nat` they see one of Weir's; with `:dsr` they have the VIP and answer directly",
+                Kind.oneOf(Mode.class),
+                ProxyOption.MODE);
+        options.optional(
+                "hairpin",
+                "in `:nat`, clients in a target's own network get a source address too",
+                Kind.flag(),
+                ProxyOption.HAIRPIN);
+        Optional<List<IpAddress>> sources = options.maybe(
+                "source-addresses",
+                "what targets see in place of the client, or as a tunnel's outer source; up to 16 of each family. `:auto`: the VIP where it lies in the target's network, else this host's address on the route to the target",
+                SOURCE_ADDRESSES,
+                "the settings'",
+                ProxyOption.SOURCE_ADDRESSES);
+        Optional<ProxyProtocol> header = options.maybe(
+                "proxy-protocol",
+                "`:v1` or `:v2`: TCP connections and health checks begin with the header of the PROXY protocol",
+                Kind.oneOf(ProxyProtocol.class),
+                "none",
+                ProxyOption.PROXY_PROTOCOL);
+        options.optional(
+                "encapsulation",
+                "in `:dsr`, `:none` reaches targets by their MAC addresses, `:ipip` and `:gue` through a tunnel",
+                Kind.oneOf(Encapsulation.class),
+                ProxyOption.ENCAPSULATION);
+        options.optional("gue-port", "the targets' UDP port for `:gue`", Kind.port(), ProxyOption.GUE_PORT);
+        options.optional(
+                "announce",
+                "when BGP announces the VIP: `:always`, or `:when-healthy` while it has a healthy target",
+                Kind.oneOf(Announce.class),
+                ProxyOption.ANNOUNCE);
         if (header.isPresent()
                 && listen.filter(all -> !all.protocols().contains(Protocol.TCP)).isPresent()) {
             keys.refuse("proxy-protocol", "this proxy takes no TCP, and datagrams get no header: leave it out");
         }
-        listen.flatMap(Listen::address)
+        listen.filter(all -> all.family().isPresent())
+                .flatMap(Listen::address)
                 .filter(vip -> sources.filter(some ->
                                 !some.isEmpty() && some.stream().noneMatch(source -> source.family() == vip.family()))
                         .isPresent())
                 .ifPresent(vip -> keys.refuse(
                         "source-addresses",
                         "none of them has the family of the VIP " + vip + ": write one that has, or :auto"));
-        return proxy -> proxy.with(ProxyOption.MODE, mode)
-                .with(ProxyOption.HAIRPIN, hairpin)
-                .with(ProxyOption.SOURCE_ADDRESSES, sources)
-                .with(ProxyOption.PROXY_PROTOCOL, header)
-                .with(ProxyOption.ENCAPSULATION, encapsulation)
-                .with(ProxyOption.GUE_PORT, guePort)
-                .with(ProxyOption.ANNOUNCE, announce);
-    }
-
-    private static <T> Optional<List<T>> some(List<T> items) {
-        return items.isEmpty() ? Optional.empty() : Optional.of(items);
-    }
-
-    /** An option is not written with its default, so that earlier versions can read what does not use it. */
-    private static <T> Optional<T> changed(Proxy proxy, ProxyOption<T> option) {
-        return Optional.of(proxy.option(option)).filter(value -> !value.equals(option.defaultValue()));
     }
 
     private static Kind<List<IpAddress>> sourceAddresses() {
@@ -209,6 +198,6 @@ public final class ProxyKeys {
                 return value.refuse(String.valueOf(refused.getMessage()));
             }
         });
-        return Kind.of(reader, addresses -> listed.write(some(addresses)), listed::schema);
+        return Kind.of(reader, addresses -> listed.write(CommonKinds.some(addresses)), listed::schema);
     }
 }

@@ -13,13 +13,23 @@ import io.weir.model.Settings.Guards;
 import io.weir.model.Settings.OnStop;
 import io.weir.model.Settings.Timeouts;
 import io.weir.model.Settings.XdpMode;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
 /** The keys of {@code :settings}. */
 public final class SettingsKeys {
+
+    private static final String SOME_PROGRAM =
+            "write the whole path of a program and its arguments, such as [\"/usr/local/bin/check\" \"-q\"]";
+
+    private static final Kind<Map<String, List<String>>> COMMANDS = Kind.mapOf(
+            Kind.vectorOf(Kind.text("[^\\x00]*", SOME_PROGRAM), SOME_PROGRAM)
+                    .checked((value, words) ->
+                            !words.isEmpty() && words.getFirst().startsWith("/")
+                                    ? Optional.of(words)
+                                    : value.refuse(SOME_PROGRAM)),
+            "write a map such as {\"NAME\" [\"/usr/local/bin/check\"]}");
 
     public static final Structure<Settings> STRUCTURE = Structure.of(
                     "settings are a map", Settings.DEFAULT, SettingsKeys::read)
@@ -64,7 +74,15 @@ public final class SettingsKeys {
                                 "`:auto`",
                                 all -> Optional.of(all.sourceAddresses()).filter(some -> !some.isEmpty()))
                         .orElse(List.of()))
-                .withBgp(keys.key("bgp", "").optional(ControlKeys.BGP, Settings::bgp)));
+                .withBgp(keys.key("bgp", "").optional(ControlKeys.BGP, Settings::bgp))
+                .withCommands(keys.key(
+                                "commands",
+                                "programs for `:command` and `:notify`: `{\"NAME\" [\"/path\" \"argument\"]}`; only the file can set them")
+                        .maybe(
+                                COMMANDS,
+                                "none",
+                                all -> Optional.of(all.commands()).filter(some -> !some.isEmpty()))
+                        .orElse(Map.of())));
     }
 
     private static Guards guards(Keys<Guards> keys) {
@@ -80,17 +98,16 @@ public final class SettingsKeys {
     }
 
     private static Timeouts timeouts(Keys<Timeouts> keys) {
-        // The data path compares 32-bit ticks: a week is far below their wrap-around of 49 days.
-        Kind<Duration> seconds = Kind.seconds(1, 604_800);
         return new Timeouts(
                 keys.key(
                                 "connection-timeout-sec",
                                 "idle time that an established TCP connection is granted when the flow table fills; while there is room it is remembered for 2 h 4 min")
-                        .optional(seconds, Timeouts::established),
-                keys.key("udp-timeout-sec", "the same for UDP, and 2 min").optional(seconds, Timeouts::udp),
-                keys.key("syn-timeout-sec", "for a TCP handshake to complete").optional(seconds, Timeouts::syn),
+                        .optional(CommonKinds.TIMEOUT, Timeouts::established),
+                keys.key("udp-timeout-sec", "the same for UDP, and 2 min").optional(CommonKinds.TIMEOUT, Timeouts::udp),
+                keys.key("syn-timeout-sec", "for a TCP handshake to complete")
+                        .optional(CommonKinds.TIMEOUT, Timeouts::syn),
                 keys.key("closing-timeout-sec", "after FIN in both directions, or RST of the backend")
-                        .optional(seconds, Timeouts::closing));
+                        .optional(CommonKinds.TIMEOUT, Timeouts::closing));
     }
 
     private static ControlPlane control(Keys<ControlPlane> keys) {
@@ -119,7 +136,9 @@ public final class SettingsKeys {
 
     private static HealthChecks health(Keys<HealthChecks> keys) {
         return new HealthChecks(
-                keys.key("health-check-enabled", "check targets; when `false`, every `:health-check` is ignored")
+                keys.key(
+                                "health-check-enabled",
+                                "check all targets; when `false`, only those of a proxy with a `:health-check`")
                         .optional(Kind.flag(), HealthChecks::enabled),
                 keys.key("health-check-defaults", "HEALTH-CHECK of targets without one")
                         .optional(HealthCheckKeys.STRUCTURE, HealthChecks::defaults),

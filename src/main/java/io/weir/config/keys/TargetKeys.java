@@ -1,5 +1,6 @@
 package io.weir.config.keys;
 
+import io.weir.config.edn.Edn;
 import io.weir.config.schema.AddressText;
 import io.weir.config.schema.HostName;
 import io.weir.config.schema.JsonSchema;
@@ -9,24 +10,35 @@ import io.weir.config.schema.Structure;
 import io.weir.config.schema.Value;
 import io.weir.model.Destination;
 import io.weir.model.Endpoint;
-import io.weir.model.Group;
 import io.weir.model.HealthCheck;
 import io.weir.model.PortRange;
 import io.weir.model.Target;
+import io.weir.model.TargetOptions;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
-/** The keys of a target. {@link GroupKind} reads them, because the valid weights depend on the number of targets in the group. */
+/** The keys of a target. {@link GroupKind} reads them, because a target's defaults depend on its proxy. */
 public final class TargetKeys {
 
-    static final String ALLOWED = "a target is a map such as {:ip \"10.0.0.1\" :port 8080}, or a vector of such maps";
+    static final String ALLOWED =
+            "a target is a string such as \"10.0.0.1:8080\" or a map such as {:ip \"10.0.0.1\" :port 8080}, or a vector of them";
 
     private static final Duration DNS_REFRESH = Duration.ofSeconds(30);
 
     private static final Kind<Integer> PORT = Kind.port();
-    private static final Kind<Integer> PERCENT = Kind.whole("weights are", 1, 100);
-    private static final Kind<Integer> SHARE = Kind.whole("weights are", 1, 65535);
+    private static final Kind<Integer> WEIGHT = Kind.whole("weights are", 0, 65535);
+    private static final int EQUAL_WEIGHT = 100;
+    private static final Kind<String> NAME = Kind.text(TargetOptions.NAME, CommonKinds.NAMES);
+    private static final Kind<Integer> CONNECTIONS = Kind.whole("connections are", 1, 16_777_216);
+
+    /** An address or a name, in brackets if it has colons, and perhaps a port. */
+    private static final Pattern SHORT =
+            Pattern.compile("(?:\\[(?<v6>[^\\]]+)]|(?<host>[^:\\[\\]]+))(?::(?<port>[0-9]{1,9}))?");
+
     private static final Kind<Duration> REFRESH = Kind.seconds(1, 86_400);
     private static final Kind<String> HOST = Kind.parsed(TargetKeys::host, "write a DNS name as a string");
 
@@ -35,11 +47,13 @@ public final class TargetKeys {
                     TargetKeys::address, Endpoint::scopedAddress, "write an IPv4 or IPv6 address as a string")
             .checked(TargetKeys::refuseNoHost);
 
-    /** For writing, and for the schema. {@link #read} needs the size of the group. */
-    public static final Structure<Target> STRUCTURE = Structure.<Target>of(
+    /** A target with what its group says about it. */
+    public record Member(Target target, TargetOptions options) {}
+
+    /** For writing, and for the schema. {@link #read} needs the defaults of the proxy. */
+    public static final Structure<Member> STRUCTURE = Structure.<Member>of(
                     ALLOWED,
-                    keys -> read(keys, Group.MAX_TARGETS, HealthCheckKeys.STRUCTURE, List.of())
-                            .target())
+                    keys -> read(keys, HealthCheckKeys.STRUCTURE, List.of()).member())
             .first("ip", "host")
             .named(
                     "Target",
@@ -47,7 +61,7 @@ public final class TargetKeys {
                             "oneOf",
                             JsonSchema.either("ip", "host"),
                             "description",
-                            "An address, or a DNS name; among several targets each has a weight"));
+                            "An address, or a DNS name; in a group all targets have a weight, or none"));
 
     private TargetKeys() {}
 
@@ -64,28 +78,71 @@ public final class TargetKeys {
 
     /** The parts of a target; those with errors are empty. */
     record Draft(
-            Keys<Target> keys,
+            Keys<Member> keys,
             Optional<Destination> destination,
             Optional<Integer> weight,
-            Optional<HealthCheck> check) {
-
-        Optional<Target> target() {
-            return destination.flatMap(place -> weight.map(share -> new Target(place, share, check)));
+            Optional<HealthCheck> check,
+            TargetOptions options) {
+        Optional<Member> member() {
+            return destination.flatMap(
+                    place -> weight.map(share -> new Member(new Target(place, share, check), options)));
         }
     }
 
-    /**
-     * @param size how many targets the group has
-     * @param listener the ports of the listener, if it has several
-     */
-    static Draft read(Keys<Target> keys, int size, Kind<HealthCheck> healthCheck, List<PortRange> listener) {
+    /** Turns a target that is written as a string into the map that it stands for. */
+    static Optional<Value> expanded(Value value) {
+        if (!(value.edn() instanceof Edn.Text(String text, int line))) {
+            return Optional.of(value);
+        }
+        Matcher parts = SHORT.matcher(text);
+        if (!parts.matches()) {
+            return value.refuseFor(
+                    "write a target as \"10.0.0.1:8080\", \"[2001:db8::1]:8080\" or \"db.example.com:5432\"");
+        }
+        String host = parts.group(parts.group("v6") == null ? "host" : "v6");
+        List<Edn.Entry> entries = new ArrayList<>();
+        entries.add(new Edn.Entry(
+                new Edn.Word(parts.group("v6") != null || host.matches("[0-9./ ]+") ? "ip" : "host", line),
+                new Edn.Text(host, line)));
+        if (parts.group("port") != null) {
+            entries.add(new Edn.Entry(
+                    new Edn.Word("port", line), new Edn.Whole(Long.parseLong(parts.group("port")), line)));
+        }
+        return Optional.of(new Value(new Edn.Table(entries, line), value.path(), value.findings()));
+    }
+
+    /** @param listener the ports of the listener, if it has several */
+    static Draft read(Keys<Member> member, Kind<HealthCheck> healthCheck, List<PortRange> listener) {
+        Keys<Target> keys = member.part(Member::target);
         Optional<Integer> port = port(keys, listener);
         Optional<Destination> destination = destination(keys, port);
-        Optional<Integer> weight = weight(keys, size);
+        Optional<Integer> weight = keys.key(
+                        "weight", "share of new connections, relative to the others; all of a group have one, or none")
+                .maybe(WEIGHT, "all are equal", target -> Optional.of(target.weight()));
         Optional<HealthCheck> check = keys.key("health-check", "HEALTH-CHECK of this target")
-                .maybe(healthCheck, "the settings'", Target::healthCheck);
+                .maybe(healthCheck, "the proxy's", Target::healthCheck);
+        TargetOptions options = options(member.part(Member::options));
         keys.close();
-        return new Draft(keys, destination, weight, check);
+        return new Draft(member, destination, keys.has("weight") ? weight : Optional.of(EQUAL_WEIGHT), check, options);
+    }
+
+    private static TargetOptions options(Keys<TargetOptions> keys) {
+        return new TargetOptions(
+                keys.key("name", "for `weir status` and `weir drain`").maybe(NAME, "none", TargetOptions::name),
+                keys.key("backup", "serves only while fewer than `:min-targets` others can")
+                        .maybe(
+                                Kind.flag(),
+                                "`false`",
+                                options -> Optional.of(true).filter(_ -> options.backup()))
+                        .orElse(false),
+                keys.key(
+                                "max-connections",
+                                "with so many open connections of this node, over all proxies, it gets no new one")
+                        .maybe(
+                                CONNECTIONS,
+                                "no limit",
+                                options -> Optional.of(options.maxConnections()).filter(most -> most > 0))
+                        .orElse(0));
     }
 
     /** 0 for the port that the client asked for. */
@@ -113,21 +170,6 @@ public final class TargetKeys {
                         : value.refuse(
                                 "found " + range + "; a target has one port, or none, and then gets the port that the"
                                         + " client asked for: leave :port out, and give the range to :listen"));
-    }
-
-    private static Optional<Integer> weight(Keys<Target> keys, int size) {
-        boolean percent = size <= Group.MAX_PERCENT_TARGETS;
-        Optional<Integer> weight = keys.key("weight", "share of new connections")
-                .maybe(percent ? PERCENT : SHARE, "one target needs none", target -> Optional.of(target.weight()));
-        if (size == 1) {
-            return weight.or(() -> Optional.of(100));
-        }
-        return keys.has("weight")
-                ? weight
-                : keys.refuse(
-                        "weight",
-                        "is missing; each of several targets has a weight, "
-                                + (percent ? "1-100, in all 100" : "1-65535"));
     }
 
     private static Optional<Destination> destination(Keys<Target> keys, Optional<Integer> port) {

@@ -10,8 +10,8 @@ import io.weir.model.Contradiction.GroupPlace;
 import io.weir.model.Contradiction.Listener;
 import io.weir.model.Contradiction.Listener.Place;
 import io.weir.model.ControlPlane.Metrics;
-import io.weir.model.DirectReturn;
 import io.weir.model.IpAddress.Family;
+import io.weir.model.PoolRules;
 import io.weir.model.Proxy;
 import io.weir.model.Rules;
 import io.weir.model.Settings;
@@ -36,8 +36,10 @@ public final class Contradictions {
     public static void find(SortedMap<Integer, Proxy> proxies, Settings settings, Lines lines, Findings findings) {
         Contradictions contradictions = new Contradictions(List.copyOf(proxies.keySet()), lines, findings);
         Rules.check(List.copyOf(proxies.values()), settings, proxy -> Optional.empty(), contradictions::tell);
-        proxies.forEach((index, proxy) -> DirectReturn.obstacles(proxy)
-                .forEach(why -> contradictions.refuse(Paths.key(Paths.item("proxies", index), "mode"), why)));
+        PoolRules rules = new PoolRules(settings);
+        proxies.forEach((index, proxy) -> rules.violations(proxy)
+                .forEach(found ->
+                        contradictions.refuse(Paths.key(Paths.item("proxies", index), found.key()), found.text())));
         contradictions.endpoints(
                 settings.control().metrics(), settings.control().adminApi());
     }

@@ -68,6 +68,9 @@ public final class Exposures {
             found.adminApi(found.settings.adminApi(), file);
         }
         found.metrics(found.settings.metrics());
+        desired.settings()
+                .commands()
+                .forEach((name, words) -> found.keptBy("settings.commands", Path.of(words.getFirst())));
         found.cluster(found.settings.cluster());
         return found.findings.errors();
     }
@@ -185,7 +188,7 @@ public final class Exposures {
     private void metrics(ControlPlane.Metrics metrics) {
         IpAddress bind = metrics.bind();
         boolean isVip = desired.proxies().stream()
-                .anyMatch(proxy -> proxy.listen().address().equals(Optional.of(bind)));
+                .anyMatch(proxy -> proxy.listen().addresses().contains(bind));
         if (metrics.enabled()
                 && !bind.isLoopback()
                 && (isVip || PRIVATE.stream().noneMatch(network -> network.contains(bind)))) {

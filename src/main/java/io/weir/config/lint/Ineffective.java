@@ -6,6 +6,7 @@ import io.weir.config.edn.Findings;
 import io.weir.config.edn.Lines;
 import io.weir.config.edn.Paths;
 import io.weir.config.schema.AddressText;
+import io.weir.config.schema.Words;
 import io.weir.model.Announce;
 import io.weir.model.Desired;
 import io.weir.model.Encapsulation;
@@ -15,6 +16,9 @@ import io.weir.model.Mode;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
+import io.weir.model.Rules;
+import io.weir.model.Target;
+import io.weir.model.TargetOptions;
 import io.weir.model.WebOrigin;
 import io.weir.model.WhenNoName;
 import java.util.List;
@@ -29,7 +33,10 @@ public final class Ineffective {
     private static final List<String> SWITCHED =
             List.of("metrics", "admin-api", "access-log", "cluster", "circuit-breaker");
 
-    private static final String NEVER = " is never made: write :health-check-enabled true under :settings";
+    private static final String NEVER =
+            " is never made: write :health-check-enabled true under :settings, or give the proxy a :health-check";
+
+    private static final int NEAR_MISS = 10;
 
     private static final String NO_HELLO = "does nothing without :sni-routes, because no hello is read";
     private static final String NO_SOURCE = "does nothing without :mode :full-nat, :hairpin true or a tunnel";
@@ -54,6 +61,7 @@ public final class Ineffective {
         found.checks();
         found.helloKeys();
         found.sourceKeys();
+        found.poolKeys();
         found.origins();
         found.metricsPath();
         hosts.forEach(found::name);
@@ -69,6 +77,67 @@ public final class Ineffective {
                         "proxy '" + proxy.name() + "' also takes UDP, where no server name is read: QUIC (HTTP/3) goes"
                                 + " to its source routes and default target. If they do not serve all names, write"
                                 + " :protocols [:tcp] under :listen");
+    }
+
+    /** Weights that nearly sum to 100 were probably meant as percentages, and one of them is mistyped. */
+    public static Stream<String> weightNotes(Desired desired) {
+        return desired.proxies().stream()
+                .flatMap(
+                        proxy -> proxy.groups()
+                                .map(group -> group.targets().stream()
+                                        .filter(target -> !group.options(target).backup())
+                                        .map(Target::weight)
+                                        .toList())
+                                .filter(weights -> weights.stream().distinct().count() > 1)
+                                .flatMap(
+                                        weights -> Rules.wrongSum(weights).stream()
+                                                .filter(sum -> Math.abs(sum - 100) <= NEAR_MISS)
+                                                .mapToObj(
+                                                        sum -> "proxy '" + proxy.name() + "' has the weights " + weights
+                                                                + ", which sum to " + sum
+                                                                + ": they count relative to each other. If they are meant as percentages, correct one")))
+                .distinct();
+    }
+
+    private void poolKeys() {
+        for (int i = 0; i < desired.proxies().size(); i++) {
+            Proxy proxy = desired.proxies().get(i);
+            String path = Paths.item("proxies", i);
+            boolean hasTcp = proxy.listen().protocols().contains(Protocol.TCP);
+            if (proxy.groups()
+                    .flatMap(group -> group.options().values().stream())
+                    .noneMatch(TargetOptions::backup)) {
+                unused(path, "without a target with :backup true", "min-targets", "use-backups", "failback");
+            } else if (!proxy.isChecked(desired.settings())) {
+                tell(path, "nothing tells its backups when to take over: give it a :health-check");
+            }
+            if (!hasTcp) {
+                unused(path, "in a proxy that takes no TCP", "retries", "on-unhealthy", "connection-timeout-sec");
+            }
+            if (!proxy.listen().protocols().contains(Protocol.UDP)) {
+                unused(path, "in a proxy that takes no UDP", "udp-timeout-sec");
+            }
+            if (!proxy.isChecked(desired.settings())) {
+                unused(path, "without a :health-check", "notify");
+            } else if (!hasTcp
+                    && proxy.groups()
+                            .flatMap(group -> group.targets().stream())
+                            .map(target -> target.healthCheck().orElse(proxy.healthDefaults(desired.settings())))
+                            .anyMatch(check -> check.type() == HealthCheck.Type.TCP
+                                    && check.port().isEmpty())) {
+                tell(
+                        path,
+                        "takes only UDP, but its targets are checked by TCP on the same port: write :health-check {:type :udp}, :dns or :ping, or the :port that takes TCP");
+            }
+        }
+    }
+
+    private void unused(String proxy, String when, String... keys) {
+        for (String key : keys) {
+            if (!(lines.at(Paths.key(proxy, key)) instanceof Edn.Nil)) {
+                tell(Paths.key(proxy, key), "does nothing " + when);
+            }
+        }
     }
 
     private void tell(String path, String message) {
@@ -172,42 +241,52 @@ public final class Ineffective {
 
     private void checks() {
         boolean offOnPurpose = !(lines.at("settings.health-check-enabled") instanceof Edn.Nil);
-        if (!enabled && !offOnPurpose && lines.at("settings.health-check-defaults") instanceof Edn.Table) {
+        if (!enabled
+                && !offOnPurpose
+                && desired.proxies().stream().noneMatch(proxy -> proxy.isChecked(desired.settings()))
+                && lines.at("settings.health-check-defaults") instanceof Edn.Table) {
             tell("settings.health-check-defaults", "a check by these" + NEVER);
         }
         for (int i = 0; i < desired.proxies().size(); i++) {
             Proxy proxy = desired.proxies().get(i);
             String path = Paths.item("proxies", i);
-            checks(Paths.key(path, "default-target"), proxy.defaultGroup());
+            proxy.option(ProxyOption.HEALTH_CHECK)
+                    .ifPresent(check -> onlyOfHttp(Paths.key(path, "health-check"), check.type()));
+            checks(Paths.key(path, "default-target"), proxy, proxy.defaultGroup());
             for (int j = 0; j < proxy.sourceRoutes().size(); j++) {
                 String route = Paths.item(Paths.key(path, "source-routes"), j);
-                checks(lines.groupOf(route), proxy.sourceRoutes().get(j).group());
+                checks(lines.groupOf(route), proxy, proxy.sourceRoutes().get(j).group());
             }
             for (int j = 0; j < proxy.sniRoutes().size(); j++) {
                 String route = Paths.item(Paths.key(path, "sni-routes"), j);
-                checks(lines.groupOf(route), proxy.sniRoutes().get(j).group());
+                checks(lines.groupOf(route), proxy, proxy.sniRoutes().get(j).group());
             }
         }
     }
 
-    private void checks(String path, Group group) {
+    private void checks(String path, Proxy proxy, Group group) {
         boolean isVector = lines.at(path) instanceof Edn.Vector;
         for (int i = 0; i < group.targets().size(); i++) {
             Optional<HealthCheck> check = group.targets().get(i).healthCheck();
             String place = Paths.key(isVector ? Paths.item(path, i) : path, "health-check");
-            if (check.isPresent() && !enabled && check.get().type() != HealthCheck.Type.NONE) {
+            if (check.isPresent()
+                    && !proxy.isChecked(desired.settings())
+                    && check.get().type() != HealthCheck.Type.NONE) {
                 tell(place, "this check" + NEVER);
                 return; // once for each group, because all its targets usually have the same check
             }
-            check.filter(found -> found.type() == HealthCheck.Type.TCP).ifPresent(_ -> onlyOfHttp(place));
+            check.ifPresent(found -> onlyOfHttp(place, found.type()));
         }
     }
 
     /** Without {@code :type :http}, a path is never asked for. */
-    private void onlyOfHttp(String check) {
+    private void onlyOfHttp(String check, HealthCheck.Type type) {
+        if (type == HealthCheck.Type.HTTP || type == HealthCheck.Type.HTTPS || type == HealthCheck.Type.NONE) {
+            return;
+        }
         for (String key : List.of("path", "expected-codes")) {
             if (!(lines.at(Paths.key(check, key)) instanceof Edn.Nil)) {
-                tell(Paths.key(check, key), "a check of :type :tcp has none: write :type :http");
+                tell(Paths.key(check, key), "a check of :type :" + Words.of(type) + " has none: write :type :http");
             }
         }
     }

@@ -55,6 +55,11 @@ public final class Keys<R> {
         return new Declaration(name, meaning);
     }
 
+    /** The values of missing keys. */
+    public Optional<R> defaults() {
+        return defaults;
+    }
+
     /** Whether the map has the key, even with an invalid value. */
     public boolean has(String name) {
         return section.has(name);

@@ -14,9 +14,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.LongFunction;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
@@ -248,6 +250,52 @@ public interface Kind<T> extends Reader<T> {
                 items(kind, allowed),
                 items -> MappedList.of(items, kind::write),
                 () -> JsonSchema.type("array", "items", kind.schema()));
+    }
+
+    /** A map with names of the operator's choice, which are strings or keywords. It is written in the order of the names. */
+    static <T> Kind<Map<String, T>> mapOf(Kind<T> kind, String allowed) {
+        Reader<Map<String, T>> reader = value -> {
+            if (!(value.edn() instanceof Edn.Table table)) {
+                return value.refuseFor(allowed);
+            }
+            Map<String, T> read = new TreeMap<>();
+            for (Edn.Entry entry : table.entries()) {
+                String name = entry.key() instanceof Edn.Text text
+                        ? text.value()
+                        : entry.key() instanceof Edn.Word word ? word.name() : "";
+                if (!name.matches("[A-Za-z][A-Za-z0-9._-]{0,63}") || read.containsKey(name)) {
+                    return value.refuse("found " + entry.key().description()
+                            + " as a name; each is there once, and is a letter and up to 63 of A-Z a-z 0-9 . _ -");
+                }
+                kind.read(value.at(name, entry.value())).ifPresent(found -> read.put(name, found));
+            }
+            return read.size() == table.entries().size() ? Optional.of(read) : Optional.empty();
+        };
+        return of(
+                reader,
+                map -> {
+                    Map<String, Object> written = new TreeMap<>();
+                    map.forEach((name, item) -> written.put(name, kind.write(item)));
+                    return written;
+                },
+                () -> JsonSchema.type("object", "additionalProperties", kind.schema()));
+    }
+
+    /** The same values as another type. */
+    default <U> Kind<U> as(Function<T, U> forth, Function<U, T> back) {
+        return of(value -> read(value).map(forth), found -> write(back.apply(found)), this::schema);
+    }
+
+    /**
+     * A value that has two spellings, of which one is a map.
+     *
+     * @param isMap whether a value is written as the map
+     */
+    static <T> Kind<T> orMap(Kind<T> plain, Kind<T> map, Predicate<T> isMap) {
+        return of(
+                value -> (value.edn() instanceof Edn.Table ? map : plain).read(value),
+                found -> (isMap.test(found) ? map : plain).write(found),
+                () -> Map.of("oneOf", List.of(plain.schema(), map.schema())));
     }
 
     /** A vector of items that are only read, not written. */

@@ -26,6 +26,13 @@ public final class MapShape {
     public static final String TARGET_INDICES = "target_indices";
     public static final String PORTS = "ports";
     public static final String LINKS = "links";
+    public static final String ACCESS_LISTS = "access_lists";
+    public static final String PROXY_OPTIONS = "proxy_options";
+    public static final String LOADS = "loads";
+    public static final String TURNS = "turns";
+    public static final String PERSISTENCE = "persistence";
+    public static final String FIRST_CHOICES = "first_choices";
+    public static final String SAVED_SYNS = "saved_syns";
     public static final String LOCAL_MACS = "local_macs";
     public static final String OWN_ADDRESSES = "own_addresses";
     public static final String TARGET_HOSTS = "target_hosts";

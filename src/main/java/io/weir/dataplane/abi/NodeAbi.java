@@ -11,6 +11,7 @@ public final class NodeAbi {
     public static final int SETTINGS_PROVEN_TARGETS = 32;
     public static final int SETTINGS_KEYED = 64;
     public static final int SETTINGS_PROTECT = 128;
+    public static final int SETTINGS_LIMIT_CONNECTIONS = 256;
 
     public static final int LINK_REDIRECT = 1;
     public static final int LINK_SCATTERED = 2;
@@ -102,6 +103,7 @@ public final class NodeAbi {
         public static final Field PORT_SHARE = LAYOUT.field("port_share");
         public static final Field PORT_SHARES = LAYOUT.field("port_shares");
         public static final Field ROUTE_INTERFACE = LAYOUT.field("route_interface");
+        public static final Field PROXY_OPTIONS = LAYOUT.field("proxy_options");
         public static final Field LOCAL_MACS = LAYOUT.field("local_macs");
 
         private Settings() {}

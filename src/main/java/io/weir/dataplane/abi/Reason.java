@@ -64,7 +64,11 @@ public enum Reason {
     HEADER_PENDING(Verdict.DROPPED),
     FLOW_PENDING(Verdict.DROPPED),
     SYN_CHALLENGED(Verdict.DROPPED),
-    BEFORE_HANDSHAKE(Verdict.DROPPED);
+    BEFORE_HANDSHAKE(Verdict.DROPPED),
+    DENIED(Verdict.DROPPED),
+    TARGET_FULL(Verdict.DROPPED),
+    SYN_REFUSED(Verdict.DROPPED),
+    RETRIED(Verdict.FORWARDED);
 
     /** What happened to the packet. */
     public enum Verdict {

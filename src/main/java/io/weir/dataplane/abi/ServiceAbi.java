@@ -16,6 +16,11 @@ public final class ServiceAbi {
     public static final int SERVICE_PROXY_V2 = 1024;
     public static final int SERVICE_DSR = 2048;
     public static final int SERVICE_TUNNEL = 4096;
+    public static final int SERVICE_LOCAL = 8192;
+    public static final int SERVICE_TURNS = 16384;
+    public static final int SERVICE_LEAST = 32768;
+    public static final int SERVICE_STORED = 65536;
+    public static final int SERVICE_ACCESS = 131072;
 
     public static final int PORTS_IN_WORD = 16;
 
@@ -53,6 +58,9 @@ public final class ServiceAbi {
         public static final Field HELLO_TIMEOUT_MS = LAYOUT.field("hello_timeout_ms");
         public static final Field SOURCE_COUNTS = LAYOUT.field("source_counts");
         public static final Field GUE_PORT = LAYOUT.field("gue_port");
+        public static final Field RETRIES = LAYOUT.field("retries");
+        public static final Field ACCESS_LIST = LAYOUT.field("access_list");
+        public static final Field OPTIONS = LAYOUT.field("options");
         public static final Field SOURCES = LAYOUT.field("sources");
 
         private Service() {}

@@ -26,6 +26,11 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
     private static final int MIN_PORT_SETS = 8192;
     private static final int TOTALS_LATER = 65536;
 
+    /** Of stored clients. A node without any still pays 16 bytes for each that it could have. */
+    private static final int MAX_STORED = 1 << 20;
+
+    private static final int MIN_STORED = 1 << 14;
+
     public Sizes {
         if (maxConnections < 1 || maxConnections > 100_000_000) {
             throw new IllegalArgumentException("connections are 1 to 100,000,000, not " + maxConnections);
@@ -72,6 +77,8 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
         return Optional.ofNullable(Map.of(
                         MapShape.FLOWS,
                         buckets(),
+                        MapShape.PERSISTENCE,
+                        Math.clamp(maxConnections, MIN_STORED, MAX_STORED),
                         MapShape.ROUTE_MARKS,
                         buckets() << StoredFlow.WAY_BITS,
                         MapShape.TOTALS,

@@ -6,6 +6,7 @@ import io.weir.dataplane.abi.VipFilter;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Write;
 import io.weir.libbpf.BpfMap;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -14,6 +15,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /** All maps that the engine's thread writes, read and written as an {@link Image}. */
 public final class ConfigTables implements AutoCloseable {
@@ -27,7 +29,13 @@ public final class ConfigTables implements AutoCloseable {
     private final SettingsTable settings;
     private final GuardTables guards;
     private final ConnectionTable connections;
+    private final AccessLists access;
+    private final ProxyTable proxies;
+    private final LoadTable loads;
     private final Jiffies jiffies;
+
+    /** Whether a listener has been written or removed since {@link #tidy}. */
+    private boolean mayHaveUnused;
 
     /** @param maps the maps by name; the caller closes them */
     public ConfigTables(Function<String, BpfMap> maps) {
@@ -54,6 +62,9 @@ public final class ConfigTables implements AutoCloseable {
         this.ports = new PortTable(maps.apply(MapShape.PORTS));
         this.settings = new SettingsTable(maps.apply(MapShape.SETTINGS));
         this.guards = new GuardTables(maps.apply(MapShape.TARGET_HOSTS), maps.apply(MapShape.CLIENT_LINKS));
+        this.access = new AccessLists(maps.apply(MapShape.ACCESS_LISTS));
+        this.proxies = new ProxyTable(maps.apply(MapShape.PROXY_OPTIONS), settings);
+        this.loads = new LoadTable(maps.apply(MapShape.LOADS));
         this.jiffies = settings.jiffies();
         this.connections = new ConnectionTable(
                 maps.apply(MapShape.CONNECTIONS),
@@ -70,6 +81,7 @@ public final class ConfigTables implements AutoCloseable {
     public void begin(Consumer<VipFilter> addFlows) {
         guards.begin(targets.read());
         names.forgetOrphans();
+        removeUnused(false);
         if (settings.vipFilter().isEmpty()) {
             VipFilter filter = VipFilter.of(services.services().keySet().stream()
                     .map(Image.ServiceKey::address)
@@ -80,6 +92,29 @@ public final class ConfigTables implements AutoCloseable {
             }
             settings.write(filter);
         }
+    }
+
+    /** Removes what no listener uses any more. Call it after the writes of a change. */
+    public void tidy() {
+        if (mayHaveUnused && (access.hasAny() || proxies.hasAny())) {
+            removeUnused(true);
+        }
+        mayHaveUnused = false;
+    }
+
+    private void removeUnused(boolean isKnown) {
+        Collection<Image.Service> used = services.services().values();
+        access.retain(
+                used.stream()
+                        .map(service -> service.options().access().id())
+                        .filter(id -> id != 0)
+                        .collect(Collectors.toSet()),
+                isKnown);
+        proxies.retain(used.stream().map(Image.Service::proxy).collect(Collectors.toSet()));
+    }
+
+    public LoadTable loads() {
+        return loads;
     }
 
     public SettingsTable settings() {
@@ -115,7 +150,7 @@ public final class ConfigTables implements AutoCloseable {
                 routes,
                 ports.read(),
                 hooks,
-                settings.parameters(jiffies).withGuarded(guards.links()));
+                settings.parameters(jiffies).with(guards.links(), loads.limits()));
     }
 
     /** Carries out a write to a map. Ignores {@link Write.Attach} and {@link Write.Detach}. */
@@ -135,12 +170,16 @@ public final class ConfigTables implements AutoCloseable {
             case Write.PutGroup put -> slots.put(put.group(), put.slice());
             case Write.PutService put -> {
                 settings.addToVipFilter(put.key().address());
+                access.put(put.service().options().access());
+                proxies.put(put.service().proxy(), put.service().options().ofFlows());
                 services.put(put.key(), put.service());
+                mayHaveUnused = true;
             }
             case Write.RemoveService remove -> {
                 services.remove(remove.key());
                 connections.noteGone();
                 names.noteListenerGone();
+                mayHaveUnused = true;
             }
             case Write.PutRoute put -> services.put(put.key(), put.route());
             case Write.RemoveRoute remove -> services.remove(remove.key());
@@ -149,6 +188,7 @@ public final class ConfigTables implements AutoCloseable {
             case Write.PutPort put -> ports.put(put.port(), put.bits());
             case Write.PutParameters put -> {
                 guards.putLinks(put.parameters().guarded());
+                loads.putLimits(put.parameters().maxConnections());
                 settings.write(put.parameters(), jiffies);
             }
             case Write.Attach _, Write.Detach _ -> throw new IllegalArgumentException(write + " is about no map");
@@ -159,6 +199,7 @@ public final class ConfigTables implements AutoCloseable {
     public void close() {
         slots.close();
         ports.close();
+        loads.close();
         settings.close();
     }
 }

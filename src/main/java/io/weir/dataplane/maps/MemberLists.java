@@ -2,13 +2,15 @@ package io.weir.dataplane.maps;
 
 import io.weir.engine.image.Image;
 import io.weir.libbpf.MappedArray;
+import java.nio.ShortBuffer;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.stream.IntStream;
 
 /**
  * The map {@code members}, see {@code bpf/select/members.h}. The list of a Maglev table has two counts, then its active targets, then
- * the draining ones that keep their UDP flows.
+ * the draining ones that keep their UDP flows. If there is room, the weights of the active ones follow.
  */
 final class MemberLists implements AutoCloseable {
 
@@ -33,8 +35,11 @@ final class MemberLists implements AutoCloseable {
             return;
         }
         BitSet taking = new BitSet();
-        for (int target : contents.toArray()) {
+        int[] slots = contents.toArray();
+        int[] counts = new int[Arrays.stream(slots).max().orElse(0) + 1];
+        for (int target : slots) {
             taking.set(target);
+            counts[target]++;
         }
         int[] listed = IntStream.concat(
                         taking.stream(), contents.staying().stream().mapToInt(Integer::intValue))
@@ -47,6 +52,17 @@ final class MemberLists implements AutoCloseable {
             list[i] = (short) listed[i - 2];
         }
         members.writeShorts(first(slice), list);
+        if (listed.length + taking.cardinality() <= room(slice)) {
+            members.writeShorts(first(slice) + list.length, weights(taking, counts));
+        }
+    }
+
+    /** The numbers of slots, scaled to 16 bits. */
+    private static short[] weights(BitSet targets, int[] slots) {
+        int divisor = Math.ceilDiv(Arrays.stream(slots).max().orElseThrow(), UNLISTED);
+        ShortBuffer weights = ShortBuffer.allocate(targets.cardinality());
+        targets.stream().forEach(target -> weights.put((short) Math.ceilDiv(slots[target], divisor)));
+        return weights.array();
     }
 
     /** The targets of a table that have no slot. */

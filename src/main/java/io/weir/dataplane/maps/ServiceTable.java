@@ -3,6 +3,7 @@ package io.weir.dataplane.maps;
 import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.abi.Addresses;
 import io.weir.dataplane.abi.ServiceAbi;
+import io.weir.engine.image.AccessList;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.ServiceOptions;
 import io.weir.libbpf.BpfMap;
@@ -64,6 +65,14 @@ final class ServiceTable {
             ServiceAbi.Service.HELLO_TIMEOUT_MS.set(
                     value, service.options().helloTimeout().toMillis());
             ServiceAbi.Service.GUE_PORT.set(value, service.options().guePort());
+            ServiceAbi.Service.RETRIES.set(value, service.options().retries());
+            AccessLists.write(
+                    value,
+                    ServiceAbi.Service.ACCESS_LIST,
+                    service.options().access().id());
+            ProxyTable.write(
+                    ServiceAbi.Service.OPTIONS.slice(value, 0),
+                    service.options().ofFlows());
             for (IpAddress source : service.options().sources()) {
                 int half = source.family() == IpAddress.Family.V6 ? 1 : 0;
                 int count = (int) ServiceAbi.Service.SOURCE_COUNTS.get(value, half);
@@ -126,7 +135,10 @@ final class ServiceTable {
                         hasSources
                                 ? sourceNumbers(value).mapToObj(named).sorted().toList()
                                 : List.of(),
-                        ServiceAbi.Service.GUE_PORT.getInt(value)));
+                        ServiceAbi.Service.GUE_PORT.getInt(value),
+                        ServiceAbi.Service.RETRIES.getInt(value),
+                        AccessList.known(AccessLists.read(value, ServiceAbi.Service.ACCESS_LIST)),
+                        ProxyTable.read(ServiceAbi.Service.OPTIONS.slice(value, 0))));
     }
 
     /** Numbers of the proxies that have a listener. */
@@ -241,6 +253,11 @@ final class ServiceTable {
             case HAIRPIN -> ServiceAbi.SERVICE_HAIRPIN;
             case PROXY_V1 -> ServiceAbi.SERVICE_PROXY_V1;
             case PROXY_V2 -> ServiceAbi.SERVICE_PROXY_V2;
+            case LOCAL -> ServiceAbi.SERVICE_LOCAL;
+            case TURNS -> ServiceAbi.SERVICE_TURNS;
+            case LEAST -> ServiceAbi.SERVICE_LEAST;
+            case STORED -> ServiceAbi.SERVICE_STORED;
+            case ACCESS -> ServiceAbi.SERVICE_ACCESS;
         };
     }
 }

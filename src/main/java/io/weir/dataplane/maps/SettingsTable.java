@@ -17,6 +17,7 @@ import io.weir.model.IpAddress;
 import io.weir.model.Settings;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -118,11 +119,12 @@ public final class SettingsTable implements AutoCloseable {
                         | (isProven(limits.perSource()) ? NodeAbi.SETTINGS_PROVEN_SOURCES : 0)
                         | (isProven(limits.perTarget()) ? NodeAbi.SETTINGS_PROVEN_TARGETS : 0)
                         | (parameters.hashKey().equals(HashKey.NONE) ? 0 : NodeAbi.SETTINGS_KEYED)
-                        | (parameters.guarded().isEmpty() ? 0 : NodeAbi.SETTINGS_PROTECT));
+                        | (parameters.guarded().isEmpty() ? 0 : NodeAbi.SETTINGS_PROTECT)
+                        | (parameters.maxConnections().isEmpty() ? 0 : NodeAbi.SETTINGS_LIMIT_CONNECTIONS));
         write(NodeAbi.Settings.SEED, parameters.seed());
     }
 
-    /** Without the guarded interfaces, which are in a map of their own. */
+    /** Without the guarded interfaces and the limits of targets, which are in maps of their own. */
     public Image.Parameters parameters(Jiffies jiffies) {
         long flags = read(NodeAbi.Settings.FLAGS);
         return new Image.Parameters(
@@ -149,7 +151,8 @@ public final class SettingsTable implements AutoCloseable {
                                 : Optional.empty()),
                 memory.readLong(0, NodeAbi.Settings.RANGES.offset()),
                 new HashKey(memory.readLong(0, hashKey(0)), memory.readLong(0, hashKey(1))),
-                Set.of());
+                Set.of(),
+                Map.of());
     }
 
     private static int hashKey(int word) {
@@ -191,6 +194,10 @@ public final class SettingsTable implements AutoCloseable {
                     NodeAbi.Settings.LOCAL_MACS.offset() + (long) slot * NodeAbi.Settings.LOCAL_MACS.width(),
                     slots[slot]);
         }
+    }
+
+    void writeHasProxyOptions(boolean has) {
+        write(NodeAbi.Settings.PROXY_OPTIONS, has ? 1 : 0);
     }
 
     void writePortSets(int sets) {

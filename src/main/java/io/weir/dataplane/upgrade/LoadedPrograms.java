@@ -107,6 +107,7 @@ public record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffie
                     MapShape.EXPIRY,
                     MapShape.HELLO_PROGRAM,
                     MapShape.TARGET_COUNTERS,
+                    MapShape.LOADS,
                     MapShape.CONNECTIONS,
                     MapShape.SHADOW_STATE,
                     MapShape.SHADOW_OWNERS));

@@ -46,6 +46,7 @@ final class Migration {
             MapShape.SCRATCH,
             MapShape.CLIENT_HOPS,
             MapShape.ANSWERS,
+            MapShape.SAVED_SYNS,
             MapShape.HELLO_PROGRAM,
             MapShape.WAITING_LINES,
             MapShape.FRAGMENTS,
@@ -64,8 +65,12 @@ final class Migration {
             MapShape.ORDER_SCRATCH);
 
     /** Counters. They are copied last, so that few counts are lost. */
-    private static final Set<String> COUNTS =
-            Set.of(MapShape.TARGET_COUNTERS, MapShape.CONNECTIONS, MapShape.HELLO_COUNTS, MapShape.EVENTS_LOST);
+    private static final Set<String> COUNTS = Set.of(
+            MapShape.TARGET_COUNTERS,
+            MapShape.LOADS,
+            MapShape.CONNECTIONS,
+            MapShape.HELLO_COUNTS,
+            MapShape.EVENTS_LOST);
 
     /** Fields of counters that are not copied: the new data path counts the flows, and looks up the next hops again. */
     private static final Set<String> ANEW = Set.of("active", "ports", "half_open", "hop", "hop_checked", "hop_arrival");

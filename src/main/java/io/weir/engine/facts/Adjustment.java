@@ -7,6 +7,7 @@ import io.weir.model.Desired;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Candidate;
+import io.weir.policy.Cause;
 import io.weir.policy.Circuit;
 import io.weir.policy.Doubt;
 import io.weir.policy.Drain;
@@ -50,6 +51,14 @@ public record Adjustment(
                 candidate.recoveryPercent(),
                 isDraining && candidate.exclusions().equals(List.of(Exclusion.DRAINED)),
                 doubt);
+    }
+
+    /** Whether this node has seen it fail its checks, or the operator has declared it down. */
+    public boolean hasFailed() {
+        return exclusions.stream()
+                .map(Exclusion::cause)
+                .anyMatch(cause ->
+                        cause == Cause.ADMINISTRATIVELY_DOWN || cause == Cause.UNHEALTHY && doubt == Doubt.NONE);
     }
 
     public Candidate applied(Candidate candidate) {
@@ -99,8 +108,9 @@ public record Adjustment(
             Desired desired,
             long now) {
         Candidate candidate = Candidate.of(1);
-        if (conditions.isDrained(target)) {
-            candidate = candidate.excluded(Exclusion.DRAINED);
+        Drain drain = conditions.drains().get(target);
+        if (drain != null && drain.withholdsWeight()) {
+            candidate = candidate.excluded(drain.isFailover() ? Exclusion.FAILED_OVER : Exclusion.DRAINED);
         }
         Optional<Boolean> forced = Optional.ofNullable(conditions.forced().get(target));
         Optional<HealthStatus> health = Optional.ofNullable(conditions.health().get(target));

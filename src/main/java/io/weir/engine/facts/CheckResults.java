@@ -102,6 +102,12 @@ public record CheckResults(Map<ProxyTarget, HealthStatus> own, Map<ProxyTarget, 
         return is(target, Status.HEALTHY) && (report == null || report.fact.healthy() || report.fact.byHand());
     }
 
+    /** Whether a peer has seen the target fail, and none has seen it pass since. */
+    boolean isFailedForPeer(ProxyTarget target) {
+        Report report = reports.get(target);
+        return report != null && !report.fact.healthy() && (report.peer.isPresent() || report.fact.byHand());
+    }
+
     /** Whether the target is new and its first check has not ended. */
     public boolean awaitsFirstCheck(ProxyTarget target) {
         return is(target, Status.UNKNOWN) && error(target).isEmpty();

@@ -36,8 +36,7 @@ final class ConditionCopies {
                 && conditions.forced().isEmpty()
                 && conditions.circuits().isEmpty()
                 && conditions.drains().isEmpty()
-                && conditions.backSince().isEmpty()
-                && conditions.balances().isEmpty();
+                && conditions.backSince().isEmpty();
     }
 
     /** Of these targets only. */

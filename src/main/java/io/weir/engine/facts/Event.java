@@ -3,6 +3,7 @@ package io.weir.engine.facts;
 import io.weir.engine.Conditions;
 import io.weir.engine.RefusedException;
 import io.weir.engine.Tally;
+import io.weir.model.Cidr;
 import io.weir.model.ControlPlane.RateLimits;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
@@ -86,21 +87,6 @@ public sealed interface Event {
     /** Removes all limits of new connections. */
     record ClearRateLimits() implements Command {}
 
-    /**
-     * Balances by connections now instead of at the next interval. Does nothing with another algorithm.
-     *
-     * @param tallies of all targets; the engine reads them itself
-     */
-    record Rebalance(Map<Endpoint, Tally> tallies) implements Command {
-        public Rebalance {
-            tallies = Map.copyOf(tallies);
-        }
-
-        public Rebalance() {
-            this(Map.of());
-        }
-    }
-
     /** Overrides the health checks of a target. If {@code healthy} is empty, the checks count again. */
     record ForceHealth(String proxy, Endpoint target, Optional<Boolean> healthy) implements Command {}
 
@@ -154,9 +140,8 @@ public sealed interface Event {
      *
      * @param tallies of the targets
      * @param remaining connections of targets that are drained
-     * @param balances whether least connections uses them
      */
-    record Counted(Map<Endpoint, Tally> tallies, Map<ProxyTarget, Long> remaining, boolean balances) implements Event {
+    record Counted(Map<Endpoint, Tally> tallies, Map<ProxyTarget, Long> remaining) implements Event {
         public Counted {
             tallies = Map.copyOf(tallies);
             remaining = Map.copyOf(remaining);
@@ -198,8 +183,15 @@ public sealed interface Event {
         }
     }
 
-    /** @param index the kernel's; an interface that is created again has another one */
-    record Link(int index) {}
+    /**
+     * @param index the kernel's; an interface that is created again has another one
+     * @param networks of its addresses, if clients can come by it
+     */
+    record Link(int index, Set<Cidr> networks) {
+        public Link(int index) {
+            this(index, Set.of());
+        }
+    }
 
     /** The interface by which each target's replies arrive, from the routing table. Targets without a route are absent. */
     record PathsChanged(Map<Endpoint, String> interfaces) implements Fact {

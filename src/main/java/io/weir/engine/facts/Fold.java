@@ -1,14 +1,10 @@
 package io.weir.engine.facts;
 
-import io.weir.engine.Conditions;
 import io.weir.engine.RefusedException;
 import io.weir.engine.RefusedException.Reason;
-import io.weir.engine.Tally;
 import io.weir.model.ControlPlane;
-import io.weir.model.ControlPlane.Algorithm;
 import io.weir.model.ControlPlane.RateLimits;
 import io.weir.model.Desired;
-import io.weir.model.Endpoint;
 import io.weir.model.Group;
 import io.weir.model.Proxy;
 import io.weir.model.SourceRoute;
@@ -16,7 +12,6 @@ import io.weir.model.SourceRoute.Source;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
@@ -31,7 +26,7 @@ public final class Fold {
         return switch (event) {
             case Event.Apply apply -> applied(state, apply.desired());
             case Event.Replace replace -> applied(state, withInterfaces(replace.desired(), state));
-            case Event.AddProxy add -> changed(state, proxies -> add(proxies, add.proxy()));
+            case Event.AddProxy add -> changed(state, proxies -> add(proxies, ListFiles.resolved(add.proxy(), state)));
             case Event.RemoveProxy remove -> changed(state, proxies -> without(proxies, remove.name()));
             case Event.AddRoute add ->
                 replaced(state, add.proxy(), proxy -> proxy.withSourceRoutes(plus(proxy, add.route())));
@@ -55,7 +50,7 @@ public final class Fold {
             }
             case Event.LimitRates limit -> limited(state, limits -> limits.with(limit.limits()));
             case Event.ClearRateLimits _ -> limited(state, limits -> RateLimits.NONE);
-            case Event.Rebalance rebalance -> rebalanced(state, rebalance.tallies());
+
             case Event.Restored restored -> State.of(restored, state.observed());
             case Event.PeerNews news -> PeerFold.folded(state, news, now);
             case Event.ForceHealth force -> state.with(TargetFold.forced(state, force));
@@ -76,7 +71,10 @@ public final class Fold {
     }
 
     private static State applied(State state, Desired desired) {
-        return state.with(Refusals.checked(desired, state));
+        List<Proxy> proxies = desired.proxies().stream()
+                .map(proxy -> ListFiles.resolved(proxy, state))
+                .toList();
+        return state.with(Refusals.checked(new Desired(proxies, desired.settings()), state));
     }
 
     /**
@@ -121,16 +119,6 @@ public final class Fold {
         ControlPlane control = desired.settings().control();
         ControlPlane changed = control.withRateLimits(change.apply(control.rateLimits()));
         return state.with(new Desired(desired.proxies(), desired.settings().withControl(changed)));
-    }
-
-    /** Circuits ignore these counts: they compare the counters at their own intervals. */
-    private static State rebalanced(State state, Map<Endpoint, Tally> tallies) {
-        boolean isByConnections =
-                desired(state).settings().control().loadBalancing().algorithm() == Algorithm.LEAST_CONNECTIONS;
-        Conditions conditions = state.conditions();
-        return isByConnections
-                ? state.with(conditions.withBalances(Balance.of(state, conditions.withTallies(tallies))))
-                : state;
     }
 
     private static Desired desired(State state) {
@@ -206,7 +194,8 @@ public final class Fold {
         for (String name : names) {
             boolean listening = state.desired().stream()
                     .flatMap(desired -> desired.proxies().stream())
-                    .anyMatch(proxy -> proxy.listen().interfaces().contains(name));
+                    .anyMatch(
+                            proxy -> state.observed().interfaces(proxy.listen()).contains(name));
             boolean known = state.links().map(links -> links.containsKey(name)).orElse(true);
             if (!listening && !known && !state.overrides().containsKey(name)) {
                 throw new RefusedException(Reason.UNKNOWN_INTERFACE, "there is no interface '" + name + "'");

@@ -2,7 +2,6 @@ package io.weir.engine.facts;
 
 import io.weir.engine.HealthStatus;
 import io.weir.engine.facts.CheckResults.Report;
-import io.weir.model.ControlPlane;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.HealthCheck;
@@ -84,15 +83,17 @@ final class HealthFold {
      */
     static CheckResults withUnchecked(State state, Set<ProxyTarget> added) {
         Desired desired = state.desired().orElseThrow();
-        ControlPlane.HealthChecks settings = desired.settings().control().health();
+
         Set<String> proxies = added.stream().map(ProxyTarget::proxy).collect(Collectors.toSet());
         Map<ProxyTarget, HealthStatus> own = new HashMap<>(state.checks().own());
         Set<ProxyTarget> seen = new HashSet<>(); // the first group with a target says how it is checked
         for (Proxy proxy : desired.proxies()) {
-            if (proxies.contains(proxy.name())) {
+            if (proxies.contains(proxy.name()) && proxy.isChecked(desired.settings())) {
                 proxy.groups().flatMap(group -> group.targets().stream()).forEach(target -> {
-                    boolean isChecked =
-                            target.healthCheck().orElse(settings.defaults()).type() != HealthCheck.Type.NONE;
+                    boolean isChecked = target.healthCheck()
+                                    .orElse(proxy.healthDefaults(desired.settings()))
+                                    .type()
+                            != HealthCheck.Type.NONE;
                     for (Endpoint endpoint : TargetEndpoints.endpoints(target, state.observed())) {
                         ProxyTarget key = new ProxyTarget(proxy.name(), endpoint);
                         if (added.contains(key) && seen.add(key) && isChecked) {

@@ -3,11 +3,13 @@ package io.weir.engine.facts;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
+import io.weir.model.Listen;
 import io.weir.model.SourceRoute.Source;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * What was observed of the host and its network.
@@ -58,6 +60,16 @@ public record Observed(
         Map<String, List<IpAddress>> all = new HashMap<>(before);
         all.putAll(more);
         return all;
+    }
+
+    /** The interfaces of a listener at present. */
+    public List<String> interfaces(Listen listen) {
+        if (!listen.interfaces().isEmpty()) {
+            return listen.interfaces();
+        }
+        Map<String, Set<Cidr>> networks = new HashMap<>();
+        links.orElse(Map.of()).forEach((name, link) -> networks.put(name, link.networks()));
+        return listen.interfacesAmong(networks);
     }
 
     /** The prefixes of a route's source: for a host name, one for each address. */

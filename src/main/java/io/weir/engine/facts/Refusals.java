@@ -7,9 +7,9 @@ import io.weir.model.Contradiction;
 import io.weir.model.Contradiction.Listener;
 import io.weir.model.Contradiction.Listener.Place;
 import io.weir.model.Desired;
-import io.weir.model.DirectReturn;
 import io.weir.model.Heap;
 import io.weir.model.HeapNeed.AddressRoom;
+import io.weir.model.PoolRules;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.Rules;
@@ -46,7 +46,7 @@ final class Refusals {
         unseen.addAll(fresh);
         Map<String, Proxy> named = named(fresh, before);
         fresh.forEach(Refusals::refuseSniWithoutTcp);
-        fresh.forEach(Refusals::refuseAgainstDirectReturn);
+        refuseAgainstPoolRules(desired, state, unseen);
         Rules.check(
                 desired.proxies(),
                 desired.settings(),
@@ -87,10 +87,19 @@ final class Refusals {
         }
     }
 
-    private static void refuseAgainstDirectReturn(Proxy proxy) {
-        DirectReturn.obstacles(proxy).stream().findFirst().ifPresent(why -> {
-            throw new RefusedException(Reason.INVALID_GROUP, "proxy '" + proxy.name() + "': " + why);
-        });
+    /** A known proxy is checked again only if its verdict may depend on others, or on commands that have changed. */
+    private static void refuseAgainstPoolRules(Desired desired, State state, Set<Proxy> fresh) {
+        boolean hasSameSettings = state.desired()
+                .filter(before -> before.settings() == desired.settings())
+                .isPresent();
+        PoolRules rules = new PoolRules(desired.settings());
+        for (Proxy proxy : desired.proxies()) {
+            if (!hasSameSettings || fresh.contains(proxy) || PoolRules.dependsOnOthers(proxy)) {
+                rules.violations(proxy).stream().findFirst().ifPresent(found -> {
+                    throw new RefusedException(Reason.INVALID_GROUP, "proxy '" + proxy.name() + "': " + found.text());
+                });
+            }
+        }
     }
 
     private static void refuseUnresolved(Proxy proxy, Optional<Proxy> before, Observed observed) {

@@ -1,11 +1,11 @@
 package io.weir.engine.facts;
 
 import io.weir.engine.Conditions;
-import io.weir.model.ControlPlane.LoadBalancing;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
+import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.HealthTrack;
 import java.time.Duration;
@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * The wanted configuration and the observed facts. Both are empty until they are known: a plan without them would tear down what
@@ -87,21 +88,22 @@ public record State(
 
     public State with(Desired other) {
         State changed = configured(other);
+        Set<String> unchecked = desired.map(State::checked).orElseGet(HashSet::new);
+        unchecked.removeAll(checked(other));
+        if (!unchecked.isEmpty()) {
+            changed = changed.with(changed.checks.only(
+                    target -> !unchecked.contains(target.proxy()) || !checks.is(target, HealthTrack.Status.UNKNOWN)));
+        }
         if (!isChecking(other)) {
-            return desired.filter(State::isChecking).isPresent()
-                    ? changed.with(changed.checks.only(target -> !checks.is(target, HealthTrack.Status.UNKNOWN)))
-                    : changed;
+            return changed;
         }
         return changed.withUnchecked(desired.map(before -> ConfiguredTargets.removed(other, before, observed))
                 .orElseGet(() -> ConfiguredTargets.of(other, observed)));
     }
 
     private State configured(Desired other) {
-        boolean balancesAsBefore = desired.map(before -> balancing(before).equals(balancing(other)))
-                .orElse(true);
-        Conditions kept = balancesAsBefore ? conditions : conditions.withBalances(Map.of());
-        State changed = new State(Optional.of(other), overrides, observed, kept, adjustments, peers, checks);
-        if (desired.isEmpty() || ConditionCopies.isEmpty(kept) && checks.isEmpty()) {
+        State changed = new State(Optional.of(other), overrides, observed, conditions, adjustments, peers, checks);
+        if (desired.isEmpty() || ConditionCopies.isEmpty(conditions) && checks.isEmpty()) {
             return changed.withConfiguredTargetsOnly();
         }
         Set<ProxyTarget> removed = ConfiguredTargets.removed(desired.get(), other, observed);
@@ -177,10 +179,14 @@ public record State(
     }
 
     private static boolean isChecking(Desired desired) {
-        return desired.settings().control().health().enabled();
+        return desired.proxies().stream().anyMatch(proxy -> proxy.isChecked(desired.settings()));
     }
 
-    private static LoadBalancing balancing(Desired desired) {
-        return desired.settings().control().loadBalancing();
+    /** The names of the proxies whose targets are checked. */
+    private static Set<String> checked(Desired desired) {
+        return desired.proxies().stream()
+                .filter(proxy -> proxy.isChecked(desired.settings()))
+                .map(Proxy::name)
+                .collect(Collectors.toCollection(HashSet::new));
     }
 }

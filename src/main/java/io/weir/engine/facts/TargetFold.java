@@ -70,8 +70,7 @@ final class TargetFold {
                         target,
                         (key, drain) -> drain.on(withPeers(state.peers(), target, remaining), now)
                                 .state()));
-        Conditions after = conditions.withDrains(drains).withTallies(counted.tallies());
-        return counted.balances() ? after.withBalances(Balance.of(state, after)) : after;
+        return conditions.withDrains(drains).withTallies(counted.tallies());
     }
 
     private static Drain.Event.Counted withPeers(PeerFacts peers, ProxyTarget target, long here) {

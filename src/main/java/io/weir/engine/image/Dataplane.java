@@ -24,6 +24,13 @@ public interface Dataplane extends AutoCloseable {
     void apply(Write write);
 
     /**
+     * The writes of a change are done, so the data path may remove what they have left unused.
+     *
+     * @throws DataplaneException if the kernel refused
+     */
+    default void tidy() {}
+
+    /**
      * Loads what SNI routes need, unless it is there. If the kernel refuses it, such routes can be written all the same, and
      * their listeners accept no connection.
      *

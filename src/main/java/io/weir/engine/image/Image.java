@@ -154,6 +154,7 @@ public record Image(
      * @param ranges a bit for each 1,024 ports of which listeners with several ports have some
      * @param hashKey the secret for the choice of a target
      * @param guarded interfaces by which clients reach targets only through listeners
+     * @param maxConnections of the targets that have a limit, by their indices
      */
     public record Parameters(
             Settings.Timeouts timeouts,
@@ -163,19 +164,21 @@ public record Image(
             RateLimits limits,
             long ranges,
             HashKey hashKey,
-            Set<Integer> guarded) {
-
+            Set<Integer> guarded,
+            Map<Integer, Integer> maxConnections) {
         public Parameters {
+            maxConnections = Map.copyOf(maxConnections);
             guarded = Set.copyOf(guarded);
         }
 
         /** Without listeners that have several ports, and without guards. */
         public Parameters(Settings.Timeouts timeouts, boolean events, boolean totals, int seed, RateLimits limits) {
-            this(timeouts, events, totals, seed, limits, 0, HashKey.NONE, Set.of());
+            this(timeouts, events, totals, seed, limits, 0, HashKey.NONE, Set.of(), Map.of());
         }
 
-        public Parameters withGuarded(Set<Integer> interfaces) {
-            return new Parameters(timeouts, events, totals, seed, limits, ranges, hashKey, interfaces);
+        /** With what other maps than the settings hold. */
+        public Parameters with(Set<Integer> interfaces, Map<Integer, Integer> connections) {
+            return new Parameters(timeouts, events, totals, seed, limits, ranges, hashKey, interfaces, connections);
         }
 
         /** Without limits of new connections. */

@@ -1,5 +1,6 @@
 package io.weir.engine.image;
 
+import io.weir.model.ControlPlane.Algorithm;
 import io.weir.model.DirectReturn;
 import io.weir.model.IpAddress;
 import io.weir.model.Mode;
@@ -26,7 +27,14 @@ import java.util.stream.Stream;
  * @param sources the source addresses that the configuration lists, sorted
  * @param guePort 0 without GUE
  */
-public record ServiceOptions(Set<Flag> flags, Duration helloTimeout, List<IpAddress> sources, int guePort) {
+public record ServiceOptions(
+        Set<Flag> flags,
+        Duration helloTimeout,
+        List<IpAddress> sources,
+        int guePort,
+        int retries,
+        AccessList access,
+        ProxyOptions ofFlows) {
 
     /** No option is set. */
     public static final ServiceOptions NONE = new ServiceOptions(Set.of(), Duration.ZERO);
@@ -51,7 +59,12 @@ public record ServiceOptions(Set<Flag> flags, Duration helloTimeout, List<IpAddr
         PROXY_V1,
         PROXY_V2,
         DSR,
-        TUNNEL
+        TUNNEL,
+        LOCAL,
+        TURNS,
+        LEAST,
+        STORED,
+        ACCESS
     }
 
     public ServiceOptions {
@@ -64,10 +77,43 @@ public record ServiceOptions(Set<Flag> flags, Duration helloTimeout, List<IpAddr
         this(flags, helloTimeout, List.of(), 0);
     }
 
+    /** Without anything but flags for the choice of a target. */
+    public ServiceOptions(Set<Flag> flags, Duration helloTimeout, List<IpAddress> sources, int guePort) {
+        this(flags, helloTimeout, sources, guePort, 0, AccessList.NONE, ProxyOptions.NONE);
+    }
+
+    /** {@code struct proxy_options}. A timeout of 0 stands for none of its own. */
+    public record ProxyOptions(
+            long establishedSeconds,
+            long udpSeconds,
+            int persistenceGroup,
+            long persistenceSeconds,
+            int prefixV4,
+            int prefixV6) {
+        public static final ProxyOptions NONE = new ProxyOptions(0, 0, 0, 0, 0, 0);
+
+        static ProxyOptions of(Proxy proxy) {
+            long established = proxy.option(ProxyOption.CONNECTION_TIMEOUT)
+                    .orElse(Duration.ZERO)
+                    .toSeconds();
+            long udp =
+                    proxy.option(ProxyOption.UDP_TIMEOUT).orElse(Duration.ZERO).toSeconds();
+            return proxy.option(ProxyOption.STORED_PERSISTENCE)
+                    .map(stored -> new ProxyOptions(
+                            established,
+                            udp,
+                            stored.groupNumber(proxy.name()),
+                            stored.timeout().toSeconds(),
+                            stored.prefixV4(),
+                            stored.prefixV6()))
+                    .orElse(new ProxyOptions(established, udp, 0, 0, 0, 0));
+        }
+    }
+
     /** The options of a proxy's listeners for one protocol. */
     public static ServiceOptions of(Proxy proxy, Protocol protocol, Settings settings) {
         Set<Flag> flags = Stream.of(Flag.values())
-                .filter(flag -> applies(flag, proxy, protocol))
+                .filter(flag -> applies(flag, proxy, protocol, settings))
                 .collect(Collectors.toSet());
         Duration helloTimeout = proxy.option(ProxyOption.HELLO_TIMEOUT)
                 .orElse(flags.contains(Flag.REJECT_UNNAMED) ? HELLO_TIMEOUT_BEFORE_REJECT : HELLO_TIMEOUT);
@@ -75,23 +121,34 @@ public record ServiceOptions(Set<Flag> flags, Duration helloTimeout, List<IpAddr
                 flags,
                 flags.contains(Flag.SNI) ? helloTimeout.truncatedTo(ChronoUnit.MILLIS) : Duration.ZERO,
                 proxy.sourceAddresses(settings),
-                proxy.directReturn().map(DirectReturn::guePort).orElse(0));
+                proxy.directReturn().map(DirectReturn::guePort).orElse(0),
+                protocol == Protocol.TCP ? proxy.option(ProxyOption.RETRIES) : 0,
+                AccessList.of(proxy),
+                ProxyOptions.of(proxy));
     }
 
     public boolean has(Flag flag) {
         return flags.contains(flag);
     }
 
-    private static boolean applies(Flag flag, Proxy proxy, Protocol protocol) {
+    private static boolean applies(Flag flag, Proxy proxy, Protocol protocol, Settings settings) {
+        Algorithm algorithm = proxy.algorithm(settings);
         return switch (flag) {
             case ROUTES -> !proxy.sourceRoutes().isEmpty();
-            case PERSISTENT -> proxy.sessionPersistence();
+            case PERSISTENT ->
+                proxy.sessionPersistence() || applies(Flag.STORED, proxy, protocol, settings) && algorithm.hashes();
+            case LOCAL -> proxy.listen().isLocal();
+            case TURNS -> algorithm == Algorithm.ROUND_ROBIN;
+            case LEAST -> algorithm == Algorithm.LEAST_CONNECTIONS;
+            case STORED -> proxy.option(ProxyOption.STORED_PERSISTENCE).isPresent();
+            case ACCESS -> !AccessList.of(proxy).equals(AccessList.NONE);
             case PICK_UP -> proxy.listen().address().isPresent();
             case SAME_PORT -> proxy.hasTargetsWithoutPort();
             case REJECT -> proxy.whenNoTarget() == WhenNoTarget.REJECT;
             case SNI -> protocol == Protocol.TCP && !proxy.sniRoutes().isEmpty();
             case REJECT_UNNAMED ->
-                applies(Flag.SNI, proxy, protocol) && proxy.option(ProxyOption.WHEN_NO_NAME) == WhenNoName.REJECT;
+                applies(Flag.SNI, proxy, protocol, settings)
+                        && proxy.option(ProxyOption.WHEN_NO_NAME) == WhenNoName.REJECT;
             case FULL_NAT -> proxy.option(ProxyOption.MODE) == Mode.FULL_NAT;
             case DSR -> proxy.directReturn().isPresent();
             case TUNNEL -> proxy.hasTunnel();

@@ -5,7 +5,7 @@ import io.weir.engine.Tally;
 import java.util.Map;
 import java.util.Set;
 
-/** Port: the counters of targets, for circuit breakers and least connections. */
+/** Port: the counters of targets, for circuit breakers. */
 @FunctionalInterface
 public interface Tallies {
 

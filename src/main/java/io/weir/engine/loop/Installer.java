@@ -109,6 +109,7 @@ final class Installer {
             };
             failure.ifPresent(name -> restore(hooks, name, before));
         }
+        dataplane.tidy();
         installed = Optional.of(hooks.equals(image.hooks()) ? image : withHooks(image, hooks));
         return newFailures;
     }

@@ -7,8 +7,6 @@ import io.weir.engine.facts.Event;
 import io.weir.engine.facts.State;
 import io.weir.engine.image.ActiveFlows;
 import io.weir.engine.image.Tallies;
-import io.weir.model.ControlPlane.Algorithm;
-import io.weir.model.ControlPlane.LoadBalancing;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.ProxyTarget;
@@ -21,7 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Reads the data path's counters at intervals, for circuits, drains and least connections. */
+/** Reads the data path's counters at intervals, for circuits and drains. */
 final class PeriodicCounts {
 
     /** A circuit needs counts at least every second. */
@@ -31,7 +29,6 @@ final class PeriodicCounts {
     private final ActiveFlows activeFlows;
     private long circuitsAt = Long.MIN_VALUE;
     private long drainsAt = Long.MIN_VALUE;
-    private long balanceAt = Long.MIN_VALUE;
 
     /** The configuration that was last searched for circuit breakers, so that each one is searched only once. */
     private Optional<Desired> searched = Optional.empty();
@@ -66,9 +63,6 @@ final class PeriodicCounts {
         if (wantsDrains(state)) {
             next = Math.min(next, drainsAt);
         }
-        if (wantsBalance(desired)) {
-            next = Math.min(next, balanceAt);
-        }
         Duration step = desired.settings().control().health().recoveryStep();
         for (long since : state.conditions().backSince().values()) {
             next = Math.min(next, Recovery.nextChange(since, step, now).orElse(now));
@@ -88,21 +82,17 @@ final class PeriodicCounts {
         Desired desired = state.desired().get();
         boolean circuits = wantsCircuits(state, desired) && circuitsAt <= now;
         boolean drains = wantsDrains(state) && drainsAt <= now;
-        boolean balance = wantsBalance(desired) && balanceAt <= now;
-        if (!circuits && !drains && !balance) {
+
+        if (!circuits && !drains) {
             return Optional.empty();
         }
         circuitsAt = circuits ? now + CIRCUITS_EVERY_MS : circuitsAt;
         drainsAt = drains
                 ? now + desired.settings().control().drains().checkInterval().toMillis()
                 : drainsAt;
-        balanceAt = balance ? now + balancing(desired).updateInterval().toMillis() : balanceAt;
         return Optional.of(new Event.Counted(
-                circuits || balance
-                        ? tallies(numbers.targets())
-                        : state.conditions().tallies(),
-                drains ? remaining(state, numbers) : Map.of(),
-                balance));
+                circuits ? tallies(numbers.targets()) : state.conditions().tallies(),
+                drains ? remaining(state, numbers) : Map.of()));
     }
 
     /**
@@ -136,7 +126,7 @@ final class PeriodicCounts {
     }
 
     /** The counters of each target. */
-    Map<Endpoint, Tally> tallies(Map<Integer, Endpoint> targets) {
+    private Map<Endpoint, Tally> tallies(Map<Integer, Endpoint> targets) {
         Map<Endpoint, Tally> result = new HashMap<>();
         tallies.tallies(Set.copyOf(targets.keySet())).forEach((index, tally) -> {
             Endpoint endpoint = targets.get(index);
@@ -175,13 +165,5 @@ final class PeriodicCounts {
     private static boolean isCounted(Drain drain) {
         return drain instanceof Drain.Draining
                 || drain instanceof Drain.TimedOut && drain.course().current() > 0;
-    }
-
-    private static boolean wantsBalance(Desired desired) {
-        return balancing(desired).algorithm() == Algorithm.LEAST_CONNECTIONS;
-    }
-
-    private static LoadBalancing balancing(Desired desired) {
-        return desired.settings().control().loadBalancing();
     }
 }

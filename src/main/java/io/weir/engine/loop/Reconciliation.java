@@ -5,6 +5,7 @@ import io.weir.engine.Snapshot;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Event.Command;
 import io.weir.engine.facts.Event.Fact;
+import io.weir.engine.facts.Failovers;
 import io.weir.engine.facts.Fold;
 import io.weir.engine.facts.State;
 import io.weir.engine.image.ActiveFlows;
@@ -311,19 +312,22 @@ final class Reconciliation {
 
     /** Adds the present counts to commands that need them. */
     private Command counted(Command command) {
-        return switch (command) {
-            case Event.StartDrain drain -> drain.counting(counts.connections(drain.proxy(), drain.target(), numbers()));
-            case Event.Rebalance _ ->
-                new Event.Rebalance(counts.tallies(numbers().targets()));
-            default -> command;
-        };
+        return command instanceof Event.StartDrain drain
+                ? drain.counting(counts.connections(drain.proxy(), drain.target(), numbers()))
+                : command;
     }
 
     private void derive(State wanted, Installed installed, long now) {
         State next = wanted.at(now);
         if (next.isComplete()) {
             Derivation before = derivation.orElseGet(() -> Derivation.recovered(installed.image(), now));
-            derivation = Optional.of(Derive.derive(next, before, installed, now));
+            Derivation planned = Derive.derive(next, before, installed, now);
+            State settled = Failovers.settled(next, planned.statuses(), now);
+            if (settled != next) {
+                next = settled.at(now);
+                planned = Derive.derive(next, before, installed, now);
+            }
+            derivation = Optional.of(planned);
         }
         state = next;
     }

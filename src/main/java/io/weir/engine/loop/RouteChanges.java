@@ -54,6 +54,7 @@ final class RouteChanges {
         boolean isLike(Choice other) {
             return equals(other)
                     || persistent == other.persistent
+                            && group.options().equals(other.group.options())
                             && Set.copyOf(group.targets()).equals(Set.copyOf(other.group.targets()));
         }
     }

@@ -1,5 +1,6 @@
 package io.weir.engine.plan;
 
+import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.facts.State;
 import io.weir.engine.image.Image;
 import io.weir.model.Proxy;
@@ -7,6 +8,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * The planned image and its intermediate results. The next plan reuses the results of all parts of the configuration that are
@@ -21,6 +23,11 @@ public record Derivation(Image image, Ids ids, State basis, List<ProxyPart> part
     /** The starting point after a start, from the maps that were read back. */
     public static Derivation recovered(Image image, long now) {
         return new Derivation(image, Ids.recovered(image, now), State.UNKNOWN, List.of(), ReplyPaths.UNKNOWN);
+    }
+
+    /** The proxies with their planned weights. */
+    public Stream<ProxyStatus> statuses() {
+        return parts.stream().map(ProxyPart::status);
     }
 
     boolean isRecovered() {

@@ -229,6 +229,8 @@ public final class Derive {
 
     private Parameters parameters(long ranges) {
         Settings settings = desired.settings();
+        Map<Integer, Integer> limits = new HashMap<>();
+        parts.forEach(part -> part.limits().forEach((index, limit) -> limits.merge(index, limit, Math::min)));
         return new Parameters(
                 settings.timeouts(),
                 settings.keepsStatistics() || settings.control().cluster().sharesFlows(),
@@ -237,6 +239,7 @@ public final class Derive {
                 settings.control().rateLimits(),
                 ranges,
                 settings.guards().hashSeed().map(HashSeed::key).orElse(HashKey.NONE),
-                settings.guards().protectTargets() ? Hooks.listening(state) : Set.of());
+                settings.guards().protectTargets() ? Hooks.listening(state) : Set.of(),
+                limits);
     }
 }

@@ -4,6 +4,8 @@ import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.engine.plan.Ids.GroupKind;
 import io.weir.model.Group;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 
 /**
  * The planned part of one group of a proxy. Reused while the group is the same object at the same listener and nothing changed
@@ -15,4 +17,19 @@ import java.util.List;
  * @param kind its Maglev tables; none while no listener uses it
  */
 record GroupPart(
-        Group group, boolean persistent, GroupPlan plan, int[] targets, GroupKind kind, List<TargetStatus> status) {}
+        Group group, boolean persistent, GroupPlan plan, int[] targets, GroupKind kind, List<TargetStatus> status) {
+
+    /** The {@code :max-connections} of its targets, by their indices. */
+    Map<Integer, Integer> limits() {
+        if (group.options().isEmpty()) {
+            return Map.of();
+        }
+        return status.stream()
+                .filter(target ->
+                        target.index() != 0 && group.options(target.target()).maxConnections() != 0)
+                .collect(Collectors.toMap(
+                        TargetStatus::index,
+                        target -> group.options(target.target()).maxConnections(),
+                        Math::min));
+    }
+}

@@ -1,23 +1,22 @@
 package io.weir.engine.plan;
 
-import io.weir.engine.GroupName;
 import io.weir.engine.facts.Adjustment;
-import io.weir.engine.facts.Balance;
 import io.weir.engine.facts.State;
 import io.weir.engine.facts.TargetEndpoints;
 import io.weir.engine.plan.Ids.Member;
+import io.weir.model.ControlPlane.Algorithm;
 import io.weir.model.Endpoint;
 import io.weir.model.Group;
-import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
 import io.weir.model.Target;
-import io.weir.model.WhenNoTarget;
+import io.weir.policy.Backups;
 import io.weir.policy.Candidate;
 import io.weir.policy.Doubt;
 import io.weir.policy.Exclusion;
 import io.weir.policy.TableSize;
+import io.weir.policy.Turns;
 import io.weir.policy.Weights;
 import io.weir.policy.Weights.Effective;
 import java.util.ArrayList;
@@ -41,7 +40,7 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
      * One address of a target.
      *
      * @param endpoint empty while a host name has no address
-     * @param keepsDatagrams see {@link Adjustment}
+     * @param keepsDatagrams whether it keeps its UDP flows and its stored clients without having a weight
      */
     record PlannedTarget(Target target, Optional<Endpoint> endpoint, Effective effective, boolean keepsDatagrams) {
 
@@ -55,7 +54,7 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
      * @param members sorted by endpoint; one with a weight of zero only keeps its datagrams
      * @param sizes possible sizes of the table, best first
      */
-    record TableDemand(List<Member> members, List<Integer> sizes) {
+    record TableDemand(List<Member> members, List<Integer> sizes, TableOrder order) {
 
         /** Whether no target takes connections, so that there is no table. */
         boolean isEmpty() {
@@ -63,78 +62,87 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
         }
     }
 
-    /** @param name of the group; health, drains and circuits are those of its proxy */
-    static GroupPlan of(GroupName name, Group group, Proxy proxy, State state) {
-        Optional<Family> vipFamily =
-                proxy.listen().address().filter(_ -> proxy.hasTunnel()).map(IpAddress::family);
+    /** What {@link Backups} and {@link Weights} need of one address of a target. */
+    private record Place(Target target, Optional<Endpoint> endpoint, Adjustment adjustment, Backups.Member member) {}
+
+    static GroupPlan of(Group group, Proxy proxy, Weighing weighing, TableOrder order, State state) {
+        Optional<Family> vipFamily = proxy.listen().family().filter(_ -> proxy.hasTunnel());
         Set<Endpoint> tunnelled = new HashSet<>();
         Function<Endpoint, Family> clientFamily = target -> tunnelled.contains(target)
                 ? vipFamily.orElseThrow()
                 : target.address().family();
-        List<Candidate> candidates = new ArrayList<>();
-        List<Optional<Endpoint>> endpoints = new ArrayList<>();
-        List<Target> targets = new ArrayList<>();
-        Balance balance = Balance.ofGroup(name, state);
-        for (Target target : group.targets()) {
-            List<Endpoint> places = TargetEndpoints.endpoints(target, state.observed());
+        boolean isLeast = order == TableOrder.IN_TURNS && weighing.algorithm() == Algorithm.LEAST_CONNECTIONS;
+        List<Place> places = new ArrayList<>();
+        for (int position = 0; position < group.targets().size(); position++) {
+            Target target = group.targets().get(position);
+            List<Endpoint> endpoints = TargetEndpoints.endpoints(target, state.observed());
             // A host name with addresses of both families is one server, which needs only one tunnel.
             if (vipFamily.isPresent()
-                    && places.stream().noneMatch(place -> place.address().family() == vipFamily.get())) {
-                tunnelled.addAll(places);
+                    && endpoints.stream().noneMatch(place -> place.address().family() == vipFamily.get())) {
+                tunnelled.addAll(endpoints);
             }
-            if (places.isEmpty()) {
-                targets.add(target);
-                endpoints.add(Optional.empty());
-                candidates.add(Candidate.of(target.weight()).excluded(Exclusion.UNRESOLVED));
+            Candidate configured = Candidate.of(target.weight())
+                    .sharedAmong(Math.max(1, endpoints.size()))
+                    .leastConnections(isLeast && !weighing.isWeighted() ? 1.0 / Math.max(1, target.weight()) : 1);
+            boolean isBackup = group.options(target).backup();
+            if (endpoints.isEmpty()) {
+                Candidate unresolved = configured.excluded(Exclusion.UNRESOLVED);
+                places.add(new Place(
+                        target,
+                        Optional.empty(),
+                        Adjustment.NONE,
+                        new Backups.Member(unresolved, Doubt.NONE, isBackup, position)));
             }
-            for (Endpoint endpoint : places) {
-                targets.add(target);
-                endpoints.add(Optional.of(endpoint));
-                Candidate configured = Candidate.of(target.weight()).sharedAmong(places.size());
-                candidates.add(candidate(name.proxy(), configured, endpoint, state, balance));
+            for (Endpoint endpoint : endpoints) {
+                Adjustment adjustment = adjustment(proxy.name(), endpoint, state);
+                Candidate candidate = adjustment.applied(
+                        isReachable(endpoint, state) ? configured : configured.excluded(Exclusion.NO_INTERFACE));
+                places.add(new Place(
+                        target,
+                        Optional.of(endpoint),
+                        adjustment,
+                        new Backups.Member(candidate, adjustment.doubt(), isBackup, position)));
             }
         }
-        List<Adjustment> adjustments = endpoints.stream()
-                .map(endpoint -> endpoint.map(known -> adjustment(name.proxy(), known, state))
-                        .orElse(Adjustment.NONE))
-                .toList();
-        Effective[] effective = effective(
-                candidates,
-                endpoints.stream().map(endpoint -> endpoint.map(clientFamily)).toList(),
-                adjustments,
-                proxy.whenNoTarget());
+        Effective[] effective = effective(places, clientFamily, weighing);
         List<PlannedTarget> planned = new ArrayList<>();
         for (int i = 0; i < effective.length; i++) {
-            planned.add(new PlannedTarget(
-                    targets.get(i),
-                    endpoints.get(i),
-                    effective[i],
-                    adjustments.get(i).keepsDatagrams()));
+            Place place = places.get(i);
+            Effective share = isLeast && effective[i].reason() instanceof Weights.Reason.Configured
+                    ? new Effective(effective[i].weight(), effective[i].parts(), new Weights.Reason.FewestConnections())
+                    : effective[i];
+            planned.add(new PlannedTarget(place.target(), place.endpoint(), share, keepsClients(place, weighing)));
         }
         return new GroupPlan(
                 List.copyOf(planned),
-                demand(planned, clientFamily, Family.V4),
-                demand(planned, clientFamily, Family.V6));
+                demand(planned, clientFamily, Family.V4, order),
+                demand(planned, clientFamily, Family.V6, order));
+    }
+
+    /** Stored clients stay after the end of a drain too: a proxy for data connections is drained long before that for control. */
+    private static boolean keepsClients(Place place, Weighing weighing) {
+        List<Exclusion> exclusions = place.member().candidate().exclusions();
+        return place.adjustment().keepsDatagrams()
+                || weighing.storesClients()
+                        && !exclusions.isEmpty()
+                        && List.of(Exclusion.DRAINED, Exclusion.NO_WEIGHT).containsAll(exclusions);
     }
 
     /** Weights are shared among the targets for each family of clients. A target without an address yet may serve either. */
     private static Effective[] effective(
-            List<Candidate> candidates,
-            List<Optional<Family>> families,
-            List<Adjustment> adjustments,
-            WhenNoTarget whenNoTarget) {
-        Effective[] effective = new Effective[candidates.size()];
+            List<Place> places, Function<Endpoint, Family> clientFamily, Weighing weighing) {
+        Effective[] effective = new Effective[places.size()];
         for (Family family : Family.values()) {
             int[] members = IntStream.range(0, effective.length)
-                    .filter(i -> families.get(i).orElse(family) == family)
+                    .filter(i -> places.get(i).endpoint().map(clientFamily).orElse(family) == family)
                     .toArray();
+            List<Backups.Member> all =
+                    Arrays.stream(members).mapToObj(i -> places.get(i).member()).toList();
             List<Candidate> group = Doubt.readmitted(
-                    Arrays.stream(members).mapToObj(candidates::get).toList(),
-                    Arrays.stream(members)
-                            .mapToObj(i -> adjustments.get(i).doubt())
-                            .toList(),
-                    whenNoTarget);
-            List<Effective> shares = Weights.effective(group, whenNoTarget);
+                    weighing.backups().applied(all),
+                    all.stream().map(Backups.Member::doubt).toList(),
+                    weighing.whenNoTarget());
+            List<Effective> shares = Weights.effective(group, weighing.whenNoTarget());
             for (int i = 0; i < members.length; i++) {
                 if (effective[members[i]] == null || isLast(effective[members[i]])) {
                     effective[members[i]] = shares.get(i);
@@ -146,14 +154,6 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
 
     private static boolean isLast(Effective effective) {
         return effective.reason() instanceof Weights.Reason.Excluded excluded && excluded.isLast();
-    }
-
-    private static Candidate candidate(
-            String proxy, Candidate candidate, Endpoint endpoint, State state, Balance balance) {
-        Candidate result = adjustment(proxy, endpoint, state)
-                .applied(candidate)
-                .leastConnections(balance.factor(endpoint, candidate.weight()));
-        return isReachable(endpoint, state) ? result : result.excluded(Exclusion.NO_INTERFACE);
     }
 
     private static Adjustment adjustment(String proxy, Endpoint endpoint, State state) {
@@ -171,7 +171,7 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
 
     /** An endpoint that is in the group twice gets the sum of its weights. */
     private static TableDemand demand(
-            List<PlannedTarget> targets, Function<Endpoint, Family> clientFamily, Family family) {
+            List<PlannedTarget> targets, Function<Endpoint, Family> clientFamily, Family family, TableOrder order) {
         List<PlannedTarget> sorted = new ArrayList<>();
         for (PlannedTarget target : targets) {
             if (target.endpoint().isPresent() && clientFamily.apply(target.place()) == family) {
@@ -195,8 +195,10 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
                 members.add(new Member(place, effective));
             }
         }
-        return new TableDemand(
-                List.copyOf(members),
-                members.isEmpty() ? List.of() : TableSize.choices(Arrays.copyOf(configured, different)));
+        List<Integer> sizes = members.isEmpty() ? List.of() : TableSize.choices(Arrays.copyOf(configured, different));
+        if (order == TableOrder.IN_TURNS && !members.isEmpty()) {
+            sizes = Turns.sizes(members.stream().mapToInt(Member::weight).toArray(), sizes);
+        }
+        return new TableDemand(List.copyOf(members), sizes, order);
     }
 }

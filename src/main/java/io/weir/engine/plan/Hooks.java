@@ -48,7 +48,7 @@ public final class Hooks {
         Map<String, Set<Purpose>> purposes = new TreeMap<>();
         Desired desired = state.desired().orElseThrow();
         Set<String> listening = new HashSet<>();
-        desired.proxies().forEach(proxy -> listening.addAll(proxy.listen().interfaces()));
+        desired.proxies().forEach(proxy -> listening.addAll(state.observed().interfaces(proxy.listen())));
         listening.forEach(name -> add(purposes, name, Purpose.LISTEN));
         desired.settings()
                 .replyInterfaces()
@@ -66,7 +66,7 @@ public final class Hooks {
     /** The numbers of the interfaces by which clients come. */
     static Set<Integer> listening(State state) {
         return state.desired().orElseThrow().proxies().stream()
-                .flatMap(proxy -> proxy.listen().interfaces().stream())
+                .flatMap(proxy -> state.observed().interfaces(proxy.listen()).stream())
                 .flatMap(name -> link(state, name).stream())
                 .map(Event.Link::index)
                 .collect(Collectors.toSet());

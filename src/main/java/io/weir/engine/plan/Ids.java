@@ -87,9 +87,8 @@ public record Ids(
 
     /**
      * @param members sorted; weights relative, zero for one that only keeps its datagrams
-     * @param byHost whether the hosts of the targets place them in the table, and not their ports
      */
-    public record TableKey(List<Member> members, int size, boolean byHost) {}
+    public record TableKey(List<Member> members, int size, TableOrder order) {}
 
     public record Member(Endpoint endpoint, int weight) {}
 

@@ -2,6 +2,7 @@ package io.weir.engine.plan;
 
 import io.weir.engine.GroupName;
 import io.weir.engine.facts.State;
+import io.weir.model.ControlPlane;
 import io.weir.model.Destination;
 import io.weir.model.Endpoint;
 import io.weir.model.Group;
@@ -15,6 +16,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 
@@ -24,19 +26,23 @@ import java.util.function.Predicate;
  * @param links added, removed and changed interfaces
  * @param hosts host names with changed addresses
  * @param targets with changed weights
- * @param groups with a changed balance
+ * @param balancing whether the settings have another algorithm
  * @param sources whether the settings have other source addresses
  */
 public record ObservedChanges(
-        Set<String> links, Set<String> hosts, Set<ProxyTarget> targets, Set<GroupName> groups, boolean sources) {
+        Set<String> links, Set<String> hosts, Set<ProxyTarget> targets, boolean balancing, boolean sources) {
 
     public static ObservedChanges between(State before, State after) {
         return new ObservedChanges(
                 changed(before.links().orElse(Map.of()), after.links().orElse(Map.of())),
                 hosts(before.names(), after.names()),
                 changed(before.adjustments(), after.adjustments()),
-                changed(before.conditions().balances(), after.conditions().balances()),
+                !balancing(before).equals(balancing(after)),
                 !sources(before).equals(sources(after)));
+    }
+
+    private static Optional<ControlPlane.LoadBalancing> balancing(State state) {
+        return state.desired().map(desired -> desired.settings().control().loadBalancing());
     }
 
     private static List<IpAddress> sources(State state) {
@@ -67,7 +73,7 @@ public record ObservedChanges(
 
     /** Whether nothing changed. */
     boolean isNone() {
-        return links.isEmpty() && hosts.isEmpty() && targets.isEmpty() && groups.isEmpty() && !sources;
+        return links.isEmpty() && hosts.isEmpty() && targets.isEmpty() && !balancing && !sources;
     }
 
     /** The proxies whose listeners, routes or weights may have changed. */
@@ -77,8 +83,9 @@ public record ObservedChanges(
         }
         Set<String> proxies = new HashSet<>();
         targets.forEach(target -> proxies.add(target.proxy()));
-        groups.forEach(group -> proxies.add(group.proxy()));
-        return proxy -> proxies.contains(proxy.name())
+
+        return proxy -> balancing
+                || proxies.contains(proxy.name())
                 || sources && proxy.translatesSource()
                 || concerns(proxy.listen())
                 || concerns(proxy.defaultGroup())
@@ -88,7 +95,10 @@ public record ObservedChanges(
 
     /** A listener with an address does not depend on interfaces. */
     private boolean concerns(Listen listen) {
-        return listen.address().isEmpty() && listen.interfaces().stream().anyMatch(links::contains);
+        return listen.address().isEmpty()
+                && (listen.interfaces().isEmpty()
+                        ? !links.isEmpty()
+                        : listen.interfaces().stream().anyMatch(links::contains));
     }
 
     private boolean concerns(SourceRoute route) {
@@ -97,9 +107,7 @@ public record ObservedChanges(
 
     /** Whether the group's targets or weights may have changed. */
     boolean touches(GroupName name, Group group) {
-        return !groups.isEmpty() && groups.contains(name)
-                || concerns(group)
-                || !targets.isEmpty() && mayHaveChanged(name.proxy(), group);
+        return balancing || concerns(group) || !targets.isEmpty() && mayHaveChanged(name.proxy(), group);
     }
 
     /** The addresses of host names are not known here, so any change may concern them. */

@@ -70,16 +70,18 @@ final class ProxyNumbers {
         return numbers.values().stream().reduce(before.nextProxy() - 1, Math::max) + 1;
     }
 
-    /** Keys for the VIP, or for each existing interface: one for a port, several for a range. */
+    /** Keys for each VIP, or for each existing interface: one for a port, several for a range. */
     static List<ServiceKey> serviceKeys(Proxy proxy, State state) {
         List<ServiceKey> keys = new ArrayList<>();
         for (Protocol protocol : new TreeSet<>(proxy.listen().protocols())) {
             for (PortRange ports : proxy.listen().ports()) {
                 if (proxy.listen().address().isPresent()) {
-                    keys.addAll(ServiceKey.of(proxy.listen().address(), 0, ports, protocol));
+                    proxy.listen()
+                            .addresses()
+                            .forEach(vip -> keys.addAll(ServiceKey.of(Optional.of(vip), 0, ports, protocol)));
                     continue;
                 }
-                for (String name : proxy.listen().interfaces()) {
+                for (String name : state.observed().interfaces(proxy.listen())) {
                     state.links()
                             .map(links -> links.get(name))
                             .ifPresent(link ->

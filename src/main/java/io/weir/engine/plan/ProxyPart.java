@@ -4,6 +4,7 @@ import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.image.Image.ServiceKey;
 import io.weir.model.Proxy;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /**
@@ -15,6 +16,7 @@ import java.util.stream.Stream;
  * @param routes one for each source route, in the order of the configuration
  * @param sniRoutes the same for SNI routes
  * @param hasHosts whether any source is a host name
+ * @param limits the {@code :max-connections} of its targets, by their indices
  */
 record ProxyPart(
         Proxy proxy,
@@ -24,6 +26,7 @@ record ProxyPart(
         List<RoutePart.OfSource> routes,
         List<RoutePart.OfName> sniRoutes,
         boolean hasHosts,
+        Map<Integer, Integer> limits,
         ProxyStatus status) {
 
     Stream<RoutePart> allRoutes() {

@@ -16,6 +16,7 @@ import io.weir.model.Endpoint;
 import io.weir.model.Group;
 import io.weir.model.PortRange;
 import io.weir.model.Proxy;
+import io.weir.model.Settings;
 import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
 import io.weir.model.SourceRoute.Source;
@@ -103,12 +104,14 @@ final class ProxyParts {
         private final int number;
         private final Optional<ProxyPart> before;
         private final List<ServiceKey> listeners;
+        private final Weighing weighing;
+
         /** Whether the effective weights may be others although nothing else has changed. */
         private final boolean weighsAnew;
         /** Each group object is planned once, even if several routes have it. */
         private final Map<Group, GroupPlan> plans = new IdentityHashMap<>();
 
-        /** The same with session persistence, where least connections does not change the weights. */
+        /** The same with session persistence, whose tables are others. */
         private final Map<Group, GroupPlan> persistentPlans = new IdentityHashMap<>();
 
         private final Set<RouteKey> keys = new HashSet<>();
@@ -117,8 +120,10 @@ final class ProxyParts {
             this.proxy = proxy;
             this.number = number;
             this.before = before;
-            this.weighsAnew = before.filter(last -> last.proxy().whenNoTarget() != proxy.whenNoTarget()
-                            || last.proxy().hasTunnel() != proxy.hasTunnel())
+            Settings settings = state.desired().orElseThrow().settings();
+            this.weighing = Weighing.of(proxy, settings);
+            this.weighsAnew = before.filter(
+                            last -> !Weighing.of(last.proxy(), settings).equals(weighing))
                     .isPresent();
             this.listeners = ProxyNumbers.serviceKeys(proxy, state);
         }
@@ -144,6 +149,7 @@ final class ProxyParts {
                     made,
                     named,
                     hasHosts,
+                    limits(defaultGroup, made, named),
                     Publication.proxy(proxy, number, defaultGroup, made, named));
             proxies.added().add(part);
             return part;
@@ -255,10 +261,11 @@ final class ProxyParts {
         private GroupPart group(
                 Group group,
                 GroupName name,
-                boolean persistent,
+                boolean isPersistent,
                 Optional<GroupPart> last,
                 boolean same,
                 boolean served) {
+            boolean persistent = weighing.isByClient(isPersistent);
             if (same
                     && !weighsAnew
                     && last.isPresent()
@@ -269,10 +276,11 @@ final class ProxyParts {
             }
             last.ifPresent(groups.removed()::add);
             GroupPlan plan = (persistent ? persistentPlans : plans)
-                    .computeIfAbsent(group, key -> GroupPlan.of(name, key, proxy, state));
+                    .computeIfAbsent(
+                            group, key -> GroupPlan.of(key, proxy, weighing, weighing.order(persistent), state));
             try {
                 int[] indices = claim(plan);
-                GroupKind kind = served ? kind(plan, persistent) : NO_TABLES;
+                GroupKind kind = served ? new GroupKind(tables.of(plan.v4()), tables.of(plan.v6())) : NO_TABLES;
                 GroupPart part =
                         new GroupPart(group, persistent, plan, indices, kind, Publication.targets(plan, this::index));
                 groups.added().add(part);
@@ -302,15 +310,22 @@ final class ProxyParts {
         }
     }
 
+    /** The {@code :max-connections} of the targets of a proxy, by their indices. */
+    private static Map<Integer, Integer> limits(
+            GroupPart defaultGroup, List<RoutePart.OfSource> routes, List<RoutePart.OfName> named) {
+        Map<Integer, Integer> limits = new HashMap<>(defaultGroup.limits());
+        for (List<? extends RoutePart> some : List.of(routes, named)) {
+            some.forEach(
+                    route -> route.group().limits().forEach((index, limit) -> limits.merge(index, limit, Math::min)));
+        }
+        return limits;
+    }
+
     private static String place(GroupName name) {
         return "proxy '" + name.proxy() + "'"
                 + name.serverName()
                         .or(() -> name.route().map(Source::text))
                         .map(route -> ", route for " + route)
                         .orElse("");
-    }
-
-    private GroupKind kind(GroupPlan plan, boolean persistent) {
-        return new GroupKind(tables.of(plan.v4(), persistent), tables.of(plan.v6(), persistent));
     }
 }

@@ -12,6 +12,7 @@ import io.weir.engine.plan.Ids.TableKey;
 import io.weir.engine.plan.Ids.TableUse;
 import io.weir.model.Endpoint;
 import io.weir.policy.Maglev;
+import io.weir.policy.Turns;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -65,22 +66,21 @@ final class TableNumbers {
 
     /**
      * The slice of the table with these members; {@link Slice#EMPTY} if there are none.
-     *
-     * @param byHost whether the hosts of the targets place them in the table, and not their ports
      */
-    Slice of(TableDemand demand, boolean byHost) {
+    Slice of(TableDemand demand) {
         if (demand.isEmpty()) {
             return Slice.EMPTY;
         }
         for (int size : demand.sizes()) {
             // Hashing the key of a large group is slow, and needed again for each size.
-            Slice known = sizes.containsKey(size) ? tables.get(new TableKey(demand.members(), size, byHost)) : null;
+            Slice known =
+                    sizes.containsKey(size) ? tables.get(new TableKey(demand.members(), size, demand.order())) : null;
             if (known != null) {
                 return known;
             }
         }
-        Slice slice = made(demand, byHost);
-        TableKey key = new TableKey(demand.members(), slice.size(), byHost);
+        Slice slice = made(demand);
+        TableKey key = new TableKey(demand.members(), slice.size(), demand.order());
         tables.put(key, slice);
         TableUse use = uses.get(slice);
         if (use != null) {
@@ -90,11 +90,11 @@ final class TableNumbers {
     }
 
     /** Tables with equal content are one. So a table is found again after a restart. */
-    private Slice made(TableDemand demand, boolean byHost) {
+    private Slice made(TableDemand demand) {
         Map<Integer, Slots> filled = new HashMap<>();
         for (int size : demand.sizes()) {
             if (sizes.containsKey(size)) {
-                Slots slots = filled.computeIfAbsent(size, of -> filled(demand.members(), of, byHost));
+                Slots slots = filled.computeIfAbsent(size, of -> filled(demand.members(), of, demand.order()));
                 Slice slice = bySlots.get(slots);
                 if (slice != null) {
                     if (orphans.remove(slots) != null) {
@@ -110,7 +110,7 @@ final class TableNumbers {
                 Slice slice = new Slice(offset.getAsInt(), size);
                 search.take(slice);
                 space.take(slice);
-                Slots slots = filled.computeIfAbsent(size, of -> filled(demand.members(), of, byHost));
+                Slots slots = filled.computeIfAbsent(size, of -> filled(demand.members(), of, demand.order()));
                 bySlots.put(slots, slice);
                 sizes.merge(size, 1, Integer::sum);
                 uses.put(slice, new TableUse(slots, List.of(), 0));
@@ -123,12 +123,14 @@ final class TableNumbers {
                         + " slots are taken; write fewer groups, or give more of them the same targets and weights");
     }
 
-    private Slots filled(List<Member> members, int size, boolean byHost) {
+    private Slots filled(List<Member> members, int size, TableOrder order) {
         List<Endpoint> endpoints = members.stream().map(Member::endpoint).toList();
-        int[] positions = Maglev.slots(
-                byHost ? Maglev.hosts(endpoints) : Maglev.names(endpoints),
-                members.stream().mapToInt(Member::weight).toArray(),
-                size);
+        int[] weights = members.stream().mapToInt(Member::weight).toArray();
+        int[] positions = switch (order) {
+            case BY_ENDPOINT -> Maglev.slots(Maglev.names(endpoints), weights, size);
+            case BY_HOST -> Maglev.slots(Maglev.hosts(endpoints), weights, size);
+            case IN_TURNS -> Turns.slots(weights, size);
+        };
         int[] targets = members.stream().map(Member::endpoint).mapToInt(indices).toArray();
         for (int slot = 0; slot < positions.length; slot++) {
             positions[slot] = targets[positions[slot]];

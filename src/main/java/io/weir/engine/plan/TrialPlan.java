@@ -6,6 +6,7 @@ import io.weir.engine.facts.Observed;
 import io.weir.engine.facts.State;
 import io.weir.engine.facts.TargetEndpoints;
 import io.weir.engine.image.Image;
+import io.weir.model.Cidr;
 import io.weir.model.Desired;
 import io.weir.model.IpAddress;
 import io.weir.model.Proxy;
@@ -61,7 +62,7 @@ public final class TrialPlan {
     }
 
     private static Map<String, Event.Link> links(Desired desired) {
-        Map<String, Event.Link> links = new HashMap<>();
+        Map<String, Event.Link> links = new HashMap<>(Map.of("*", new Event.Link(1, Set.of(Cidr.of(standIn(0))))));
         for (Proxy proxy : desired.proxies()) {
             Stream<String> zones =
                     TargetEndpoints.endpoints(proxy, Observed.NOTHING).flatMap(target -> target.zone().stream());

@@ -111,6 +111,8 @@ class ContractTest {
                         api + "cluster/broadcast",
                         "{\"proxy\": \"web\", \"target\": \"10.0.0.1:8080\", \"fact\": \"unhealthy\", \"why\": \"disk\"}",
                         200),
+                new Call("GET", api + "persistence", api + "persistence", "", 200),
+                new Call("DELETE", api + "persistence", api + "persistence?all=true", "", 200),
                 new Call(
                         "POST",
                         api + "rate-limits/source",

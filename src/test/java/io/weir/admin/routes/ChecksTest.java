@@ -82,7 +82,7 @@ class ChecksTest {
             value = {
                 "{}                                                          | target",
                 "{\"target\": \"web\"}                                       | target",
-                "{\"target\": \"127.0.0.1:1\", \"type\": \"udp\"}            | type",
+                "{\"target\": \"127.0.0.1:1\", \"type\": \"ftp\"}            | type",
                 "{\"target\": \"127.0.0.1:1\", \"path\": \"health\"}         | path",
                 "{\"target\": \"127.0.0.1:1\", \"timeout-ms\": 99}           | timeout-ms",
                 "{\"target\": \"127.0.0.1:1\", \"expected-codes\": [99]}     | expected-codes[0]",

@@ -12,6 +12,7 @@ import io.weir.api.Drains;
 import io.weir.api.Health;
 import io.weir.api.Interfaces;
 import io.weir.api.Operations;
+import io.weir.api.Persistence;
 import io.weir.api.Proxies;
 import io.weir.api.RateLimiting;
 import io.weir.api.Routes;
@@ -42,6 +43,7 @@ class ReachTest {
             Dns.class,
             RateLimiting.class,
             Connections.class,
+            Persistence.class,
             Stats.class,
             Cluster.class);
 
@@ -97,6 +99,8 @@ class ReachTest {
             Connections list                                   GET connections
             Connections totals                                 GET connections/stats
             Connections end                                    DELETE connections
+            Persistence list                                   GET persistence
+            Persistence clear                                  DELETE persistence
             Stats enable                                       PUT statistics
             Stats connections                                  GET connections/stats
             Stats traffic tables lostEvents                    GET traffic

@@ -58,7 +58,8 @@ class FirstVersionTest {
                 Optional.empty(),
                 false,
                 false,
-                Identity.Standing.UNKNOWN);
+                Identity.Standing.UNKNOWN,
+                false);
     }
 
     @Test
@@ -69,7 +70,9 @@ class FirstVersionTest {
         assertThat(present.bytes())
                 .startsWith(first.bytes())
                 .hasSize(first.bytes().length + 1)
-                .endsWith(0b1101);
+                .endsWith(0b100_1101);
+        assertThat(Identity.of(present.bytes()).holdsPersistence()).isTrue();
+        assertThat(Identity.of(first.bytes()).holdsPersistence()).isFalse();
         assertThat(Identity.of(present.bytes()).holdsSplices()).isTrue();
         assertThat(Identity.of(first.bytes()).holdsSplices()).isFalse();
         assertThat(Identity.of(present.bytes()).holdsSources()).isTrue();
@@ -96,7 +99,8 @@ class FirstVersionTest {
                 Optional.of("h".repeat(64)),
                 true,
                 true,
-                standing);
+                standing,
+                true);
 
         assertThat(present.bytes()).startsWith(first.bytes()).hasSizeLessThan(900);
         assertThat(Identity.of(present.bytes())).isEqualTo(present);

@@ -3,6 +3,7 @@ package io.weir.config.lint;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.config.ConfigFile;
+import io.weir.testing.Edns;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -20,9 +21,33 @@ final class IneffectiveTest {
              :settings {:health-check-enabled %s}}
             """;
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        :listen {:port 80} :failback false                   | proxies[0].failback: does nothing without a target with :backup true
+        :listen {:port 80 :protocols [:udp]} :retries 1      | proxies[0].retries: does nothing in a proxy that takes no TCP
+        :listen {:port 80 :protocols [:udp]} :health-check {} | takes only UDP, but its targets are checked by TCP on the same port
+        """)
+    void a_key_of_a_pool_that_cannot_do_its_work_is_a_warning(String keys, String warning) {
+        assertThat(ConfigFile.read("{:proxies [{:name \"p\" :default-target \"10.0.0.1:80\" " + keys + "}]}", "web.edn")
+                        .warnings())
+                .singleElement()
+                .asString()
+                .contains(warning);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"50, 45, 1", "70, 30, 0", "2, 1, 0", "49, 49, 0"})
+    void weights_that_just_miss_100_get_a_note(int one, int other, int notes) {
+        String proxy =
+                "{:name \"p\" :listen {:port 80} :default-target [{:ip \"10.0.0.1\" :port 80 :weight %d} {:ip \"10.0.0.2\" :port 80 :weight %d}]}";
+        assertThat(Ineffective.weightNotes(Edns.desired(proxy.formatted(one, other), "")))
+                .hasSize(notes);
+    }
+
     @Test
     void a_check_that_is_never_made_is_a_warning_for_each_group() {
-        String why = "this check is never made: write :health-check-enabled true under :settings";
+        String why =
+                "this check is never made: write :health-check-enabled true under :settings, or give the proxy a :health-check";
 
         assertThat(ConfigFile.read(PROXY.formatted(":tcp", "false"), "web.edn").warnings())
                 .containsExactly(
@@ -59,7 +84,7 @@ final class IneffectiveTest {
                 "{:access-log {:format :clf}} | settings.access-log: does nothing without :enabled true",
                 "{:cluster {:seeds []}} | settings.cluster: does nothing without :enabled true",
                 "{:circuit-breaker {:min-requests 5}} | settings.circuit-breaker: does nothing without :enabled true",
-                "{:health-check-defaults {:type :http}} | settings.health-check-defaults: a check by these is never made: write :health-check-enabled true under :settings",
+                "{:health-check-defaults {:type :http}} | settings.health-check-defaults: a check by these is never made: write :health-check-enabled true under :settings, or give the proxy a :health-check",
             })
     void a_section_that_is_not_switched_on_is_a_warning(String settings, String warning) {
         assertThat(ConfigFile.read("{:proxies []\n :settings " + settings + "}", "web.edn")

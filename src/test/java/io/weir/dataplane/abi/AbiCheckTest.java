@@ -174,6 +174,6 @@ class AbiCheckTest {
      */
     @Test
     void the_hash_is_that_of_the_layouts_in_force() {
-        assertThat(AbiCheck.hash()).isEqualTo("a333638712f2");
+        assertThat(AbiCheck.hash()).isEqualTo("ae60ec23d55e");
     }
 }

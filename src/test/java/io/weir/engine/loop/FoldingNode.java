@@ -48,7 +48,7 @@ public final class FoldingNode {
         mail.begin(state.conditions());
         facts.removeIf(Event.PeerNews.class::isInstance);
         facts.forEach(fact -> fold(fact, now));
-        connections.ifPresent(counts -> fold(new Event.Counted(Map.of(), drained(counts), false), now));
+        connections.ifPresent(counts -> fold(new Event.Counted(Map.of(), drained(counts)), now));
         for (Command command : commands) {
             try {
                 fold(command, now);

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * Enters flows into the table of select/persistence.h.
+ *
+ * Only confirmed flows write it. No entry counts its flows. Instead each flow renews its entry whenever expiry passes it, so an
+ * entry lives for its timeout after the last flow, and comes back if it was lost. The client's latest connection decides.
+ */
+#ifndef WEIR_FLOW_PERSISTENCE_H
+#define WEIR_FLOW_PERSISTENCE_H
+
+#include "abi/counters.h"
+#include "flow/table.h"
+#include "select/persistence_key.h"
+
+#define LEASE_SECONDS 6 /* more than expiry needs to come back to a flow, unless the table is huge */
+#define LEASE_BUCKETS 50000 /* expiry passes more than so many in a second */
+
+/* Makes the key of a flow's client, and the entry that names the flow's server. */
+static __always_inline void persistence_describe(struct persistence_key *key, struct persistence *latest,
+						 struct flow_bucket *bucket, __u32 id,
+						 const struct proxy_options *options)
+{
+	const struct flow *flow = &bucket->flows[way_of(id)];
+
+	*key = (struct persistence_key){ .client = { flow->client } };
+	*latest = (struct persistence){
+		.address = { flow->address },
+		.port = flow->port,
+		.family = target_family(flow),
+		.since = flow->created,
+		.changed = jiffies(),
+	};
+	if (record_family(flow) == FAMILY_V6) {
+		__builtin_memcpy(key->client, addresses_in(bucket, id)->client, sizeof(key->client));
+		__builtin_memcpy(latest->address, addresses_in(bucket, id)->target, sizeof(latest->address));
+	}
+	persistence_key_set(key, options, flow->family, key->client);
+}
+
+/* Enters the client and the server of the confirmed flow or the shadow with this id, or renews their entry, if its proxy stores clients. */
+__noinline int persistence_note(__u32 id)
+{
+	const struct settings *settings = settings_find();
+	struct flow_bucket *bucket = bucket_of(id);
+	const struct proxy_options *options;
+	struct persistence *stored, latest;
+	struct persistence_key key;
+
+	options = bucket && settings ? options_of(flow_proxy(&bucket->flows[way_of(id)]), settings) : NULL;
+	if (!options || !options->persistence_timeout_sec)
+		return 0;
+	persistence_describe(&key, &latest, bucket, id, options);
+	latest.expires =
+		latest.changed +
+		(options->persistence_timeout_sec + LEASE_SECONDS + settings->buckets / LEASE_BUCKETS) * settings->hz;
+	stored = bpf_map_lookup_elem(&persistence, &key);
+	if (stored && !has_expired(stored)) {
+		bool is_same = same_address(stored->address, latest.address),
+		     is_later = (__s32)(latest.since - stored->since) > 0;
+
+		/* An entry that was cleared is kept while older flows live, or they would enter their server again. */
+		if ((is_same && (stored->port == latest.port || !is_later)) || (!stored->family && !is_later)) {
+			if ((__s32)(latest.expires - stored->expires) > 0)
+				stored->expires = latest.expires;
+			if (is_later)
+				stored->since = latest.since;
+			stored->changed = latest.changed;
+			return 0;
+		}
+		if (!is_later)
+			return 0;
+		if (is_same &&
+		    (__s32)(stored->expires - latest.expires) > 0) /* another proxy of the group has a longer timeout */
+			latest.expires = stored->expires;
+	}
+	if (bpf_map_update_elem(&persistence, &key, &latest, BPF_ANY))
+		count_reason(REASON_NO_MEMORY);
+	return 0;
+}
+
+#endif

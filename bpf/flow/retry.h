@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * :retries. A SYN that its target has refused, or that the client repeats after silence, goes to another target.
+ *
+ * While a flow is in FLOW_SYN_SENT, flow.retries has the number of retries that are left above the two targets that were tried before
+ * the present one. The client never sees a refusal: output/retry.h turns it into the client's SYN again, from a copy in a small cache.
+ * If that copy is gone, the client's own retransmission takes its place.
+ */
+#ifndef WEIR_FLOW_RETRY_H
+#define WEIR_FLOW_RETRY_H
+
+#include "flow/record.h"
+
+#define TARGET_BITS 14
+#define TARGET_MASK ((1 << TARGET_BITS) - 1)
+#define RETRIES_SHIFT (2 * TARGET_BITS)
+
+_Static_assert(WEIR_TARGETS <= 1 << TARGET_BITS, "two targets and a count share a word");
+
+static __always_inline __u32 retries_of(const struct flow *flow)
+{
+	return flow->state == FLOW_SYN_SENT && !(flow->mode & MODE_DSR) && flow->retries >> RETRIES_SHIFT ?
+		       flow->retries :
+		       0;
+}
+
+/* flow.retries for the flow's next target. */
+static __always_inline __u32 retries_after(const struct flow *flow)
+{
+	__u32 retries = retries_of(flow);
+
+	return retries ? ((retries >> RETRIES_SHIFT) - 1) << RETRIES_SHIFT | (retries & TARGET_MASK) << TARGET_BITS |
+				 flow->target :
+			 0;
+}
+
+static __always_inline bool was_tried(__u32 retries, __u32 target)
+{
+	return target == (retries & TARGET_MASK) || target == (retries >> TARGET_BITS & TARGET_MASK);
+}
+
+/* Whether a repeated SYN must go to another target. One that follows the first within half a second is only a duplicate. */
+static __always_inline bool is_retry_due(const struct flow *flow, const struct settings *settings)
+{
+	return retries_of(flow) && (flow->answered & ANSWERED_REFUSED ||
+				    (!flow->answered && elapsed(flow->created, jiffies()) >= settings->hz / 2));
+}
+
+static __always_inline void note_retried_refusal(struct flow_entry *entry)
+{
+	struct target_counters *counters = counters_of(entry->flow.target);
+
+	if (counters && !(entry->flow.answered & ANSWERED_REFUSED))
+		counters->handshake_resets++;
+	entry->flow.answered |= ANSWERED_REFUSED;
+	record_write(entry, HALF_OPEN);
+}
+
+static __always_inline struct saved_syn *saved_syn_of(const struct flow_entry *entry)
+{
+	__u32 index = (entry->home.bucket ^ entry->home.tag >> 2) % SAVED_SYNS;
+
+	return bpf_map_lookup_elem(&saved_syns, &index);
+}
+
+/* The sum begins with this. It shows a copy that is another flow's, or that two CPUs have written at once. */
+static __always_inline __u32 saved_syn_seed(const struct flow_entry *entry)
+{
+	return hash_mix(flow_word(&entry->flow) << 16, entry->flow.vip | (__u64)entry->flow.vip_port << 32) >> 32;
+}
+
+__noinline int syn_save(hook_context *context, struct packet *packet, struct flow_entry *entry)
+{
+	struct saved_syn *saved = entry ? saved_syn_of(entry) : NULL;
+	const struct tcphdr *tcp = packet ? tcp_header(context, packet) : NULL;
+	const __u32 *macs = packet_at(context, 0, sizeof(saved->macs)), *words = (const void *)tcp;
+	const void *end = packet_pointer(context, data_end);
+	__u32 sum, length;
+
+	if (!saved || !tcp || !macs)
+		return 0;
+	sum = saved_syn_seed(entry) + (saved->interface = packet->interface);
+	length = tcp->doff;
+#pragma unroll
+	for (int i = 0; i < 3; i++)
+		sum += saved->macs[i] = macs[i];
+	for (__u32 i = 0; i < SYN_WORDS; i++) {
+		const __u32 *word = words + i;
+
+		barrier_var(word); /* or the compiler compares another pointer than the one that it reads through */
+		if (i >= length || (const void *)(word + 1) > end)
+			break;
+		sum += saved->header[i] = *word;
+	}
+	saved->sum = sum;
+	return 0;
+}
+
+#endif

@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/* Turns a target's refusal into the client's SYN, and lets that arrive again where it came from. See flow/retry.h. */
+#ifndef WEIR_OUTPUT_RETRY_H
+#define WEIR_OUTPUT_RETRY_H
+
+#include "flow/retry.h"
+#include "output/reject.h"
+
+/* How the SYN arrived. */
+struct syn_arrival {
+	__u32 interface;
+	__u32 macs[3];
+};
+
+/* Builds the SYN of the flow in scratch->entry, without any data that it had. Returns its length, or 0 if its copy is gone. */
+__noinline int syn_restore(struct scratch *scratch, struct syn_arrival *arrival)
+{
+	const struct saved_syn *saved = scratch ? saved_syn_of(&scratch->entry) : NULL;
+	struct answer *answer = answer_find();
+	struct packet *packet;
+	struct tcphdr *tcp;
+	__u32 sum, length;
+
+	if (!saved || !answer || !arrival)
+		return 0;
+	packet = &scratch->packet; /* the answer goes to this one's source */
+	__builtin_memcpy(packet->key.source, scratch->entry.addresses.vip, sizeof(packet->key.source));
+	__builtin_memcpy(packet->key.destination, scratch->entry.addresses.client, sizeof(packet->key.destination));
+	arrival->interface = saved->interface;
+	__builtin_memcpy(arrival->macs, saved->macs, sizeof(arrival->macs));
+	length = (saved->header[3] >> 4 & 15) * 4;
+	answer_ip_header(answer, packet, IPPROTO_TCP, length);
+	tcp = (void *)(answer->packet + answer_header_length(packet));
+	__builtin_memcpy((__u32 *)tcp, saved->header, sizeof(saved->header));
+
+	sum = saved_syn_seed(&scratch->entry) + arrival->interface + arrival->macs[0] + arrival->macs[1] +
+	      arrival->macs[2];
+	for (__u32 i = 0; i < SYN_WORDS && i < length / 4; i++)
+		sum += ((const __u32 *)tcp)[i];
+	if (sum != saved->sum || length != tcp->doff * 4)
+		return 0;
+	tcp->check = 0;
+	tcp->check = answer_checksum(packet, IPPROTO_TCP, length);
+	return answer_header_length(packet) + length;
+}
+
+/* Returns the verdict for the refusal. */
+__noinline int retry_syn(hook_context *context, struct scratch *scratch)
+{
+	struct syn_arrival arrival = {};
+	int length;
+
+	if (!scratch)
+		return TC_ACT_SHOT;
+	note_retried_refusal(&scratch->entry);
+	count_reason(REASON_SYN_REFUSED);
+	length = syn_restore(scratch, &arrival);
+	if (length <= 0 || !answer_store(context, length) || bpf_skb_vlan_pop(context) || bpf_skb_vlan_pop(context) ||
+	    bpf_skb_store_bytes(context, 0, arrival.macs, sizeof(arrival.macs), 0))
+		return TC_ACT_SHOT;
+	mark_unsent(context);
+	return bpf_redirect(arrival.interface, BPF_F_INGRESS);
+}
+
+#endif

@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * The present connections of each target, for least connections and :max-connections.
+ *
+ * A burst of SYNs arrives before any of its handshakes is complete, so those count too, as pending. A SYN may be forged, so it counts
+ * for two seconds at most, and only to prefer one target to another. A target is full by its confirmed connections alone.
+ */
+#ifndef WEIR_SELECT_LOAD_H
+#define WEIR_SELECT_LOAD_H
+
+#include "packet/packet.h"
+
+static __always_inline struct load *load_of(__u32 target)
+{
+	return bpf_map_lookup_elem(&loads, &target);
+}
+
+/* A clock for pending handshakes and first choices. */
+static __always_inline __u32 seconds(const struct settings *settings)
+{
+	return jiffies() / settings->hz;
+}
+
+/* The confirmed connections and the pending ones. */
+static __always_inline __u32 load_expected(const struct load *load, __u32 now)
+{
+	__u32 age = now - load->second;
+	__s32 sum = load->active + (age <= 1 ? load->pending[0] : 0) + (age ? 0 : load->pending[1]);
+
+	return sum < 0 ? 0 : sum;
+}
+
+static __always_inline bool load_is_full(const struct load *load)
+{
+	return load && load->limit && load->active >= (__s32)load->limit;
+}
+
+/* Whether a target will be full when its pending handshakes are complete. */
+static __always_inline bool load_is_filling(const struct load *load, __u32 now)
+{
+	return load && load->limit && load_expected(load, now) >= load->limit;
+}
+
+static __always_inline bool is_target_full(__u32 target, const struct settings *settings)
+{
+	return settings->flags & SETTINGS_LIMIT_CONNECTIONS && load_is_full(load_of(target));
+}
+
+/* Two CPUs that meet at the turn of a second may lose some pending handshakes, which does no harm. */
+static __always_inline void load_add_pending(__u32 target, __u32 now)
+{
+	struct load *load = load_of(target);
+
+	if (!load)
+		return;
+	if (load->second != now) {
+		load->pending[1] = now - load->second == 1 ? load->pending[0] : 0;
+		load->pending[0] = 0;
+		load->second = now;
+	}
+	__sync_fetch_and_add(&load->pending[0], 1);
+}
+
+static __always_inline void load_end_pending(__u32 target)
+{
+	struct load *load = load_of(target);
+
+	if (load && load->pending[0] > 0)
+		__sync_fetch_and_add(&load->pending[0], -1);
+	else if (load && load->pending[1] > 0)
+		__sync_fetch_and_add(&load->pending[1], -1);
+}
+
+static __always_inline void load_add_active(__u32 target, int by)
+{
+	struct load *load = by ? load_of(target) : NULL;
+
+	if (load)
+		__sync_fetch_and_add(&load->active, by);
+}
+
+#endif

@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * Selects a target where the hash alone does not decide. In this order:
+ *
+ * 1. :allow and :deny.
+ * 2. Stored persistence.
+ * 3. The algorithm. For round robin the node fills the table with the targets in their turns, and a counter names the slot.
+ * 4. :max-connections. In place of a target that is filling up, the least loaded one with room is taken.
+ *
+ * pool_select() changes nothing, because the packet may repeat an earlier one, or come again at TC. pool_commit() follows a new flow.
+ */
+#ifndef WEIR_SELECT_POOL_H
+#define WEIR_SELECT_POOL_H
+
+#include "select/access.h"
+#include "select/persistence.h"
+
+#define LEAST_SAMPLE 64 /* in a larger group, least connections compares so many targets with room */
+
+/* Whether pool_select() must choose for a listener. */
+static __always_inline bool is_pooled(const struct service *service, const struct settings *settings)
+{
+	return service->flags & (SERVICE_TURNS | SERVICE_LEAST | SERVICE_STORED) ||
+	       settings->flags & SETTINGS_LIMIT_CONNECTIONS;
+}
+
+/* Equal groups have one number, so the proxy keeps their turns apart. */
+static __always_inline __u64 *turn_of(const struct packet *packet, const struct service *service,
+				      const struct choice *choice)
+{
+	__u32 index = (service->proxy * 4099 + choice->group * 2 + (packet->family == FAMILY_V6)) % TURNS;
+
+	return bpf_map_lookup_elem(&turns, &index);
+}
+
+/* A search among a table's members. */
+struct search {
+	struct member_list list;
+	__u32 now;
+	__u32 load; /* this and the next two are of the best target so far; that has the weight 0 while there is none */
+	__u16 weight;
+	__u16 target;
+	__u16 preferred; /* wins against equal loads, so that these are spread by the weights */
+	bool has_room; /* the best target is not filling up */
+};
+
+/* Compares the active member number n with the best so far, and returns whether any has room to spare. It does not divide, which is slow. */
+__noinline bool compare_member(struct search *search, __u32 n)
+{
+	const struct load *load;
+	__u32 expected, weight;
+	bool has_room;
+	__u16 target;
+
+	if (!search)
+		return true;
+	n = search->list.first + (n < search->list.active ? n : n - search->list.active);
+	target = member_word(n);
+	weight =
+		search->list.has_weights ? (__u16)member_word(n + search->list.active + search->list.draining) ?: 1 : 1;
+	load = load_of(target);
+	if (!load || load_is_full(load))
+		return search->has_room;
+	expected = load_expected(load, search->now);
+	has_room = !load->limit || expected < load->limit;
+	if (has_room != search->has_room ?
+		    has_room :
+		    (__u64)expected * search->weight < (__u64)search->load * weight + (target == search->preferred)) {
+		search->load = expected;
+		search->weight = weight;
+		search->target = target;
+		search->has_room = has_room;
+	}
+	return search->has_room;
+}
+
+/* The target with the fewest connections for its weight; -1 if all are full. */
+static __always_inline int least_loaded(const struct choice *choice, __u32 preferred, __u32 now)
+{
+	struct search search = { .list = member_list_of(choice->slice), .load = 1, .preferred = preferred, .now = now };
+	__u32 from;
+
+	if (!search.list.active)
+		return load_is_full(load_of(preferred)) ? -1 : (int)preferred;
+	from = search.list.active > LEAST_SAMPLE ? choice->slot % search.list.active : 0;
+#pragma clang loop unroll(disable)
+	for (__u32 n = 0; n < MEMBERS_SEARCHED && n < READ_ONCE(search.list.active); n++)
+		if (compare_member(&search, from + n) && n + 1 >= LEAST_SAMPLE)
+			break;
+	return search.weight ? search.target : -1;
+}
+
+/* Returns the index of a new flow's target, or the negated reason why there is none. index is the stored target, or -1. */
+__noinline int pool_select(struct packet *packet, struct service *service, struct choice *choice, int index)
+{
+	const struct settings *settings = settings_find();
+	const __u64 *turn;
+	bool is_least;
+
+	if (!packet || !service || !choice || !settings)
+		return -REASON_NO_TARGET;
+	if (!is_syn(packet) &&
+	    !is_udp(packet)) /* the connection has its target already, and only a guess can find it */
+		return index >= 0 ? index : (__u16)slot_target(choice->slice.offset + choice->slot);
+	if (index >= 0)
+		return is_target_full(index, settings) ? -REASON_TARGET_FULL : index;
+
+	turn = service->flags & SERVICE_TURNS && !choice->is_by_client ? turn_of(packet, service, choice) : NULL;
+	if (turn) {
+		choice->slot = READ_ONCE(*turn) % choice->slice.size;
+		choice->has_turn = true;
+	}
+	index = slot_target(choice->slice.offset + choice->slot);
+	if (index < 0)
+		return -REASON_NO_TARGET;
+	is_least = service->flags & SERVICE_LEAST && !choice->is_by_client;
+	if (is_least ||
+	    (settings->flags & SETTINGS_LIMIT_CONNECTIONS && load_is_filling(load_of(index), seconds(settings))))
+		index = least_loaded(choice, index, seconds(settings));
+	return index < 0 ? -REASON_TARGET_FULL : index;
+}
+
+/* Notes that a new flow has taken this choice. */
+__noinline int pool_commit(struct packet *packet, struct service *service, struct choice *choice, __u32 target)
+{
+	const struct settings *settings = settings_find();
+	struct first_choice *first;
+	__u64 *turn;
+
+	if (!packet || !service || !choice || !settings)
+		return 0;
+	turn = choice->has_turn ? turn_of(packet, service, choice) : NULL;
+	if (turn)
+		__sync_fetch_and_add(turn, 1);
+	first = choice->client ? first_choice_of(choice->client) : NULL;
+	if (first)
+		*first = (struct first_choice){ .client = choice->client,
+						.target = target,
+						.second = seconds(settings) };
+	if (service->flags & SERVICE_LEAST || settings->flags & SETTINGS_LIMIT_CONNECTIONS)
+		load_add_pending(target, seconds(settings));
+	return 0;
+}
+
+/* Writes the index of a new flow's target to *target, or returns the reason why there is none. */
+static __always_inline enum reason select_target(const struct packet *packet, const struct service *service,
+						 const struct settings *settings, struct choice *choice, __u32 *target)
+{
+	enum reason reason;
+	int index;
+
+	if (service->flags & SERVICE_ACCESS && is_denied((struct packet *)packet, (struct service *)service))
+		return REASON_DENIED;
+	reason = select_slot(packet, service, settings, choice);
+	if (reason)
+		return reason;
+	if (!is_pooled(service, settings)) {
+		*target = index = slot_target(choice->slice.offset + choice->slot);
+		return index < 0 ? REASON_NO_TARGET : REASON_NONE;
+	}
+	index = service->flags & SERVICE_STORED ?
+			persistent_target((struct packet *)packet, (struct service *)service, choice) :
+			-1;
+	*target = index = pool_select((struct packet *)packet, (struct service *)service, choice, index);
+	return index < 0 ? -index : REASON_NONE;
+}
+
+#endif

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.admin.routes;
+
+import io.weir.admin.ManagedNode;
+import io.weir.admin.Refusal;
+import io.weir.api.Persistence;
+import io.weir.model.IpAddress;
+import java.util.List;
+import java.util.Optional;
+
+/** The clients that stored persistence keeps with their servers. */
+record PersistenceRoutes(ManagedNode node) {
+    private static final int LISTED = 1000;
+    private static final int MOST_LISTED = 100_000;
+
+    /** @param expiresSec unless a connection of the client renews it */
+    record StoredClientView(String group, String client, String server, long expiresSec) {}
+
+    /** @param count of all that match, also those beyond the limit */
+    record StoredClientsView(int count, List<StoredClientView> clients) {}
+
+    record ClearedView(int cleared) {}
+
+    List<Route> routes() {
+        return List.of(
+                filtered(Route.get("persistence", "Stored clients with their servers"))
+                        .needs(Route.Access.CLIENTS)
+                        .query("limit", "1 to " + MOST_LISTED + ", " + LISTED + " without it", Shape.of(int.class))
+                        .answers(Shape.of(StoredClientsView.class))
+                        .by(this::list),
+                filtered(Route.delete(
+                                "persistence", "Forget the servers of stored clients on all nodes; connections go on"))
+                        .query("all", "true: without any filter", Shape.of(boolean.class))
+                        .answers(Shape.of(ClearedView.class))
+                        .by(this::clear));
+    }
+
+    private static Route filtered(Route route) {
+        return route.query("proxy", "only those of this proxy's group", Shape.of(String.class))
+                .query("client", "only the entry of this address", Shape.of(String.class))
+                .query("server", "only the clients of this address", Shape.of(String.class));
+    }
+
+    private Answer list(Request request) {
+        int limit = request.wholeQuery("limit", 1, MOST_LISTED).orElse(LISTED);
+        Persistence.Filter filter = filter(request);
+        request.admitRows();
+        List<Persistence.Entry> entries = node.persistence().list(filter);
+        return Answer.ok(new StoredClientsView(
+                entries.size(),
+                entries.stream()
+                        .limit(limit)
+                        .map(entry -> new StoredClientView(
+                                entry.group(),
+                                entry.client().toString(),
+                                entry.server().toString(),
+                                entry.left().toSeconds()))
+                        .toList()));
+    }
+
+    private Answer clear(Request request) {
+        Persistence.Filter filter = filter(request);
+        if (filter.equals(Persistence.Filter.ALL) != request.flag("all")) {
+            throw Refusal.invalid("?all", "name a proxy, a client or a server, or else say all=true");
+        }
+        return Answer.ok(new ClearedView(node.persistence().clear(filter)));
+    }
+
+    private static Persistence.Filter filter(Request request) {
+        return new Persistence.Filter(request.query("proxy"), address(request, "client"), address(request, "server"));
+    }
+
+    private static Optional<IpAddress> address(Request request, String name) {
+        try {
+            return request.query(name).map(IpAddress::parse);
+        } catch (IllegalArgumentException none) {
+            throw Refusal.invalid("?" + name, none.getMessage() + "; write an address without a port");
+        }
+    }
+}

@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.checks;
+
+import io.weir.engine.DataplaneException;
+import io.weir.engine.Snapshot;
+import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.engine.facts.Adjustment;
+import io.weir.engine.facts.State;
+import io.weir.engine.loop.Engine;
+import io.weir.model.Flow;
+import io.weir.model.OnUnhealthy;
+import io.weir.model.Plural;
+import io.weir.model.Protocol;
+import io.weir.model.ProxyOption;
+import io.weir.model.ProxyTarget;
+import io.weir.policy.Weights;
+import io.weir.stats.DataPathCounts;
+import io.weir.stats.DataPathCounts.Place;
+import io.weir.stats.TrackedFlows;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * {@code :on-unhealthy :reset}. Ends the TCP connections that this node carries to a target that has failed or was removed. Each node
+ * does so for its own, and also for those that it takes over later.
+ */
+public final class ConnectionResets implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ConnectionResets.class);
+
+    private static final Duration MAX_WAIT = Duration.ofSeconds(1);
+
+    private final Engine engine;
+    private final TrackedFlows flows;
+    private final DataPathCounts counts;
+    private final Consumer<Flow> prompt;
+    private final Thread thread =
+            Thread.ofPlatform().name("weir-resets").daemon().unstarted(this::follow);
+
+    /** The connections of each failed or removed target at the last look. The table is walked again only if there are more. */
+    private Map<Place, Long> walked = Map.of();
+
+    /** @param prompt makes the client of an ended flow send a packet, which the data path answers with the reset */
+    public ConnectionResets(Engine engine, TrackedFlows flows, DataPathCounts counts, Consumer<Flow> prompt) {
+        this.engine = engine;
+        this.flows = flows;
+        this.counts = counts;
+        this.prompt = prompt;
+        thread.start();
+    }
+
+    private void follow() {
+        try {
+            for (Snapshot seen = engine.snapshot();
+                    !engine.isClosed();
+                    seen = engine.awaitAfter(seen.generation(), MAX_WAIT)) {
+                try {
+                    look(seen, engine.state());
+                } catch (DataplaneException refused) {
+                    LOG.warn("connections of failed targets are not reset yet: {}", refused.getMessage());
+                }
+            }
+        } catch (InterruptedException closed) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void look(Snapshot snapshot, State state) {
+        Map<Place, Boolean> serving = new HashMap<>();
+        Set<Integer> resetting = new HashSet<>();
+        Set<Place> sound = new HashSet<>();
+        for (ProxyStatus status : snapshot.proxies()) {
+            if (status.proxy().option(ProxyOption.ON_UNHEALTHY) == OnUnhealthy.RESET) {
+                resetting.add(status.number());
+                status.allTargets()
+                        .forEach(target -> target.endpoint().ifPresent(endpoint -> {
+                            Place place = new Place(status.number(), target.index());
+                            serving.merge(
+                                    place, !(target.reason() instanceof Weights.Reason.Excluded), Boolean::logicalOr);
+                            if (!state.adjustments()
+                                    .getOrDefault(new ProxyTarget(status.proxy().name(), endpoint), Adjustment.NONE)
+                                    .hasFailed()) {
+                                sound.add(place);
+                            }
+                        }));
+            }
+        }
+        Map<Place, Long> out = resetting.isEmpty()
+                ? new HashMap<>()
+                : active(place -> resetting.contains(place.proxy()) && !sound.contains(place));
+        // While all targets have failed they still get new connections, which must be able to work.
+        Set<Place> due = out.keySet().stream()
+                .filter(place -> !walked.containsKey(place)
+                        || out.getOrDefault(place, 0L) > walked.getOrDefault(place, 0L)
+                                && !serving.getOrDefault(place, false))
+                .collect(Collectors.toSet());
+        if (!due.isEmpty()) {
+            reset(due);
+            out.putAll(active(due::contains));
+        }
+        walked = out;
+    }
+
+    private Map<Place, Long> active(Predicate<Place> wanted) {
+        Map<Place, Long> active = new HashMap<>();
+        counts.connections().forEach((place, connections) -> {
+            if (wanted.test(place)) {
+                active.put(place, connections.active());
+            }
+        });
+        return active;
+    }
+
+    private void reset(Set<Place> places) {
+        List<Flow> ended = new ArrayList<>();
+        flows.walk(tracked -> {
+            Flow flow = tracked.flow();
+            if (flow.protocol() == Protocol.TCP
+                    && flow.state() == Flow.State.ESTABLISHED
+                    && places.contains(new Place(tracked.proxy(), tracked.target()))) {
+                ended.add(flow);
+            }
+            return true;
+        });
+        flows.end(ended);
+        ended.forEach(prompt);
+        if (!ended.isEmpty()) {
+            LOG.info("reset {} of failed or removed targets", Plural.of(ended.size(), "connection"));
+        }
+    }
+
+    /** Waits for the thread, which reads the data path. */
+    @Override
+    public void close() {
+        thread.interrupt();
+        try {
+            thread.join();
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.keys;
+
+import io.weir.config.schema.HostName;
+import io.weir.config.schema.Keys;
+import io.weir.config.schema.Kind;
+import io.weir.config.schema.Structure;
+import io.weir.config.schema.Words;
+import io.weir.model.CheckOptions;
+import io.weir.model.CheckOptions.Payload;
+import io.weir.model.CheckOptions.Payload.Form;
+import io.weir.model.CheckOptions.Role;
+import io.weir.model.CheckOptions.Step;
+import io.weir.model.HealthCheck.Type;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.PatternSyntaxException;
+import java.util.stream.Collectors;
+
+/** The keys of a health check that say what it sends and expects. A check that names its {@code :type} inherits none of them. */
+final class CheckOptionKeys {
+    private static final Set<Type> DIALOGUES = EnumSet.of(Type.TCP, Type.TLS, Type.UDP);
+    private static final Set<Type> HTTP = EnumSet.of(Type.HTTP, Type.HTTPS);
+
+    private static final Kind<Payload> SEND = payload(List.of(Form.HEX), "write a string or {:hex \"0a 0b\"}");
+    private static final Kind<Payload> EXPECT =
+            payload(List.of(Form.HEX, Form.REGEX), "write a string, {:hex \"0a 0b\"} or {:regex \"^OK\"}");
+
+    private static final String SOME_STEPS = "write a vector of {:send … :expect …}";
+    private static final Kind<List<Step>> STEPS = Kind.atLeastOne(
+            Kind.vectorOf(Structure.<Step>of(SOME_STEPS, keys -> Optional.of(step(keys))), SOME_STEPS), SOME_STEPS);
+
+    private static final Kind<List<String>> HEADERS = Kind.mapOf(
+                    Kind.text("[\\x20-\\x7e]*", "a header's value is one line of ASCII"),
+                    "write a map such as {\"Accept\" \"text/plain\"}")
+            .as(
+                    map -> map.entrySet().stream()
+                            .map(header -> header.getKey() + ": " + header.getValue())
+                            .toList(),
+                    lines -> lines.stream()
+                            .map(line -> (line + (line.contains(": ") ? "" : ": ")).split(": ", 2))
+                            .collect(Collectors.toMap(
+                                    parts -> parts[0], parts -> parts[1], (one, other) -> one + ", " + other)));
+
+    private static final Kind<String> METHOD = Kind.text("[A-Z]{1,20}", "write a method such as \"HEAD\"");
+    private static final Kind<String> QUERY = Kind.parsed(HostName::parse, "write a DNS name as a string");
+    private static final Kind<String> USER =
+            Kind.text("[\\x21-\\x7e]{1,63}", "a user is 1 to 63 characters without blanks");
+
+    private CheckOptionKeys() {}
+
+    static CheckOptions read(Keys<CheckOptions> keys, Type type) {
+        CheckOptions base = keys.defaults().filter(_ -> !keys.has("type")).orElse(CheckOptions.NONE);
+        Step single = step(keys.part(options -> options.steps().size() == 1
+                ? options.steps().getFirst()
+                : new Step(Optional.empty(), Optional.empty())));
+        Optional<List<Step>> steps = keys.key("steps", "a dialogue: `[{:expect \"220\"} {:send \"QUIT\\r\\n\"}]`")
+                .maybe(STEPS, "none", options -> Optional.of(options.steps()).filter(all -> all.size() > 1));
+        boolean hasSingle = keys.has("send") || keys.has("expect");
+        if (hasSingle && keys.has("steps")) {
+            keys.refuse("steps", "found :send or :expect beside it; write them as one of the steps");
+        }
+        CheckOptions options = new CheckOptions(
+                hasSingle ? List.of(single) : steps.orElse(base.steps()),
+                keys.key("method", "of the HTTP request")
+                        .maybe(METHOD, "`\"GET\"`", CheckOptions::method)
+                        .or(base::method),
+                keys.key("headers", "of the HTTP request, as a map")
+                        .maybe(HEADERS, "none", all -> CommonKinds.some(all.headers()))
+                        .orElse(base.headers()),
+                keys.key("query", "a name for which a DNS server must have an answer without error")
+                        .maybe(QUERY, "any answer passes", CheckOptions::query)
+                        .or(base::query),
+                keys.key("user", "as whom the check logs in to MySQL or PostgreSQL, without a password")
+                        .maybe(USER, "no login is needed", CheckOptions::user)
+                        .or(base::user),
+                keys.key("role", "what a database must be: `:primary` or `:replica`")
+                        .maybe(Kind.oneOf(Role.class), "either", CheckOptions::role)
+                        .or(base::role),
+                keys.key("command", "the name of a program under `:commands`, for `:type :command`")
+                        .maybe(CommonKinds.NAME, "none", CheckOptions::command)
+                        .or(base::command));
+        refuseMisfits(keys, type, options);
+        return options;
+    }
+
+    private static void refuseMisfits(Keys<CheckOptions> keys, Type type, CheckOptions options) {
+        Set<Type> expecting = EnumSet.copyOf(DIALOGUES);
+        expecting.addAll(HTTP);
+        only(keys, type, DIALOGUES, "send", "steps");
+        only(keys, type, expecting, "expect");
+        only(keys, type, HTTP, "method", "headers");
+        only(keys, type, EnumSet.of(Type.DNS), "query");
+        only(keys, type, EnumSet.of(Type.MYSQL, Type.POSTGRES), "user");
+        only(keys, type, EnumSet.of(Type.MYSQL, Type.POSTGRES, Type.REDIS), "role");
+        only(keys, type, EnumSet.of(Type.COMMAND), "command");
+        if ((type == Type.MYSQL || type == Type.POSTGRES)
+                && options.role().isPresent()
+                && options.user().isEmpty()) {
+            keys.refuse("role", "only a user who is logged in can ask for it: write a :user that needs no password");
+        }
+    }
+
+    private static void only(Keys<CheckOptions> keys, Type type, Set<Type> having, String... names) {
+        for (String name : names) {
+            if (keys.has(name) && !having.contains(type)) {
+                keys.refuse(
+                        name,
+                        "a check of :type :" + Words.of(type) + " has none: write :type "
+                                + having.stream()
+                                        .map(other -> ":" + Words.of(other))
+                                        .collect(Collectors.joining(" or ")));
+            }
+        }
+    }
+
+    private static Step step(Keys<Step> keys) {
+        return new Step(
+                keys.key("send", "a string, or `{:hex \"…\"}`").maybe(SEND, "nothing", Step::send),
+                keys.key(
+                                "expect",
+                                "what the answer or the HTTP body must contain: a string, `{:hex \"…\"}` or `{:regex \"…\"}`")
+                        .maybe(EXPECT, "nothing", Step::expect));
+    }
+
+    /** @param forms those that are written as a map */
+    private static Kind<Payload> payload(List<Form> forms, String allowed) {
+        Kind<Payload> map = Structure.<Payload>of(allowed, keys -> {
+            List<Payload> found = new ArrayList<>();
+            forms.forEach(form -> keys.key(Words.of(form), "")
+                    .maybe(
+                            text(form, allowed),
+                            "another form",
+                            payload -> Optional.of(payload).filter(_ -> payload.form() == form))
+                    .ifPresent(found::add));
+            long written = forms.stream().map(Words::of).filter(keys::has).count();
+            return written == 1 ? found.stream().findFirst() : keys.refuse(allowed);
+        });
+        return Kind.orMap(text(Form.TEXT, allowed), map, payload -> payload.form() != Form.TEXT);
+    }
+
+    private static Kind<Payload> text(Form form, String allowed) {
+        return Kind.parsed(
+                text -> {
+                    try {
+                        return new Payload(form, text);
+                    } catch (PatternSyntaxException wrong) {
+                        throw new IllegalArgumentException(
+                                "it is no regular expression: " + wrong.getDescription(), wrong);
+                    }
+                },
+                Payload::text,
+                allowed);
+    }
+}

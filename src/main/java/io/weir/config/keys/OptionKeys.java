@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.keys;
+
+import io.weir.config.schema.Keys;
+import io.weir.config.schema.Keyword;
+import io.weir.config.schema.Kind;
+import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+
+/** Reads keys that stand for a {@link ProxyOption}. None is written with its default, so that earlier versions can read what does not use it. */
+final class OptionKeys {
+    private final Keys<Proxy> keys;
+    private final List<UnaryOperator<Proxy>> read = new ArrayList<>();
+
+    OptionKeys(Keys<Proxy> keys) {
+        this.keys = keys;
+    }
+
+    <T> T optional(String name, String meaning, Kind<T> kind, ProxyOption<T> option) {
+        T fallback = option.defaultValue();
+        Object written = kind.write(fallback);
+        String otherwise = written instanceof Keyword word
+                ? "`:" + word.name() + "`"
+                : written instanceof Boolean ? "`" + written + "`" : written.toString();
+        return set(
+                option,
+                keys.key(name, meaning)
+                        .maybe(
+                                kind,
+                                otherwise,
+                                proxy -> Optional.of(proxy.option(option)).filter(value -> !value.equals(fallback)))
+                        .orElse(fallback));
+    }
+
+    /** @param otherwise what a missing key means, for the manual */
+    <T> Optional<T> maybe(
+            String name, String meaning, Kind<T> kind, String otherwise, ProxyOption<Optional<T>> option) {
+        return set(option, keys.key(name, meaning).maybe(kind, otherwise, proxy -> proxy.option(option)));
+    }
+
+    <T> T set(ProxyOption<T> option, T value) {
+        read.add(proxy -> proxy.with(option, value));
+        return value;
+    }
+
+    /** The proxy with all options that were read. */
+    Proxy applied(Proxy plain) {
+        Proxy proxy = plain;
+        for (UnaryOperator<Proxy> option : read) {
+            proxy = option.apply(proxy);
+        }
+        return proxy;
+    }
+}

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.dataplane.flows;
+
+import io.weir.dataplane.abi.Addresses;
+import io.weir.dataplane.abi.Jiffies;
+import io.weir.dataplane.abi.PoolAbi.Persistence;
+import io.weir.dataplane.abi.PoolAbi.PersistenceKey;
+import io.weir.libbpf.BpfException;
+import io.weir.libbpf.BpfMap;
+import io.weir.libbpf.Errno;
+import io.weir.model.Cidr;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import io.weir.persistence.PersistenceEntry;
+import io.weir.persistence.PersistenceEntry.Key;
+import io.weir.persistence.PersistenceTable;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
+
+/**
+ * The map {@code persistence}. A write from here may replace one that a packet makes at the same moment. That packet's flow enters its
+ * server again when expiry passes it.
+ *
+ * @param clock the data path's, in jiffies
+ */
+public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock) implements PersistenceTable {
+    /** An entry from a peer counts as changed so many jiffies ago, so that it is not told back. */
+    private static final int LONG_AGO = 1 << 24;
+
+    @Override
+    public void sweep(BiConsumer<PersistenceEntry, Duration> visitor) {
+        long now = clock.getAsLong();
+        List<Key> expired = new ArrayList<>();
+        map.forEach((key, value) -> entry(key(key), value, now)
+                .ifPresentOrElse(
+                        entry -> visitor.accept(entry, between(Persistence.CHANGED.get(value), now)),
+                        () -> expired.add(key(key))));
+        each(expired, (key, struct, value) -> {
+            if (map.lookup(struct, value) && entry(key, value, now).isEmpty()) {
+                map.delete(struct);
+            }
+        });
+    }
+
+    @Override
+    public void merge(List<PersistenceEntry> told) {
+        long now = clock.getAsLong();
+        Iterator<PersistenceEntry> entries = told.iterator();
+        each(told.stream().map(PersistenceEntry::key).toList(), (key, struct, value) -> {
+            PersistenceEntry other = entries.next();
+            Optional<PersistenceEntry> own = map.lookup(struct, value) ? entry(key, value, now) : Optional.empty();
+            PersistenceEntry merged = own.map(known -> known.merged(other)).orElse(other);
+            if (!own.equals(Optional.of(merged))) {
+                put(struct, value, merged, now, own.isPresent() ? Persistence.CHANGED.get(value) : now - LONG_AGO);
+            }
+        });
+    }
+
+    @Override
+    public void clear(List<PersistenceEntry> cleared) {
+        long now = clock.getAsLong();
+        Iterator<PersistenceEntry> entries = cleared.iterator();
+        each(
+                cleared.stream().map(PersistenceEntry::key).toList(),
+                (key, struct, value) -> put(
+                        struct,
+                        value,
+                        new PersistenceEntry(
+                                key,
+                                Optional.empty(),
+                                Duration.ZERO,
+                                entries.next().left()),
+                        now,
+                        now));
+    }
+
+    private interface Access {
+        void at(Key key, MemorySegment struct, MemorySegment value);
+    }
+
+    private static void each(List<Key> keys, Access access) {
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment struct = PersistenceKey.LAYOUT.allocate(arena);
+            MemorySegment value = Persistence.LAYOUT.allocate(arena);
+            for (Key key : keys) {
+                Addresses.write(
+                        struct.fill((byte) 0),
+                        PersistenceKey.CLIENT,
+                        key.client().address());
+                PersistenceKey.GROUP.set(struct, key.group());
+                PersistenceKey.FAMILY.set(
+                        struct, Addresses.number(key.client().address().family()));
+                PersistenceKey.PREFIX.set(struct, key.client().prefixLength());
+                access.at(key, struct, value);
+            }
+        }
+    }
+
+    private void put(MemorySegment key, MemorySegment value, PersistenceEntry entry, long now, long changed) {
+        value.fill((byte) 0);
+        entry.server().ifPresent(server -> {
+            Addresses.write(value, Persistence.ADDRESS, server.address());
+            Persistence.PORT.set(value, server.port());
+            Persistence.FAMILY.set(value, Addresses.number(server.address().family()));
+        });
+        Persistence.SINCE.set(value, now - jiffies.of(entry.age()));
+        Persistence.EXPIRES.set(value, now + jiffies.of(entry.left()));
+        Persistence.CHANGED.set(value, changed);
+        try {
+            map.update(key, value);
+        } catch (BpfException refused) {
+            if (refused.category() != Errno.Category.FULL) {
+                throw refused;
+            }
+        }
+    }
+
+    private static Key key(MemorySegment struct) {
+        IpAddress client =
+                Addresses.read(struct, PersistenceKey.CLIENT, Addresses.family(PersistenceKey.FAMILY.getInt(struct)));
+        return new Key(PersistenceKey.GROUP.getInt(struct), new Cidr(client, PersistenceKey.PREFIX.getInt(struct)));
+    }
+
+    /** Empty if it has expired. */
+    private Optional<PersistenceEntry> entry(Key key, MemorySegment value, long now) {
+        Duration left = between(now, Persistence.EXPIRES.get(value));
+        Optional<Endpoint> server = Optional.of(Persistence.FAMILY.getInt(value))
+                .filter(family -> family != 0)
+                .map(family -> new Endpoint(
+                        Addresses.read(value, Persistence.ADDRESS, Addresses.family(family)),
+                        Optional.empty(),
+                        Persistence.PORT.getInt(value)));
+        return left.isZero()
+                ? Optional.empty()
+                : Optional.of(new PersistenceEntry(key, server, between(Persistence.SINCE.get(value), now), left));
+    }
+
+    private Duration between(long earlier, long later) {
+        return Duration.ofMillis(Math.max(0, (int) (later - earlier)) * 1000L / jiffies.hz());
+    }
+}

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.dataplane.maps;
+
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+
+import io.weir.dataplane.abi.Addresses;
+import io.weir.dataplane.abi.Field;
+import io.weir.dataplane.abi.PoolAbi;
+import io.weir.engine.image.AccessList;
+import io.weir.libbpf.BpfMap;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The map {@code access_lists}. A list is written whole before a listener names it, and removed after the last one has left it. So
+ * each client meets the old list or the new one, and never a part of either.
+ */
+final class AccessLists {
+    private static final int SCOPE_BITS =
+            Byte.SIZE * (PoolAbi.AccessKey.CLIENT.offset() - PoolAbi.AccessKey.LIST.offset());
+    private static final int BATCH = 4096;
+
+    private final BpfMap map;
+
+    /** The ids of the lists that are written whole. */
+    private final Set<Long> written = new HashSet<>();
+
+    AccessLists(BpfMap map) {
+        this.map = map;
+    }
+
+    void put(AccessList list) {
+        if (list.equals(AccessList.NONE) || written.contains(list.id())) {
+            return;
+        }
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment keys = arena.allocate((long) BATCH * map.keySize(), 8);
+            MemorySegment values = arena.allocate(JAVA_INT, BATCH);
+            int[] filled = {0};
+            list.forEach((prefix, allows) -> {
+                MemorySegment key = keys.asSlice((long) filled[0] * map.keySize(), map.keySize())
+                        .fill((byte) 0);
+                PoolAbi.AccessKey.PREFIX_LENGTH.set(key, SCOPE_BITS + prefix.prefixLength());
+                write(key, PoolAbi.AccessKey.LIST, list.id());
+                PoolAbi.AccessKey.FAMILY.set(
+                        key, Addresses.number(prefix.address().family()));
+                Addresses.write(key, PoolAbi.AccessKey.CLIENT, prefix.address());
+                values.setAtIndex(JAVA_INT, filled[0]++, allows ? 1 : 0);
+                if (filled[0] == BATCH) {
+                    map.updateAll(keys, values, BATCH);
+                    filled[0] = 0;
+                }
+            });
+            if (filled[0] > 0) {
+                map.updateAll(keys, values, filled[0]);
+            }
+        }
+        written.add(list.id());
+    }
+
+    /**
+     * Removes all other lists.
+     *
+     * @param isComplete whether this process knows of all that the map has
+     */
+    void retain(Set<Long> used, boolean isComplete) {
+        if (written.retainAll(used) || !isComplete) {
+            List<byte[]> unused = new ArrayList<>();
+            map.forEach((key, _) -> {
+                if (!used.contains(read(key, PoolAbi.AccessKey.LIST))) {
+                    unused.add(key.toArray(JAVA_BYTE));
+                }
+            });
+            try (Arena arena = Arena.ofConfined()) {
+                MemorySegment key = PoolAbi.AccessKey.LAYOUT.allocate(arena);
+                unused.forEach(bytes -> map.delete(key.copyFrom(MemorySegment.ofArray(bytes))));
+            }
+        }
+        written.addAll(used);
+    }
+
+    boolean hasAny() {
+        return !written.isEmpty();
+    }
+
+    static void write(MemorySegment struct, Field words, long id) {
+        words.set(struct, 0, id);
+        words.set(struct, 1, id >>> Integer.SIZE);
+    }
+
+    static long read(MemorySegment struct, Field words) {
+        return words.get(struct, 0) | words.get(struct, 1) << Integer.SIZE;
+    }
+}

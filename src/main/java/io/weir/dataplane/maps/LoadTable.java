@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.dataplane.maps;
+
+import io.weir.dataplane.abi.PoolAbi;
+import io.weir.libbpf.BpfMap;
+import io.weir.libbpf.MappedArray;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+
+/** The map {@code loads}, mapped into memory, so that a limit is written without touching the counts beside it. */
+public final class LoadTable implements AutoCloseable {
+    private final MappedArray loads;
+    private Set<Integer> limited = Set.of();
+
+    LoadTable(BpfMap map) {
+        this.loads = map.map();
+    }
+
+    void putLimits(Map<Integer, Integer> limits) {
+        limited.stream()
+                .filter(index -> !limits.containsKey(index))
+                .forEach(index -> loads.writeInt(index, PoolAbi.Load.LIMIT.offset(), 0));
+        limits.forEach((index, limit) -> loads.writeInt(index, PoolAbi.Load.LIMIT.offset(), limit));
+        limited = limits.keySet();
+    }
+
+    Map<Integer, Integer> limits() {
+        Map<Integer, Integer> limits = new HashMap<>();
+        for (int index = 0; index < loads.entries(); index++) {
+            int limit = loads.readInt(index, PoolAbi.Load.LIMIT.offset());
+            if (limit != 0) {
+                limits.put(index, limit);
+            }
+        }
+        limited = Set.copyOf(limits.keySet());
+        return limits;
+    }
+
+    /** The connections of a target that count against its limit. For any thread. */
+    public int open(int index) {
+        return loads.readInt(index, PoolAbi.Load.ACTIVE.offset());
+    }
+
+    @Override
+    public void close() {
+        loads.close();
+    }
+}

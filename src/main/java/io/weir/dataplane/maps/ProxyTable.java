@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.dataplane.maps;
+
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+
+import io.weir.dataplane.abi.PoolAbi;
+import io.weir.engine.image.ServiceOptions.ProxyOptions;
+import io.weir.libbpf.BpfMap;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/** The map {@code proxy_options}, which repeats a part of each listener under its proxy's number. */
+final class ProxyTable {
+    private final BpfMap map;
+    private final SettingsTable settings;
+    private final Set<Integer> written = new HashSet<>();
+
+    ProxyTable(BpfMap map, SettingsTable settings) {
+        this.map = map;
+        this.settings = settings;
+        map.forEach((key, _) -> written.add(key.get(JAVA_INT, 0)));
+    }
+
+    void put(int proxy, ProxyOptions options) {
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment key = arena.allocateFrom(JAVA_INT, proxy);
+            if (!options.equals(ProxyOptions.NONE)) {
+                MemorySegment value = PoolAbi.ProxyOptions.LAYOUT.allocate(arena);
+                write(value, options);
+                map.update(key, value);
+                written.add(proxy);
+            } else if (written.remove(proxy)) {
+                map.delete(key);
+            }
+        }
+        settings.writeHasProxyOptions(hasAny());
+    }
+
+    /** Removes the options of all other proxies. */
+    void retain(Set<Integer> proxies) {
+        List.copyOf(written).stream()
+                .filter(proxy -> !proxies.contains(proxy))
+                .forEach(proxy -> put(proxy, ProxyOptions.NONE));
+    }
+
+    boolean hasAny() {
+        return !written.isEmpty();
+    }
+
+    static void write(MemorySegment struct, ProxyOptions options) {
+        PoolAbi.ProxyOptions.ESTABLISHED_TIMEOUT_SEC.set(struct, options.establishedSeconds());
+        PoolAbi.ProxyOptions.UDP_TIMEOUT_SEC.set(struct, options.udpSeconds());
+        PoolAbi.ProxyOptions.PERSISTENCE_GROUP.set(struct, options.persistenceGroup());
+        PoolAbi.ProxyOptions.PERSISTENCE_TIMEOUT_SEC.set(struct, options.persistenceSeconds());
+        PoolAbi.ProxyOptions.PERSISTENCE_PREFIX.set(struct, 0, options.prefixV4());
+        PoolAbi.ProxyOptions.PERSISTENCE_PREFIX.set(struct, 1, options.prefixV6());
+    }
+
+    static ProxyOptions read(MemorySegment struct) {
+        return new ProxyOptions(
+                PoolAbi.ProxyOptions.ESTABLISHED_TIMEOUT_SEC.get(struct),
+                PoolAbi.ProxyOptions.UDP_TIMEOUT_SEC.get(struct),
+                PoolAbi.ProxyOptions.PERSISTENCE_GROUP.getInt(struct),
+                PoolAbi.ProxyOptions.PERSISTENCE_TIMEOUT_SEC.get(struct),
+                (int) PoolAbi.ProxyOptions.PERSISTENCE_PREFIX.get(struct, 0),
+                (int) PoolAbi.ProxyOptions.PERSISTENCE_PREFIX.get(struct, 1));
+    }
+}

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.engine.facts;
+
+import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.engine.Snapshot.TargetStatus;
+import io.weir.model.Group;
+import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
+import io.weir.model.ProxyTarget;
+import io.weir.policy.Circuit;
+import io.weir.policy.Drain;
+import io.weir.policy.Exclusion;
+import io.weir.policy.Weights;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * {@code :failback false}. A failed target that a backup has replaced is drained. Drains are stored and shared, so it stays out through
+ * restarts and on all nodes. Such a drain ends when the operator ends it, or when the target is needed again.
+ */
+public final class Failovers {
+    private final State state;
+    private final long now;
+    private final Map<ProxyTarget, Drain> drains;
+
+    private Failovers(State state, long now) {
+        this.state = state;
+        this.now = now;
+        this.drains = new HashMap<>(state.conditions().drains());
+    }
+
+    /**
+     * @param planned the weights that follow from this state
+     * @return the same object if no drain begins or ends
+     */
+    public static State settled(State state, Stream<ProxyStatus> planned, long now) {
+        if (state.adjustments().isEmpty()) {
+            return state;
+        }
+        Failovers next = new Failovers(state, now);
+        planned.forEach(next::settle);
+        return next.drains.equals(state.conditions().drains())
+                ? state
+                : state.with(state.conditions().withDrains(next.drains));
+    }
+
+    private void settle(ProxyStatus status) {
+        Proxy proxy = status.proxy();
+        if (proxy.option(ProxyOption.FAILBACK)) {
+            state.conditions().drains().keySet().stream()
+                    .filter(target -> target.proxy().equals(proxy.name()))
+                    .forEach(this::end);
+            return;
+        }
+        Iterator<Group> groups = proxy.groups().iterator();
+        status.groups().forEach(targets -> settle(proxy.name(), groups.next(), targets));
+    }
+
+    private void settle(String proxy, Group group, List<TargetStatus> targets) {
+        int serving = IntStream.range(0, targets.size())
+                .filter(i -> group.options(targets.get(i).target()).backup() && serves(proxy, targets.get(i)))
+                .findFirst()
+                .orElse(-1);
+        for (int i = 0; i < targets.size(); i++) {
+            TargetStatus target = targets.get(i);
+            Optional<ProxyTarget> key = target.endpoint().map(endpoint -> new ProxyTarget(proxy, endpoint));
+            if (serves(proxy, target)) {
+                key.ifPresent(this::end);
+            } else if (serving >= 0
+                    && (i < serving || !group.options(target.target()).backup())) {
+                key.filter(this::hasFailedForAll).ifPresent(this::begin);
+            }
+        }
+    }
+
+    private boolean serves(String proxy, TargetStatus target) {
+        return !(target.reason() instanceof Weights.Reason.Excluded)
+                && target.endpoint()
+                        .map(endpoint ->
+                                adjustment(new ProxyTarget(proxy, endpoint)).exclusions())
+                        .filter(exclusions -> exclusions.stream().allMatch(Exclusion.FAILED_OVER::equals))
+                        .isPresent();
+    }
+
+    /** One node that alone cannot reach a target must not take it from all others. */
+    private boolean hasFailedForAll(ProxyTarget target) {
+        boolean decidesAlone = state.drainingPeers().isEmpty()
+                || !state.desired()
+                        .orElseThrow()
+                        .settings()
+                        .control()
+                        .cluster()
+                        .sync()
+                        .health()
+                || state.conditions().forced().containsKey(target);
+        return adjustment(target).hasFailed() && (decidesAlone || state.checks().isFailedForPeer(target))
+                || state.conditions().circuits().get(target) instanceof Circuit.Open;
+    }
+
+    private Adjustment adjustment(ProxyTarget target) {
+        return state.adjustments().getOrDefault(target, Adjustment.NONE);
+    }
+
+    private void begin(ProxyTarget target) {
+        if (!state.conditions().isDrained(target)) {
+            drains.put(target, Drain.start(new Drain.Event.Start(Duration.ZERO, 0, state.drainingPeers()), now));
+        }
+    }
+
+    private void end(ProxyTarget target) {
+        drains.computeIfPresent(
+                target,
+                (_, drain) -> drain.isFailover()
+                        ? drain.on(new Drain.Event.Undrain(), now).state()
+                        : drain);
+    }
+}

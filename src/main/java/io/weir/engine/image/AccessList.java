@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.engine.image;
+
+import io.weir.model.Cidr;
+import io.weir.model.IpAddress;
+import io.weir.model.IpAddress.Family;
+import io.weir.model.Prefixes;
+import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
+import java.util.HexFormat;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+
+/**
+ * {@code :allow} and {@code :deny} of a proxy. Lists are told apart by their ids, so the prefixes of one need not be read back.
+ *
+ * @param id a checksum of both; 0 if there is neither
+ */
+public record AccessList(long id, Optional<Prefixes> allowed, Optional<Prefixes> denied) {
+    public static final AccessList NONE = known(0);
+
+    /** A list that the data path has. */
+    public static AccessList known(long id) {
+        return new AccessList(id, Optional.empty(), Optional.empty());
+    }
+
+    static AccessList of(Proxy proxy) {
+        Optional<Prefixes> allowed = proxy.option(ProxyOption.ALLOW);
+        Optional<Prefixes> denied = proxy.option(ProxyOption.DENY);
+        long id = allowed.map(Prefixes::checksum).orElse(0L) * 0x9E3779B97F4A7C15L
+                + denied.map(Prefixes::checksum).orElse(0L);
+        return new AccessList(id, allowed, denied);
+    }
+
+    /** Gives each prefix with whether it allows. Where one comes twice, the later verdict holds. */
+    public void forEach(BiConsumer<Cidr, Boolean> rule) {
+        for (Family family : Family.values()) {
+            rule.accept(new Cidr(new IpAddress(family, 0, 0), 0), allowed.isEmpty());
+        }
+        allowed.ifPresent(list -> list.all().forEach(prefix -> rule.accept(prefix, true)));
+        denied.ifPresent(list -> list.all().forEach(prefix -> rule.accept(prefix, false)));
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof AccessList list && id == list.id;
+    }
+
+    @Override
+    public int hashCode() {
+        return Long.hashCode(id);
+    }
+
+    @Override
+    public String toString() {
+        return HexFormat.of().toHexDigits(id);
+    }
+}

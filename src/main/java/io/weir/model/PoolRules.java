@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.model;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Finds options of a proxy that contradict each other, the settings or another proxy, for files, the Java API and the admin API. */
+public final class PoolRules {
+    private final Settings settings;
+    private final Map<Integer, Proxy> groups = new HashMap<>();
+    private final Set<Prefixes> lists = new HashSet<>();
+    private int prefixes;
+
+    /** @param key of the proxy, in the file */
+    public record Violation(String key, String text) {}
+
+    public PoolRules(Settings settings) {
+        this.settings = settings;
+    }
+
+    public static boolean dependsOnOthers(Proxy proxy) {
+        return proxy.option(ProxyOption.STORED_PERSISTENCE).isPresent()
+                || proxy.option(ProxyOption.ALLOW).isPresent()
+                || proxy.option(ProxyOption.DENY).isPresent();
+    }
+
+    /** Of the next proxy of a configuration. */
+    public List<Violation> violations(Proxy proxy) {
+        List<Violation> found = new ArrayList<>();
+        DirectReturn.obstacles(proxy).forEach(why -> found.add(new Violation("mode", why)));
+        proxy.option(ProxyOption.STORED_PERSISTENCE)
+                .flatMap(stored -> persistence(proxy, stored))
+                .ifPresent(why -> found.add(new Violation("session-persistence", why)));
+        proxy.option(ProxyOption.NOTIFY)
+                .flatMap(this::unknown)
+                .ifPresent(why -> found.add(new Violation("notify", why)));
+        Stream.concat(
+                        Stream.of(proxy.healthDefaults(settings)),
+                        proxy.groups()
+                                .flatMap(group -> group.targets().stream())
+                                .flatMap(target -> target.healthCheck().stream()))
+                .filter(check -> check.type() == HealthCheck.Type.COMMAND)
+                .flatMap(check -> unknown(check.options().command().orElse("")).stream())
+                .findFirst()
+                .ifPresent(why -> found.add(new Violation("health-check", why)));
+        for (ProxyOption<Optional<Prefixes>> option : List.of(ProxyOption.ALLOW, ProxyOption.DENY)) {
+            proxy.option(option)
+                    .flatMap(this::excess)
+                    .ifPresent(why -> found.add(new Violation(option.toString(), why)));
+        }
+        return found;
+    }
+
+    private Optional<String> persistence(Proxy proxy, StoredPersistence stored) {
+        if (!proxy.sniRoutes().isEmpty()) {
+            return Optional.of(
+                    "a stored client has one server, but SNI routes send it to one for each name: write :session-persistence true in the routes");
+        }
+        Proxy first = groups.computeIfAbsent(stored.groupNumber(proxy.name()), _ -> proxy);
+        return first.option(ProxyOption.STORED_PERSISTENCE)
+                .filter(other -> other.prefixV4() != stored.prefixV4() || other.prefixV6() != stored.prefixV6())
+                .map(_ -> "proxy '" + first.name()
+                        + "' of the same :group has other prefixes: write the same :prefix-v4 and :prefix-v6");
+    }
+
+    private Optional<String> unknown(String command) {
+        return settings.commands().containsKey(command)
+                ? Optional.empty()
+                : Optional.of("there is no command \"" + command
+                        + "\": name its program under :commands in the settings of the node's file");
+    }
+
+    private Optional<String> excess(Prefixes list) {
+        prefixes += lists.add(list) ? list.all().size() : 0;
+        return prefixes > Prefixes.MAX
+                ? Optional.of("all proxies together can have " + Prefixes.MAX + " prefixes, not " + prefixes)
+                : Optional.empty();
+    }
+}

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.model;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.zip.CRC32;
+
+/**
+ * Keeps each client with its server by a table.
+ *
+ * @param timeout how long after the client's last connection: 1 second to a week, in whole seconds
+ * @param prefixV4 IPv4 clients with so many equal bits count as one
+ * @param prefixV6 the same for IPv6
+ * @param group proxies with the same name share their clients' servers; empty for the proxy's own name
+ */
+public record StoredPersistence(Duration timeout, int prefixV4, int prefixV6, Optional<String> group) {
+    public static final StoredPersistence DEFAULT =
+            new StoredPersistence(Duration.ofMinutes(10), 32, 64, Optional.empty());
+
+    public StoredPersistence {
+        ProxyOption.checkSeconds(timeout);
+        if (prefixV4 < 0 || prefixV4 > 32 || prefixV6 < 0 || prefixV6 > 128) {
+            throw new IllegalArgumentException(
+                    "prefixes have 0 to 32 and 0 to 128 bits, not " + prefixV4 + " and " + prefixV6);
+        }
+    }
+
+    /** The number of a proxy's group in the table, which is the same on all nodes. */
+    public int groupNumber(String proxy) {
+        CRC32 checksum = new CRC32();
+        checksum.update(group.orElse(proxy).getBytes(StandardCharsets.UTF_8));
+        return (int) checksum.getValue();
+    }
+}

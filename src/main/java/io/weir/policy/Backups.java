@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.policy;
+
+import io.weir.model.UseBackups;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * Decides which backups of a group serve. There are three ranks: the ordinary targets, the backups, and the targets that a backup has
+ * replaced for good. A rank serves, beside those before it, while fewer than {@code minTargets} ordinary targets can and no backup does.
+ */
+public record Backups(int minTargets, UseBackups use) {
+
+    /** @param position of its target in the group; the addresses of a host name have the same */
+    public record Member(Candidate candidate, Doubt doubt, boolean isBackup, int position) {
+        private int rank() {
+            return candidate.has(Cause.FAILED_OVER) ? REPLACED + (isBackup ? 1 : 0) : isBackup ? BACKUP : ORDINARY;
+        }
+
+        private Candidate admitted() {
+            return candidate.without(Cause.FAILED_OVER);
+        }
+
+        /** A mere doubt moves no traffic to a backup, because it may not come back. */
+        private boolean canServe() {
+            return (doubt == Doubt.NONE ? admitted() : admitted().without(Cause.UNHEALTHY)).isSound();
+        }
+    }
+
+    private static final int ORDINARY = 0;
+    private static final int BACKUP = 1;
+    private static final int REPLACED = 2;
+
+    /** The candidates, with those excluded that stand by. */
+    public List<Candidate> applied(List<Member> members) {
+        if (members.stream().allMatch(member -> member.rank() == ORDINARY)) {
+            return members.stream().map(Member::candidate).toList();
+        }
+        Predicate<Member> isCalled = called(members);
+        return members.stream()
+                .map(member -> isCalled.test(member)
+                        ? member.admitted()
+                        : member.rank() == BACKUP ? member.candidate().excluded(Exclusion.BACKUP) : member.candidate())
+                .toList();
+    }
+
+    /** If no target can serve, the best rank is tried that is not out for certain. */
+    private Predicate<Member> called(List<Member> members) {
+        long ordinary = members.stream()
+                .filter(member -> member.rank() == ORDINARY && member.canServe())
+                .count();
+        Predicate<Member> isUsable = members.stream().anyMatch(Member::canServe)
+                ? member -> member.rank() != ORDINARY && member.canServe()
+                : member -> !member.admitted().isFirmlyOut();
+        Optional<Member> first = members.stream()
+                .filter(isUsable)
+                .min(Comparator.comparing(Member::rank).thenComparing(Member::position));
+        if (ordinary >= minTargets || first.isEmpty()) {
+            return _ -> false;
+        }
+        boolean isAlone = first.get().isBackup() && use == UseBackups.FIRST;
+        return member -> member.rank() == first.get().rank()
+                && (!isAlone || member.position() == first.get().position());
+    }
+}

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.probe;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+
+/** {@code :type :command}: a program of the node's own file, which passes with exit code 0. */
+record CommandCheck(Map<String, List<String>> commands) implements Check {
+
+    @Override
+    public CheckResult run(Probe probe, CheckConnection connection) throws IOException {
+        String name = probe.check().options().command().orElse("");
+        List<String> words = commands.get(name);
+        if (words == null) {
+            return new CheckResult.NotMade("the command \"" + name + "\" runs only for configured targets");
+        }
+        Map<String, String> environment = Program.environment(probe.way().proxy(), probe.place());
+        probe.name().ifPresent(host -> environment.put("WEIR_HOST", host));
+        try {
+            Program.Outcome outcome =
+                    Program.run(words, environment, probe.check().timeout());
+            CheckError error = outcome.exitCode().isPresent() ? CheckError.UNEXPECTED_STATUS : CheckError.TIMEOUT;
+            return outcome.isSuccess()
+                    ? connection.passed(outcome.text())
+                    : new CheckResult.Failed(error, connection.elapsed(), "command " + name + ": " + outcome.text());
+        } catch (IOException unstarted) {
+            return new CheckResult.NotMade("the command \"" + name + "\" does not start: " + unstarted.getMessage());
+        } catch (InterruptedException stopping) {
+            Thread.currentThread().interrupt();
+            return new CheckResult.NotMade("health checks have ended");
+        }
+    }
+}

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.probe;
+
+import io.weir.probe.Dialogue.UnexpectedException;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** {@code :type :dns} (RFC 1035, section 4.1). Without a {@code :query} it asks for the servers of the root, and even a refusal shows that the server works. */
+record DnsCheck() implements Check {
+    /** The header behind its id: recursion is desired, and there is one question. */
+    private static final String RECURSIVE_QUERY = "\1\0\0\1\0\0\0\0\0\0";
+
+    private static final int TYPE_A = 1;
+    private static final int TYPE_NS = 2;
+    private static final int CLASS_IN = 1;
+    private static final List<String> CODES =
+            List.of("NOERROR", "FORMERR", "SERVFAIL", "NXDOMAIN", "NOTIMP", "REFUSED");
+
+    @Override
+    public CheckResult run(Probe probe, CheckConnection connection) throws IOException {
+        Optional<String> name = probe.check().options().query();
+        String id = Dialogue.bigEndian(ThreadLocalRandom.current().nextInt(), 2);
+        String labels = name.stream()
+                .flatMap(text -> Stream.of(text.split("\\.")))
+                .map(label -> (char) label.length() + label)
+                .collect(Collectors.joining());
+        String question = labels
+                + '\0'
+                + Dialogue.bigEndian(name.isPresent() ? TYPE_A : TYPE_NS, 2)
+                + Dialogue.bigEndian(CLASS_IN, 2);
+        int code = connection
+                        .datagrams(probe)
+                        .send(id + RECURSIVE_QUERY + question)
+                        .expect(Pattern.compile("(?s)^" + Pattern.quote(id) + "[\\x80-\\xff](.)"))
+                        .group(1)
+                        .charAt(0)
+                & 0xf;
+        String message = "DNS " + (code < CODES.size() ? CODES.get(code) : "error " + code);
+        if (code != 0 && name.isPresent()) {
+            throw new UnexpectedException(message + " for " + name.get());
+        }
+        return connection.passed(message);
+    }
+}

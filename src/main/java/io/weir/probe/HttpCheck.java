@@ -1,0 +1,88 @@
+package io.weir.probe;
+
+import io.weir.model.CheckOptions;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * {@code :type :http} and {@code :https}. Sends one request over its own connection. Redirects are not followed. It reads a short part of the body, because
+ * the server would see a reset if the connection were closed while it still sends.
+ */
+record HttpCheck() implements Check {
+
+    private static final int MAX_BODY = 65_536;
+    private static final Duration BODY_TIME = Duration.ofMillis(50);
+
+    @Override
+    public CheckResult run(Probe probe, CheckConnection connection) throws IOException {
+        Socket socket = connection.stream(probe);
+        socket.getOutputStream().write(request(probe).getBytes(StandardCharsets.ISO_8859_1));
+        HttpHead head = HttpHead.read(socket.getInputStream());
+        String message = "HTTP " + head.status();
+        CheckResult result = probe.check().expectedCodes().contains(head.status())
+                ? connection.passed(message)
+                : new CheckResult.Failed(CheckError.UNEXPECTED_STATUS, connection.elapsed(), message);
+        List<CheckOptions.Step> steps = probe.check().options().steps();
+        if (result instanceof CheckResult.Passed && !steps.isEmpty()) {
+            try {
+                connection
+                        .dialogue(head.body(), OutputStream.nullOutputStream())
+                        .run(steps);
+            } catch (EOFException empty) {
+                throw new Dialogue.UnexpectedException(message + ", but without a body");
+            }
+        }
+        readBody(socket, socket.getInputStream());
+        return result;
+    }
+
+    /** A configured header replaces the usual one of its name. */
+    private static String request(Probe probe) {
+        CheckOptions options = probe.check().options();
+        Map<String, String> headers = new LinkedHashMap<>();
+        Stream.concat(
+                        Stream.of(
+                                "Host: " + probe.hostHeader(),
+                                "User-Agent: weir-health-check",
+                                "Accept: */*",
+                                "Connection: close"),
+                        options.headers().stream())
+                .forEach(line -> headers.put(line.split(":", 2)[0].toLowerCase(Locale.ROOT), line));
+        String method = options.method().orElse("GET");
+        if (method.equals("POST") || method.equals("PUT")) {
+            headers.putIfAbsent("content-length", "Content-Length: 0");
+        }
+        return method + " " + probe.check().path() + " HTTP/1.1\r\n" + String.join("\r\n", headers.values())
+                + "\r\n\r\n";
+    }
+
+    private static void readBody(Socket socket, InputStream in) {
+        long end = System.nanoTime() + BODY_TIME.toNanos();
+        byte[] part = new byte[4096];
+        try {
+            int taken = 0;
+            long left = BODY_TIME.toMillis();
+            while (taken < MAX_BODY && left > 0) {
+                socket.setSoTimeout((int) left);
+                int read = in.read(part);
+                if (read < 0) {
+                    return;
+                }
+                taken += read;
+                left = (end - System.nanoTime()) / 1_000_000;
+            }
+        } catch (IOException late) {
+            // the check needs only the status
+        }
+    }
+}

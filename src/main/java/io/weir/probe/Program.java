@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.probe;
+
+import io.weir.model.Endpoint;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** Runs a program of {@code :commands}: without a shell, without input, and with none of this process's environment. */
+public final class Program {
+    private static final String PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+    private static final int MAX_OUTPUT = 200;
+    private static final Duration OUTPUT_TIME = Duration.ofMillis(100);
+
+    private Program() {}
+
+    /**
+     * @param exitCode empty if it was killed at its timeout
+     * @param output the beginning of its first line
+     */
+    public record Outcome(OptionalInt exitCode, String output) {
+        public boolean isSuccess() {
+            return exitCode.equals(OptionalInt.of(0));
+        }
+
+        public String text() {
+            return (exitCode.isPresent() ? "exit code " + exitCode.getAsInt() : "it did not end in time")
+                    + (output.isEmpty() ? "" : ": " + output);
+        }
+    }
+
+    /** The variables that name a target. More may be added to the map. */
+    public static Map<String, String> environment(String proxy, Endpoint target) {
+        return new HashMap<>(Map.of(
+                "WEIR_PROXY",
+                proxy,
+                "WEIR_TARGET",
+                target.toString(),
+                "WEIR_ADDRESS",
+                target.scopedAddress(),
+                "WEIR_PORT",
+                target.portText()));
+    }
+
+    /** @throws IOException if it cannot be started */
+    public static Outcome run(List<String> words, Map<String, String> environment, Duration timeout)
+            throws IOException, InterruptedException {
+        ProcessBuilder builder = new ProcessBuilder(words).redirectErrorStream(true);
+        builder.environment().clear();
+        builder.environment().put("PATH", PATH);
+        builder.environment().putAll(environment);
+        Process process = builder.start();
+        try {
+            process.getOutputStream().close();
+            CompletableFuture<String> output = new CompletableFuture<>();
+            // A read from a pipe blocks the carrier of a virtual thread.
+            Thread.ofPlatform().name("weir-command").daemon().start(() -> read(process.getInputStream(), output));
+            boolean hasEnded = process.waitFor(timeout);
+            return new Outcome(
+                    hasEnded ? OptionalInt.of(process.exitValue()) : OptionalInt.empty(),
+                    output.completeOnTimeout("", OUTPUT_TIME.toMillis(), TimeUnit.MILLISECONDS)
+                            .join());
+        } finally {
+            List<ProcessHandle> children =
+                    process.isAlive() ? process.descendants().toList() : List.of();
+            process.destroyForcibly();
+            children.forEach(ProcessHandle::destroyForcibly);
+        }
+    }
+
+    /** The rest is read too, or a program with much to say would never end. */
+    private static void read(InputStream in, CompletableFuture<String> first) {
+        try (in) {
+            first.complete(Dialogue.printable(new String(in.readNBytes(MAX_OUTPUT), StandardCharsets.ISO_8859_1)));
+            in.transferTo(OutputStream.nullOutputStream());
+        } catch (IOException killed) {
+            first.complete("");
+        }
+    }
+}

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.probe;
+
+import io.weir.probe.Dialogue.UnexpectedException;
+import java.io.IOException;
+import java.util.regex.Pattern;
+
+/** {@code :type :smtp} (RFC 5321): the greeting, EHLO and QUIT. */
+record SmtpCheck() implements Check {
+    private static final Pattern LAST_LINE = Pattern.compile("(?m)^[0-9]{3}( [^\\r\\n]*)?\\r?\\n");
+
+    @Override
+    public CheckResult run(Probe probe, CheckConnection connection) throws IOException {
+        Dialogue dialogue = connection.dialogue(probe);
+        require("220", dialogue);
+        require("250", dialogue.send("EHLO " + probe.check().host().orElse("localhost") + "\r\n"));
+        CheckResult result = connection.passed("SMTP 250");
+        try {
+            dialogue.send("QUIT\r\n").expect(LAST_LINE); // a server logs a client that leaves without waiting
+        } catch (IOException closed) {
+            // the verdict stands
+        }
+        return result;
+    }
+
+    private static void require(String code, Dialogue dialogue) throws IOException {
+        String line = dialogue.expect(LAST_LINE).group();
+        if (!line.startsWith(code)) {
+            throw new UnexpectedException("SMTP " + Dialogue.printable(line));
+        }
+    }
+}

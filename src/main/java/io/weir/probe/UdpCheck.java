@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.probe;
+
+import io.weir.model.CheckOptions;
+import java.io.IOException;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/** {@code :type :udp}. If nothing is expected, silence passes too: only an ICMP error shows that no server listens. */
+record UdpCheck() implements Check {
+    private static final Pattern ANYTHING = Pattern.compile("(?s).");
+
+    @Override
+    public CheckResult run(Probe probe, CheckConnection connection) throws IOException {
+        List<CheckOptions.Step> steps = probe.check().options().steps();
+        Dialogue dialogue = connection.datagrams(probe);
+        if (steps.stream()
+                .limit(1)
+                .flatMap(step -> step.send().stream())
+                .allMatch(first -> first.bytes().length == 0)) {
+            dialogue.send("\n"); // a connected socket of Java sends no empty datagram
+        }
+        dialogue.run(steps);
+        if (steps.stream().anyMatch(step -> step.expect().isPresent())) {
+            return connection.passed("answered as expected");
+        }
+        try {
+            dialogue.expect(ANYTHING);
+            return connection.passed("answered");
+        } catch (IOException failed) {
+            if (!connection.hasExpired()) {
+                throw failed;
+            }
+            return connection.passed("no refusal");
+        }
+    }
+}

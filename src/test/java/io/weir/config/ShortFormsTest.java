@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.model.Cidr;
+import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
+import io.weir.testing.Edns;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What can be left out of a file, and what is said about it. */
+class ShortFormsTest {
+
+    @Test
+    void a_pair_of_servers_is_one_line() {
+        assertThat(
+                        proxy(
+                                ":listen {:port 80} :default-target [\"10.0.0.1:8080\" \"[2001:db8::1]:80\" \"db.example.com:5432\"]"))
+                .isEqualTo(proxy("""
+                        :listen {:address :local :port 80}
+                        :default-target [{:ip "10.0.0.1" :port 8080 :weight 100} {:ip "2001:db8::1" :port 80 :weight 100}
+                                         {:host "db.example.com" :port 5432 :weight 100}]"""));
+    }
+
+    @Test
+    void with_interfaces_and_no_address_a_listener_still_takes_what_is_routed_through() {
+        assertThat(proxy(":listen {:interfaces [\"eth0\"] :port 80} :default-target \"10.0.0.1:80\"")
+                        .listen()
+                        .isLocal())
+                .isFalse();
+    }
+
+    @Test
+    void a_file_of_prefixes_is_read_as_people_save_it(@TempDir Path directory) throws IOException {
+        Path list = Files.writeString(
+                directory.resolve("list"),
+                "\uFEFF# ours\r\n10.0.0.0/8 # office\r\n\r\n  2001:db8::1\t\r\n",
+                StandardCharsets.UTF_16LE);
+        Path file = Files.writeString(
+                directory.resolve("weir.edn"),
+                "{:proxies [{:name \"p\" :listen {:port 80} :default-target \"10.0.0.1:80\" :allow {:file \"" + list
+                        + "\"}}]}");
+        assertThat(ConfigFile.load(file)
+                        .proxies()
+                        .getFirst()
+                        .option(ProxyOption.ALLOW)
+                        .orElseThrow()
+                        .all())
+                .containsExactly(Cidr.parse("10.0.0.0/8"), Cidr.parse("2001:db8::1"));
+
+        Files.writeString(list, "10.0.0.0/8\n10.0.0.300\n");
+        assertThatThrownBy(() -> ConfigFile.load(file)).hasMessageContaining("list: line 2 is no prefix");
+    }
+
+    private static Proxy proxy(String keys) {
+        return Edns.desired("{:name \"p\" " + keys + "}", "").proxies().getFirst();
+    }
+}

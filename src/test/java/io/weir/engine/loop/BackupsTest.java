@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.engine.loop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.engine.facts.Event;
+import io.weir.model.Endpoint;
+import io.weir.model.ProxyTarget;
+import io.weir.policy.HealthTrack;
+import io.weir.testing.Edns;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Which of two ordinary targets and two backups serve. */
+class BackupsTest {
+
+    private static final String TARGETS =
+            "[\"10.0.0.1:80\" \"10.0.0.2:80\" {:ip \"10.0.0.3\" :port 80 :backup true} {:ip \"10.0.0.4\" :port 80 :backup true}]";
+
+    private final Rig rig = new Rig();
+
+    /** In the events, -1 is a failure of the first target, +1 its recovery, d1 its drain and u1 the undrain. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+                                              | +1                | 12
+                                              | -1                | 2
+                                              | -1 -2             | 3
+                                              | d1 d2             | 3
+                                              | -1 -2 -3          | 4
+                                              | -1 -2 +1          | 1
+                                              | -1 -2 -3 -4       | 12
+            :when-no-target :reject           | -1 -2 -3 -4       | ''
+            :use-backups :all                 | -1 -2             | 34
+            :min-targets 2                    | -1                | 23
+            :min-targets 2 :use-backups :all  | -1                | 234
+            :failback false                   | -1 +1             | 12
+            :failback false                   | -1 -2 +1 +2       | 3
+            :failback false                   | -1 -2 +1 u1       | 1
+            :failback false                   | -1 -2 -3 +3       | 4
+            :failback false                   | -1 -2 +1 -3       | 4
+            :failback false                   | -1 -2 +1 -3 -4    | 1
+            :failback false                   | d1 d2 u1          | 1
+            """)
+    void after_these_events_these_targets_serve(String keys, String events, String serving) {
+        apply(":default-target " + TARGETS + " " + Objects.requireNonNullElse(keys, ""));
+        Stream.of(events.split(" ")).forEach(this::happen);
+
+        assertThat(serving(0)).isEqualTo(serving);
+    }
+
+    @Test
+    void a_route_falls_back_by_itself() {
+        apply(
+                ":default-target \"10.0.0.1:80\" :source-routes [{:source \"10.9.0.0/16\" :targets [\"10.0.0.2:80\" {:ip \"10.0.0.3\" :port 80 :backup true}]}]"
+                        + " :sni-routes [{:sni-hostname \"a.test\" :targets [\"10.0.0.4:80\" {:ip \"10.0.0.3\" :port 80 :backup true}]}]");
+        happen("-2");
+        assertThat(List.of(serving(0), serving(1), serving(2))).containsExactly("1", "3", "4");
+        happen("-4");
+        assertThat(serving(2)).isEqualTo("3");
+    }
+
+    @Test
+    void a_target_with_weight_0_gets_nothing_even_if_all_others_have_failed() {
+        apply(":default-target [{:ip \"10.0.0.1\" :port 80 :weight 1} {:ip \"10.0.0.2\" :port 80 :weight 0}]");
+        happen("-1");
+        assertThat(serving(0)).isEqualTo("1");
+    }
+
+    private void apply(String keys) {
+        rig.dataplane.emptyGroups = true;
+        rig.links("eth0=2");
+        rig.submit(new Event.Apply(Edns.desired(
+                        "{:name \"db\" :listen {:interfaces [\"eth0\"] :port 80} :health-check {} " + keys + "}",
+                        ":recovery-step-sec 0")))
+                .join();
+        Stream.of("+1", "+2", "+3", "+4").forEach(this::happen);
+    }
+
+    private void happen(String event) {
+        Endpoint target = Endpoint.of("10.0.0." + event.charAt(1), 80);
+        switch (event.charAt(0)) {
+            case 'd' ->
+                rig.submit(new Event.StartDrain(Optional.empty(), target, Optional.empty()))
+                        .join();
+            case 'u' -> rig.submit(new Event.Undrain(Optional.empty(), target)).join();
+            default ->
+                rig.tell(new Event.HealthChanged(Map.of(
+                        new ProxyTarget("db", target),
+                        Optional.of(new Event.HealthChanged.Checked(
+                                event.startsWith("+") ? HealthTrack.Status.HEALTHY : HealthTrack.Status.UNHEALTHY,
+                                "")))));
+        }
+        rig.pass(1000);
+    }
+
+    private String serving(int group) {
+        return rig.engine.snapshot().proxies().getFirst().groups().toList().get(group).stream()
+                .filter(target -> target.weight() > 0)
+                .map(target ->
+                        target.endpoint().orElseThrow().address().toString().substring("10.0.0.".length()))
+                .collect(Collectors.joining());
+    }
+}

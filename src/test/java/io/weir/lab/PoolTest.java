@@ -1,0 +1,279 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.testing.LabTest;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketTimeoutException;
+import java.nio.channels.SocketChannel;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** One node with a proxy for each key of a pool. Each proxy has a port of its own, also on the three servers. */
+@LabTest
+class PoolTest {
+
+    private static final String PROXIES = """
+            {:name "turns" :listen {:address "192.0.2.80" :port 8001} :algorithm :round-robin :default-target ["10.80.1.2:8001" "10.80.2.2:8001"]}
+            {:name "least" :listen {:address "192.0.2.80" :port 8002} :algorithm :least-connections
+             :default-target [{:ip "10.80.1.2" :port 8002 :weight 3 :max-connections 999} {:ip "10.80.2.2" :port 8002 :weight 1}]}
+            {:name "nat" :listen {:address "192.0.2.80" :port 8003} :retries 2 :default-target THREE}
+            {:name "full-nat" :listen {:address "192.0.2.80" :port 8004} :retries 2 :mode :full-nat :default-target THREE}
+            {:name "by-name" :listen {:address "192.0.2.80" :port 8005} :retries 2 :default-target THREE
+             :sni-routes [{:sni-hostname "a.test" :target "10.80.1.2:443"}]}
+            {:name "db" :listen {:address "192.0.2.80" :port 8006} :failback false :on-unhealthy :reset :notify "note"
+             :health-check {:interval-ms 1000 :timeout-ms 500 :healthy-threshold 1 :unhealthy-threshold 1}
+             :default-target [{:ip "10.80.1.2" :port 8006 :name "primary"} {:ip "10.80.2.2" :port 8006 :backup true}]}
+            {:name "control" :listen {:address "192.0.2.80" :port 8007} :algorithm :round-robin :session-persistence {:group "ftp"}
+             :default-target ["10.80.1.2:8007" "10.80.2.2:8007"]}
+            {:name "data" :listen {:address "192.0.2.80" :ports ["8020-8029"]} :algorithm :round-robin :session-persistence {:group "ftp"}
+             :default-target ["10.80.2.2" "10.80.1.2"]}
+            {:name "small" :listen {:address "192.0.2.80" :port 8009} :when-no-target :reject
+             :default-target [{:ip "10.80.1.2" :port 8009 :max-connections 2} {:ip "10.80.2.2" :port 8009 :max-connections 1}]}
+            {:name "closed" :listen {:address "192.0.2.80" :port 8010} :deny {:file "DENIED"} :default-target "10.80.1.2:8010"}
+            {:name "own" :listen {:port 8011} :default-target ["10.80.1.2:8011" "10.80.3.2:8011"]}
+            """;
+
+    private static Site site;
+    private static Weir weir;
+    private static Console console;
+    private static Program node;
+
+    @BeforeAll
+    static void start() {
+        site = Site.twoArm(3, Site.Frames.WHOLE);
+        weir = new Weir(site.balancer(), "weir");
+        console = new Console(site.balancer());
+        serve(8006, 1, 2);
+        site.client().address("eth0", "192.0.2.11/24");
+        deny("192.0.2.11");
+        run();
+    }
+
+    private static void run() {
+        String proxies = PROXIES.replace("DENIED", site.lab().file("denied").toString())
+                .lines()
+                .map(line -> line.replace(
+                        "THREE",
+                        "[\"10.80.1.2:P\" \"10.80.2.2:P\" \"10.80.3.2:P\"]"
+                                .replace("P", line.replaceAll(".*:port (\\d+).*", "$1"))))
+                .collect(Collectors.joining("\n"));
+        node = weir.begin("""
+                {:proxies [%s]
+                 :settings {:pin-path "%s" :xdp-mode :native :admin-api {:enabled true} :recovery-step-sec 0
+                            :commands {"note" ["/bin/sh" "-c" "echo $WEIR_PROXY $WEIR_TARGET $WEIR_STATUS >>%s"]}}}
+                """.formatted(proxies, weir.pins(), site.lab().write("notes", "")));
+        node.await(line -> line.contains(" ready: "));
+    }
+
+    private static void deny(String client) {
+        site.lab()
+                .write(
+                        "denied",
+                        IntStream.range(0, 100_000)
+                                .mapToObj(n -> "%d.%d.%d.0/24\n".formatted(20 + (n >> 16), n >> 8 & 255, n & 255))
+                                .collect(Collectors.joining("", "# scanners\n", client + "\n")));
+    }
+
+    @AfterAll
+    static void stop() {
+        site.close();
+    }
+
+    @Test
+    void ten_connections_of_a_pool_are_five_and_five() {
+        serve(8001, 1, 2);
+        assertThat(Stream.generate(() -> ask(8001)).limit(10).collect(Collectors.joining(" ")))
+                .isEqualTo("web1 web2 ".repeat(5).strip());
+    }
+
+    @Test
+    void least_connections_sends_a_burst_where_connections_have_ended() {
+        serve(8002, 1, 2);
+        Map<String, List<Conversation>> first = burst(8002, 200);
+        assertThat(first.get("web1").size())
+                .as("by weight, but for two processors that choose at once")
+                .isBetween(149, 151);
+
+        first.get("web1").forEach(Conversation::close);
+        Await.until("they have ended", () -> reason("least", 1).contains("; 0 of 999 connections"));
+        assertThat(burst(8002, 100)).containsOnlyKeys("web1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {8003, 8004, 8005})
+    void without_any_check_a_dead_server_fails_no_new_connection(int port) {
+        List<Backend> servers = serve(port, 1, 2, 3);
+        assertThat(answers(port, 60)).containsOnly("web1", "web2", "web3");
+
+        servers.get(1).close();
+        assertThat(answers(port, 300)).containsOnly("web1", "web3");
+
+        site.serverHost(3)
+                .run(
+                        "nft 'add table inet t%d; add chain inet t%1$d in { type filter hook input priority 0; }; add rule inet t%1$d in tcp dport %1$d drop'"
+                                .formatted(port));
+        assertThat(answers(port, 8)).containsOnly("web1");
+    }
+
+    @Test
+    void a_backup_takes_over_for_good_and_the_clients_of_the_failed_server_are_told() throws IOException {
+        assertThat(reason("db", 2)).isEqualTo("backup, standing by");
+        try (SocketChannel waiting =
+                site.client().in(() -> SocketChannel.open(new InetSocketAddress(Site.VIP_V4, 8006)))) {
+            site.serverHost(1)
+                    .run(
+                            "nft 'add table inet cut; add chain inet cut in { type filter hook input priority 0; }; add rule inet cut in tcp dport 8006 drop'");
+            waiting.socket().setSoTimeout((int) Await.LONG.toMillis());
+            assertThatThrownBy(() -> waiting.socket().getInputStream().read()).hasMessage("Connection reset");
+        }
+        assertThat(ask(8006)).isEqualTo("web2");
+
+        site.serverHost(1).run("nft delete table inet cut");
+        Await.until(
+                "both changes are told",
+                () -> site.balancer()
+                        .run("cat " + site.lab().file("notes"))
+                        .lines()
+                        .toList()
+                        .equals(List.of("db 10.80.1.2:8006 unhealthy", "db 10.80.1.2:8006 healthy")));
+        assertThat(reason("db", 1)).startsWith("replaced by a backup");
+        assertThat(ask(8006)).isEqualTo("web2");
+
+        assertThat(verb("undrain", "primary")).anyMatch(line -> line.contains("10.80.1.2:8006"));
+        assertThat(ask(8006)).isEqualTo("web1");
+    }
+
+    @Test
+    void a_stored_client_keeps_its_server_on_all_ports_through_a_drain_and_a_restart_until_it_is_cleared() {
+        List.of(8007, 8020, 8029).forEach(port -> serve(port, 1, 2));
+        assertThat(ask(8007)).isEqualTo("web1");
+        console.post("drains", "{\"proxy\":\"control\",\"target\":\"10.80.1.2\"}");
+        console.post("drains", "{\"proxy\":\"data\",\"target\":\"10.80.1.2\"}");
+        node.kill();
+        run();
+
+        assertThat(Stream.of(8007, 8020, 8029, 8007).map(PoolTest::ask)).containsOnly("web1");
+        assertThat(reason("control", 1)).contains("keeps its stored clients");
+        assertThat(verb("persistence")).anyMatch(line -> line.matches("ftp +192.0.2.10/32 +10.80.1.2:8007 .*"));
+
+        assertThat(console.delete("persistence?server=10.80.1.2")
+                        .path("cleared")
+                        .asInt())
+                .isOne();
+        assertThat(Stream.of(8020, 8007).map(PoolTest::ask)).containsOnly("web2");
+    }
+
+    @Test
+    void full_targets_get_no_new_connection_until_one_ends() throws IOException {
+        serve(8009, 1, 2);
+        List<Conversation> held = List.of(open(8009), open(8009), open(8009));
+        assertThat(held.stream().map(PoolTest::server)).containsExactlyInAnyOrder("web1", "web1", "web2");
+        assertThatThrownBy(() -> open(8009)).isInstanceOf(ConnectException.class);
+        assertThat(reason("small", 1)).contains("full: 2 of 2 connections");
+
+        String freed = server(held.getFirst());
+        held.getFirst().close();
+        Await.until(
+                "there is room",
+                () -> !reason("small", freed.equals("web1") ? 1 : 2).contains("full"));
+        assertThat(ask(8009)).isEqualTo(freed);
+    }
+
+    @Test
+    void a_list_of_a_hundred_thousand_prefixes_keeps_a_client_out_and_a_reload_reads_it_again() throws IOException {
+        serve(8010, 1);
+        InetAddress other = InetAddress.ofLiteral("192.0.2.11");
+        assertThatThrownBy(() -> Conversation.tcp(site.client(), other, Site.VIP_V4, 8010, 200))
+                .isInstanceOf(SocketTimeoutException.class);
+        Conversation established = open(8010);
+
+        deny(Site.CLIENT_V4);
+        console.post("reload", "");
+        assertThat(server(site.lab().closes(Conversation.tcp(site.client(), other, Site.VIP_V4, 8010, 5000))))
+                .isEqualTo("web1");
+        assertThat(server(established)).isEqualTo("web1");
+        assertThatThrownBy(() ->
+                        Conversation.tcp(site.client(), InetAddress.ofLiteral(Site.CLIENT_V4), Site.VIP_V4, 8010, 200))
+                .isInstanceOf(SocketTimeoutException.class);
+    }
+
+    @Test
+    void a_port_alone_listens_on_all_addresses_of_the_host_and_a_whole_server_can_be_drained() {
+        serve(8011, 1, 3);
+        assertThat(Crowd.ask(40, () -> Conversation.tcp(site.client(), "192.0.2.1", 8011)))
+                .containsOnlyKeys("web1", "web3");
+        assertThat(Crowd.ask(20, () -> Conversation.tcp(site.client(), "10.80.3.2", 8011)))
+                .as("routed through")
+                .containsOnlyKeys("web3");
+
+        verb("drain", "10.80.3.2");
+        assertThat(answers(8011, 40)).containsOnly("web1");
+        assertThat(reason("nat", 3)).startsWith("drained");
+        console.delete("drains/10.80.3.2");
+        assertThat(answers(8011, 40)).containsOnly("web1", "web3");
+    }
+
+    private static List<Backend> serve(int port, int... servers) {
+        return IntStream.of(servers)
+                .mapToObj(number -> Backend.start(site.serverHost(number), Site.name(number), port))
+                .toList();
+    }
+
+    private static Conversation open(int port) throws IOException {
+        return site.lab().closes(Conversation.tcp(site.client(), Site.VIP_V4, port));
+    }
+
+    private static String server(Conversation conversation) {
+        try {
+            return conversation.seen().server();
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
+    private static String ask(int port) {
+        return answers(port, 1).getFirst();
+    }
+
+    private static List<String> answers(int port, int connections) {
+        return Crowd.repeat(connections, () -> {
+            try (Conversation conversation = Conversation.tcp(site.client(), Site.VIP_V4, port)) {
+                return server(conversation);
+            }
+        });
+    }
+
+    /** Connections that stay open, by their servers. */
+    private static Map<String, List<Conversation>> burst(int port, int connections) {
+        List<Conversation> all = Crowd.open(connections, () -> Conversation.tcp(site.client(), Site.VIP_V4, port));
+        all.forEach(site.lab()::closes);
+        return all.stream().collect(Collectors.groupingBy(PoolTest::server));
+    }
+
+    private static String reason(String proxy, int number) {
+        return console.get("health/" + proxy)
+                .path("targets")
+                .path(number - 1)
+                .path("reason")
+                .asText();
+    }
+
+    private static List<String> verb(String... words) {
+        return weir.start(List.of(), words).finish();
+    }
+}

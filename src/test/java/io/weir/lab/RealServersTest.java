@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.model.Endpoint;
+import io.weir.probe.CheckResult;
+import io.weir.probe.HealthChecks;
+import io.weir.probe.Probe;
+import io.weir.testing.Edns;
+import io.weir.testing.LabTest;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Health checks against the servers of Debian, and a database that fails over under a client. */
+@LabTest
+@Tag("slow")
+class RealServersTest {
+
+    private final Site site = Site.twoArm(2, Site.Frames.OFFLOADED);
+    private final Host host = site.serverHost(1);
+    private final HealthChecks checks = new HealthChecks();
+
+    @AfterEach
+    void close() {
+        checks.close();
+        site.close();
+    }
+
+    @Test
+    void postgresql() {
+        Postgres.primary(host);
+        passes(5432, ":type :postgres");
+        passes(5432, ":type :postgres :user \"postgres\" :role :primary");
+        fails(5432, ":type :postgres :user \"postgres\" :role :replica", "primary");
+        fails(5432, ":type :postgres :user \"other\" :role :primary", "password");
+        fails(5432, ":type :redis", "");
+    }
+
+    @Test
+    void mariadb() {
+        Path data = site.lab().file("mariadb");
+        host.run("mariadb-install-db --no-defaults --user=root --datadir=" + data + " >/dev/null 2>&1");
+        host.start(
+                        "mariadbd",
+                        "--no-defaults",
+                        "--user=root",
+                        "--datadir=" + data,
+                        "--socket=" + data.resolve("s"),
+                        "--skip-name-resolve",
+                        "--max-connect-errors=2")
+                .await(line -> line.contains("ready for connections"));
+        String sql = "mariadb --no-defaults -S " + data.resolve("s") + " -e ";
+        host.run(sql + "'create user monitor; create user secret identified by \"x\"'");
+
+        IntStream.range(0, 5).forEach(_ -> passes(3306, ":type :mysql"));
+        passes(3306, ":type :mysql :user \"monitor\" :role :primary");
+        fails(3306, ":type :mysql :user \"secret\"", "Access denied");
+        host.run(sql + "'set global read_only = 1'");
+        passes(3306, ":type :mysql :user \"monitor\" :role :replica");
+        fails(3306, ":type :mysql :user \"monitor\" :role :primary", "replica");
+        fails(3306, ":type :postgres", "");
+    }
+
+    @Test
+    void redis() {
+        host.start(
+                        "redis-server",
+                        "--save",
+                        "",
+                        "--protected-mode",
+                        "no",
+                        "--dir",
+                        site.lab().file("").toString())
+                .await(line -> line.contains("Ready to accept"));
+        passes(6379, ":type :redis");
+        passes(6379, ":type :redis :role :primary");
+        host.run("redis-cli replicaof 127.0.0.1 1");
+        passes(6379, ":type :redis :role :replica");
+        fails(6379, ":type :redis :role :primary", "replica");
+        host.run("redis-cli config set requirepass secret");
+        passes(6379, ":type :redis");
+        fails(6379, ":type :smtp", "");
+    }
+
+    @Test
+    void exim() {
+        Path file = site.lab().write("exim.conf", """
+                primary_hostname = mail.test
+                daemon_smtp_ports = 25 : 26
+                acl_smtp_connect = connect
+                tls_advertise_hosts =
+                keep_environment =
+                log_file_path = syslog
+                pid_file_path = %s
+                begin acl
+                connect:
+                  deny condition = ${if eq{$received_port}{26}}
+                  accept
+                """.formatted(site.lab().file("exim.pid")));
+        host.start("exim4", "-bdf", "-oY", "-C", file.toString());
+        Await.until("it listens", () -> host.run("ss -Hltn sport = :26").contains(":26"));
+        passes(25, ":type :smtp");
+        fails(26, ":type :smtp", "550");
+    }
+
+    @Test
+    void dnsmasq() {
+        host.start(
+                        "dnsmasq",
+                        "--keep-in-foreground",
+                        "--conf-file=/dev/null",
+                        "--user=root",
+                        "--pid-file=",
+                        "--log-facility=-",
+                        "--no-resolv",
+                        "--no-hosts",
+                        "--local=/test/",
+                        "--host-record=web.test,10.0.0.1")
+                .await(line -> line.contains("started"));
+        passes(53, ":type :dns");
+        passes(53, ":type :dns :query \"web.test\"");
+        fails(53, ":type :dns :query \"none.test\"", "NXDOMAIN");
+        fails(54, ":type :dns", "refused");
+        passes(53, ":type :ping");
+    }
+
+    @Test
+    void a_client_of_a_primary_that_is_cut_off_is_reset_and_writes_on_to_the_promoted_replica() {
+        Postgres.primary(host);
+        Postgres replica = Postgres.replica(site.serverHost(2), "10.80.1.2");
+        Weir weir = new Weir(site.balancer(), "weir");
+        weir.begin("""
+                {:proxies [{:name "db" :listen {:address "192.0.2.80" :port 5432} :when-no-target :reject :on-unhealthy :reset
+                            :health-check {:type :postgres :user "postgres" :role :primary :interval-ms 1000 :timeout-ms 500 :unhealthy-threshold 2}
+                            :default-target ["10.80.1.2:5432" "10.80.2.2:5432"]}]
+                 :settings {:pin-path "%s" :admin-api {:enabled true}}}
+                """.formatted(weir.pins())).await(line -> line.contains(" ready: "));
+        psql("create table seen as select inet_server_addr()").finish();
+        assertThat(Stream.generate(() -> psql("select pg_is_in_recovery()").finish())
+                        .limit(10))
+                .containsOnly(List.of("f"));
+        Program waiting = psql("select pg_sleep(600)");
+        Await.until(
+                "the statement runs",
+                () -> psql("select count(*) from pg_stat_activity where wait_event = 'PgSleep'")
+                        .finish()
+                        .equals(List.of("1")));
+
+        host.run("nft 'add table inet cut; add chain inet cut in { type filter hook input priority 0; policy drop; }'");
+        long cut = System.nanoTime();
+        assertThat(waiting.end().errors()).anyMatch(line -> line.contains("connection to server was lost"));
+        Proof.say(
+                "a client that waited for the primary was told %.1f s after it was cut off",
+                (System.nanoTime() - cut) / 1e9);
+        assertThat(psql("select 1").end().errors())
+                .as("without a primary")
+                .anyMatch(line -> line.contains("Connection refused"));
+
+        replica.promote();
+        Await.until(
+                "it writes again",
+                () -> psql("insert into seen select inet_server_addr()").end().status() == 0);
+        assertThat(psql("select * from seen").finish()).containsExactly("10.80.1.2", "10.80.2.2");
+    }
+
+    private Program psql(String statement) {
+        return site.client().start("psql", "-XAtq", "-U", "postgres", "-h", Site.VIP_V4, "-c", statement);
+    }
+
+    private CheckResult run(int port, String keys) {
+        CheckResult result = site.balancer()
+                .in(() ->
+                        checks.run(new Probe(Endpoint.of("10.80.1.2", port), Edns.check(keys + " :timeout-ms 2000"))));
+        Proof.say("{%s} on port %d: %s", keys, port, result.message());
+        return result;
+    }
+
+    private void passes(int port, String keys) {
+        assertThat(run(port, keys)).as(keys).isInstanceOf(CheckResult.Passed.class);
+    }
+
+    private void fails(int port, String keys, String why) {
+        assertThat(run(port, keys))
+                .as(keys)
+                .isInstanceOfSatisfying(
+                        CheckResult.Failed.class,
+                        failed -> assertThat(failed.message()).contains(why));
+    }
+}

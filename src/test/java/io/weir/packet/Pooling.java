@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.packet;
+
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.NodeAbi;
+import io.weir.dataplane.abi.PoolAbi;
+import io.weir.dataplane.abi.ServiceAbi;
+import io.weir.dataplane.maps.BpfObjects;
+import io.weir.engine.image.ServiceOptions.ProxyOptions;
+import io.weir.libbpf.BpfMap;
+import io.weir.libbpf.MappedArray;
+import io.weir.model.Cidr;
+import io.weir.model.IpAddress.Family;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * The options of all listeners for the choice of a target, written over what {@link Installation} has installed.
+ *
+ * @param flags of {@code enum service_flag}
+ * @param access whether each prefix is allowed
+ * @param limits the {@code :max-connections} of targets
+ */
+record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Integer> limits, ProxyOptions options) {
+
+    static final Pooling NONE = of(0);
+    static final int STORED_SECONDS = 100;
+
+    static Pooling of(int flags) {
+        return new Pooling(flags, 0, Map.of(), Map.of(), ProxyOptions.NONE);
+    }
+
+    Pooling withRetries(int count) {
+        return new Pooling(flags, count, access, limits, options);
+    }
+
+    Pooling withAccess(Map<Cidr, Boolean> rules) {
+        return new Pooling(flags | ServiceAbi.SERVICE_ACCESS, retries, rules, limits, options);
+    }
+
+    Pooling withLimits(Map<Role, Integer> most) {
+        return new Pooling(flags, retries, access, most, options);
+    }
+
+    Pooling withOptions(ProxyOptions others) {
+        return new Pooling(flags, retries, access, limits, others);
+    }
+
+    Pooling storing(int prefixV4, int prefixV6) {
+        return new Pooling(
+                flags | ServiceAbi.SERVICE_STORED,
+                retries,
+                access,
+                limits,
+                new ProxyOptions(0, 0, 7, STORED_SECONDS, prefixV4, prefixV6));
+    }
+
+    /** Leaves only these targets in the group, with a slot each in this order, and the slots many times over. */
+    static Setup inTurns(Setup setup, Role... turns) {
+        Role[] slots = IntStream.range(0, turns.length * Math.ceilDiv(256, turns.length))
+                .mapToObj(slot -> turns[slot % turns.length])
+                .toArray(Role[]::new);
+        return setup.sending(Setup.GROUP, slots)
+                .withholding(
+                        false, Stream.of(Role.values()).filter(Role::isTarget).toArray(Role[]::new));
+    }
+
+    void write(BpfObjects objects) {
+        try (Arena arena = Arena.ofConfined();
+                MappedArray settings = objects.map(MapShape.SETTINGS).map();
+                MappedArray loads = objects.map(MapShape.LOADS).map()) {
+            int limiting = limits.isEmpty() ? 0 : NodeAbi.SETTINGS_LIMIT_CONNECTIONS;
+            settings.writeInt(
+                    0,
+                    NodeAbi.Settings.FLAGS.offset(),
+                    settings.readInt(0, NodeAbi.Settings.FLAGS.offset()) | limiting);
+            settings.writeInt(0, NodeAbi.Settings.PROXY_OPTIONS.offset(), options.equals(ProxyOptions.NONE) ? 0 : 1);
+            for (Role role : Role.values()) {
+                for (Family family : Family.values()) {
+                    loads.writeInt(
+                            Setup.index(role, family), PoolAbi.Load.LIMIT.offset(), limits.getOrDefault(role, 0));
+                }
+            }
+            for (int proxy : List.of(Setup.PROXY, Setup.OTHER_PROXY)) {
+                objects.map(MapShape.PROXY_OPTIONS).update(Installation.number(proxy, arena), options(arena));
+            }
+            listeners(objects.map(MapShape.SERVICES), arena);
+            access(objects.map(MapShape.ACCESS_LISTS), arena);
+        }
+    }
+
+    private MemorySegment options(Arena arena) {
+        MemorySegment struct = PoolAbi.ProxyOptions.LAYOUT.allocate(arena);
+        PoolAbi.ProxyOptions.ESTABLISHED_TIMEOUT_SEC.set(struct, options.establishedSeconds());
+        PoolAbi.ProxyOptions.UDP_TIMEOUT_SEC.set(struct, options.udpSeconds());
+        PoolAbi.ProxyOptions.PERSISTENCE_GROUP.set(struct, options.persistenceGroup());
+        PoolAbi.ProxyOptions.PERSISTENCE_TIMEOUT_SEC.set(struct, options.persistenceSeconds());
+        PoolAbi.ProxyOptions.PERSISTENCE_PREFIX.set(struct, 0, options.prefixV4());
+        PoolAbi.ProxyOptions.PERSISTENCE_PREFIX.set(struct, 1, options.prefixV6());
+        return struct;
+    }
+
+    private void listeners(BpfMap map, Arena arena) {
+        entries(map, arena).forEach((key, service) -> {
+            ServiceAbi.Service.FLAGS.set(service, ServiceAbi.Service.FLAGS.get(service) | flags);
+            ServiceAbi.Service.RETRIES.set(
+                    service, ServiceAbi.ServiceKey.PROTOCOL.get(key) == Transport.TCP ? retries : 0);
+            ServiceAbi.Service.OPTIONS.slice(service, 0).copyFrom(options(arena));
+            map.update(key, service);
+        });
+    }
+
+    private void access(BpfMap map, Arena arena) {
+        DataPath.deleteAll(map);
+        access.forEach((prefix, allows) -> {
+            MemorySegment key = PoolAbi.AccessKey.LAYOUT.allocate(arena);
+            PoolAbi.AccessKey.PREFIX_LENGTH.set(key, 96 + prefix.prefixLength());
+            PoolAbi.AccessKey.FAMILY.set(key, Addresses.number(prefix.address().family()));
+            Addresses.put(PoolAbi.AccessKey.CLIENT, key, prefix.address());
+            map.update(key, Installation.number(allows ? 1 : 0, arena));
+        });
+    }
+
+    /** Forgets turns, loads and clients. */
+    static void forget(BpfObjects objects) {
+        DataPath.deleteAll(objects.map(MapShape.PERSISTENCE));
+        forgetAllButClients(objects);
+    }
+
+    /** After this, only the table of stored clients can explain why a client keeps its server. */
+    static void forgetAllButClients(BpfObjects objects) {
+        try (Arena arena = Arena.ofConfined()) {
+            for (String name : List.of(MapShape.TURNS, MapShape.LOADS, MapShape.FIRST_CHOICES, MapShape.SAVED_SYNS)) {
+                entries(objects.map(name), arena)
+                        .forEach((key, value) -> objects.map(name).update(key, value.fill((byte) 0)));
+            }
+        }
+    }
+
+    /** Without the places of an array that are all zero. */
+    private static Map<MemorySegment, MemorySegment> entries(BpfMap map, Arena arena) {
+        Map<MemorySegment, MemorySegment> all = new HashMap<>();
+        MemorySegment zero = arena.allocate(map.valueSize(), 8);
+        map.forEach((key, value) -> {
+            if (value.mismatch(zero) >= 0) {
+                all.put(
+                        arena.allocate(key.byteSize(), 8).copyFrom(key),
+                        arena.allocate(value.byteSize(), 8).copyFrom(value));
+            }
+        });
+        return all;
+    }
+}

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.probe;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.model.Endpoint;
+import io.weir.testing.Edns;
+import java.io.BufferedReader;
+import java.io.InputStreamReader;
+import java.io.Writer;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Checks that send and expect, against servers on the loopback interface. {@code RealServersTest} has the real ones. */
+class KindsOfChecksTest {
+
+    private List<String> program = List.of();
+    private final HealthChecks checks = new HealthChecks(Detours.NONE, () -> Map.of("probe", program));
+
+    @AfterEach
+    void close() {
+        checks.close();
+    }
+
+    /** The server says its first part, and each further one after a line of the check. It speaks byte by byte. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            :send "ping\\n" :expect "pong"                                | ;a pong b                | true
+            :send "ping\\n" :expect "pong"                                | ;pang                    | false
+            :expect {:hex "4f 4b"}                                        | OK                       | true
+            :expect {:regex "^v[0-9]+~"}                                  | v12~                     | true
+            :expect {:regex "^v[0-9]+~"}                                  | xv12~                    | false
+            :steps [{:expect "hi"} {:send "a\\n" :expect "1"}]            | hi;1                     | true
+            :steps [{:expect "hi"} {:send "a\\n" :expect "hi"}]           | hi;1                     | false
+            :type :redis                                                  | ;+PONG^                  | true
+            :type :redis                                                  | ;-LOADING please wait^   | false
+            :type :smtp                                                   | 220-a^220 b^;250 ok^;221 bye^ | true
+            :type :smtp                                                   | 421 busy^                | false
+            :type :mysql                                                  | SSH-2.0^                 | false
+            :type :postgres                                               | HTTP/1.1 400 Bad^        | false
+            """)
+    void a_dialogue_passes_if_each_answer_has_what_is_expected(String keys, String speech, boolean passes) {
+        try (FakeServer server = FakeServer.of((connection, _) -> {
+            BufferedReader lines =
+                    new BufferedReader(new InputStreamReader(connection.getInputStream(), StandardCharsets.US_ASCII));
+            connection.setTcpNoDelay(true);
+            String[] parts = speech.replace("^", "\r\n").split(";");
+            for (int part = 0; part < parts.length && (part == 0 || lines.readLine() != null); part++) {
+                for (byte octet : parts[part].getBytes(StandardCharsets.US_ASCII)) {
+                    connection.getOutputStream().write(octet);
+                }
+            }
+            connection.shutdownOutput();
+            lines.transferTo(Writer.nullWriter());
+        })) {
+            assertThat(run(server.endpoint(), keys))
+                    .isInstanceOf(passes ? CheckResult.Passed.class : CheckResult.Failed.class);
+        }
+    }
+
+    @Test
+    void a_dialogue_goes_over_tls(@TempDir Path directory) throws Exception {
+        Certificates certificates = Certificates.selfSigned(directory, "dns:web.example");
+        try (FakeServer server = FakeServer.tls(certificates.server(), FakeServer.answering("welcome"));
+                FakeServer plain = FakeServer.of(FakeServer.RESETTING)) {
+            assertThat(run(server.endpoint(), ":type :tls :send \"hi\\r\\n\\r\\n\" :expect \"welcome\""))
+                    .isInstanceOf(CheckResult.Passed.class);
+            assertThat(run(server.endpoint(), ":type :tls :verify-tls true")).isInstanceOf(CheckResult.Failed.class);
+            assertThat(run(plain.endpoint(), ":type :tls")).isInstanceOf(CheckResult.Failed.class);
+        }
+    }
+
+    @Test
+    void http_sends_its_method_and_headers_and_reads_the_body() {
+        String answer = "HTTP/1.1 302 Found\r\nX: down\r\nContent-Length: 5\r\n\r\nready";
+        try (FakeServer server = FakeServer.of(FakeServer.answering(answer))) {
+            String keys =
+                    ":type :http :method \"OPTIONS\" :headers {\"X-Key\" \"k\"} :expected-codes [\"200-399\"] :expect ";
+            assertThat(run(server.endpoint(), keys + "\"ready\"")).isInstanceOf(CheckResult.Passed.class);
+            assertThat(run(server.endpoint(), keys + "\"down\"")).isInstanceOf(CheckResult.Failed.class);
+            assertThat(server.requests().getFirst())
+                    .startsWith("OPTIONS /health ")
+                    .contains("\r\nX-Key: k\r\n");
+        }
+    }
+
+    @Test
+    void a_udp_check_fails_by_a_refusal_and_by_silence_only_if_it_expects_an_answer() throws Exception {
+        Endpoint place;
+        try (DatagramSocket server = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
+            place = Endpoint.of("127.0.0.1", server.getLocalPort());
+            CompletableFuture<CheckResult> asked =
+                    checks.start(new Probe(place, Edns.check(":type :udp :send \"echo\" :expect \"echo\"")));
+            DatagramPacket question = new DatagramPacket(new byte[64], 64);
+            server.receive(question);
+            server.send(question);
+            assertThat(asked.get()).isInstanceOf(CheckResult.Passed.class);
+            assertThat(run(place, ":type :udp :timeout-ms 100")).isInstanceOf(CheckResult.Passed.class);
+            assertThat(run(place, ":type :udp :timeout-ms 100 :expect \"x\"")).isInstanceOf(CheckResult.Failed.class);
+            assertThat(run(place, ":type :dns :timeout-ms 100")).isInstanceOf(CheckResult.Failed.class);
+        }
+        assertThat(run(place, ":type :udp").message()).contains("refused");
+    }
+
+    @Test
+    void a_command_gets_its_target_and_no_shell_and_ends_with_its_timeout() {
+        Endpoint target = Endpoint.of("192.0.2.9", 81);
+        String keys = ":type :command :command \"probe\"";
+        program = List.of("/bin/sh", "-c", "echo $WEIR_ADDRESS $WEIR_PORT \"$0\"; exit 3", "$HOME;");
+        assertThat(run(target, keys))
+                .isInstanceOfSatisfying(
+                        CheckResult.Failed.class,
+                        failed -> assertThat(failed.message()).contains("192.0.2.9 81 $HOME;"));
+        program = List.of("/bin/true");
+        assertThat(run(target, keys)).isInstanceOf(CheckResult.Passed.class);
+        program = List.of("/bin/sleep", "600");
+        assertThat(run(target, keys + " :timeout-ms 100"))
+                .isInstanceOfSatisfying(
+                        CheckResult.Failed.class,
+                        failed -> assertThat(failed.error()).isEqualTo(CheckError.TIMEOUT));
+        program = List.of("/nowhere/program");
+        assertThat(run(target, keys)).isInstanceOf(CheckResult.NotMade.class);
+    }
+
+    private CheckResult run(Endpoint target, String keys) {
+        return checks.run(new Probe(target, Edns.check(keys)));
+    }
+}

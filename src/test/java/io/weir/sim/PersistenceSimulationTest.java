@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.model.Cidr;
+import io.weir.model.Endpoint;
+import io.weir.model.NodeId;
+import io.weir.persistence.MemoryPersistence;
+import io.weir.persistence.PersistenceEntry;
+import io.weir.persistence.PersistenceEntry.Key;
+import io.weir.persistence.PersistenceExchange;
+import io.weir.testing.Seed;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** Nodes that exchange stored clients through deaths, restarts and partitions. */
+class PersistenceSimulationTest {
+
+    private static final Duration TIMEOUT = Duration.ofMinutes(10);
+    private static final int CLIENTS = 5;
+
+    /** Frames have ages, so an entry seems younger by the time that its frame was under way. Events of one client are further apart. */
+    private static final int APART_MS = 4_000;
+
+    private static final class Node implements Process {
+        private final Host host;
+        private final MemoryPersistence table;
+        private final PersistenceExchange exchange;
+
+        Node(Host host, MemoryPersistence table) {
+            this.host = host;
+            this.table = table;
+            this.exchange = new PersistenceExchange(table);
+        }
+
+        @Override
+        public void tick() {
+            exchange.round(host::now);
+        }
+
+        @Override
+        public void up(NodeId peer) {
+            exchange.up(peer, frame -> host.offer(peer, Lane.FLOWS, frame));
+        }
+
+        @Override
+        public void down(NodeId peer) {
+            exchange.down(peer);
+        }
+
+        @Override
+        public void received(NodeId from, Lane lane, byte[] frame) {
+            exchange.receive(frame);
+        }
+    }
+
+    @Test
+    void once_it_is_quiet_each_node_has_the_latest_server_of_each_client_and_forgets_it_in_time() {
+        Seed.times(400, random -> {
+            World world = new World(random, 500);
+            for (int i = 2 + random.nextInt(3); i > 0; i--) {
+                MemoryPersistence pinned = new MemoryPersistence(world::time);
+                world.add(new NodeId("lb-" + i), host -> new Node(host, pinned));
+            }
+            Chaos.unleash(world, random.nextInt(8), 5 * APART_MS);
+            Map<Key, Optional<Endpoint>> latest = new HashMap<>();
+            for (int step = 0; step < 5; step++) {
+                for (int client = 0; client < CLIENTS; client++) {
+                    happen(
+                            world,
+                            new Key(
+                                    7,
+                                    Cidr.parse(client % 2 == 0 ? "192.0.2." + client : "2001:db8:" + client + "::/64")),
+                            latest);
+                }
+                world.run(APART_MS);
+            }
+
+            world.quiet(10_000);
+            for (NodeId id : world.all()) {
+                latest.forEach(
+                        (key, server) -> assertThat(table(world, id).get(key).flatMap(PersistenceEntry::server))
+                                .as("%s on %s", key, id)
+                                .isEqualTo(server));
+            }
+            world.run(TIMEOUT.toMillis());
+            world.all()
+                    .forEach(id -> assertThat(latest.keySet())
+                            .allMatch(key -> table(world, id).get(key).isEmpty()));
+        });
+    }
+
+    /** The client connects by some node, or an operator clears it there, or neither. */
+    private static void happen(World world, Key key, Map<Key, Optional<Endpoint>> latest) {
+        List<NodeId> running = List.copyOf(world.running());
+        if (running.isEmpty() || world.random().nextBoolean()) {
+            return;
+        }
+        MemoryPersistence table = table(world, running.get(world.random().nextInt(running.size())));
+        if (table.get(key).isPresent() && world.random().nextInt(3) == 0) {
+            table.clear(List.of(table.get(key).get()));
+            latest.put(key, Optional.empty());
+        } else {
+            Endpoint server = Endpoint.of("10.0.0." + (1 + world.random().nextInt(3)), 21);
+            table.enter(key, server, TIMEOUT);
+            latest.put(key, Optional.of(server));
+        }
+    }
+
+    private static MemoryPersistence table(World world, NodeId id) {
+        return ((Node) world.process(id).orElseThrow()).table;
+    }
+}

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.testing;
+
+import io.weir.config.ConfigFile;
+import io.weir.model.Desired;
+import io.weir.model.HealthCheck;
+
+/** Parts of a configuration from their text. */
+public final class Edns {
+
+    private Edns() {}
+
+    public static Desired desired(String proxies, String settings) {
+        return ConfigFile.parse("{:proxies [" + proxies + "] :settings {" + settings + "}}", "test.edn");
+    }
+
+    /** @param keys of a health check, without the braces */
+    public static HealthCheck check(String keys) {
+        Desired desired = desired(
+                "{:name \"p\" :listen {:port 1} :default-target \"10.0.0.1:1\" :health-check {" + keys + "}}",
+                ":commands {\"probe\" [\"/bin/true\"]}");
+        return desired.proxies().getFirst().healthDefaults(desired.settings());
+    }
+}
