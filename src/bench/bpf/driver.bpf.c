@@ -15,7 +15,7 @@ struct {
 
 struct {
 	__uint(type, BPF_MAP_TYPE_PROG_ARRAY);
-	__uint(max_entries, 4);
+	__uint(max_entries, 16);
 	__uint(key_size, 4);
 	__uint(value_size, 4);
 } programs SEC(".maps");

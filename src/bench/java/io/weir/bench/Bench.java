@@ -38,7 +38,7 @@ public final class Bench {
                 new Forwarding(),
                 new Http(),
                 new FullNat(),
-                new DirectReturn(),
+                new DirectReturn(), new Pools(),
                 new Sni(),
                 new Scale(),
                 new Changes(),

@@ -278,17 +278,21 @@ final class WeirTables implements AutoCloseable {
                 word, 0, ports.readLong(word, 0) | bits << ServiceAbi.PORT_BITS * (port % ServiceAbi.PORTS_IN_WORD));
     }
 
-    private void writeTarget(int index, Addresses net, int offset) {
+    void writeEndpoint(int index, Addresses net, int port) {
         MemorySegment target = TargetAbi.Target.LAYOUT.allocate(arena);
         put(TargetAbi.Target.ADDRESS.offset(), target, net.target());
-        TargetAbi.Target.PORT.set(target, Addresses.TARGET_PORT);
+        TargetAbi.Target.PORT.set(target, port);
         TargetAbi.Target.FAMILY.set(target, net.family());
         map(MapShape.TARGETS).update(number(index), target);
         MemorySegment key = TargetAbi.TargetKey.LAYOUT.allocate(arena);
         put(TargetAbi.TargetKey.ADDRESS.offset(), key, net.target());
-        TargetAbi.TargetKey.PORT.set(key, Addresses.TARGET_PORT);
+        TargetAbi.TargetKey.PORT.set(key, port);
         TargetAbi.TargetKey.FAMILY.set(key, net.family());
         map(MapShape.TARGET_INDICES).update(key, number(index));
+}
+
+private void writeTarget(int index, Addresses net, int offset) {
+writeEndpoint(index, net, Addresses.TARGET_PORT);
         try (MappedArray slots = map(MapShape.SLOTS).map();
                 MappedArray groups = map(MapShape.GROUPS).map()) {
             for (int slot = 0; slot < SLOTS; slot++) {
@@ -300,18 +304,18 @@ final class WeirTables implements AutoCloseable {
         try (MappedArray members = map(MapShape.MEMBERS).map()) {
             members.writeShorts(Math.ceilDiv(offset, SLOTS_A_MEMBER), (short) 1, (short) 0, (short) index);
         }
-        writeService(net, TCP);
-        writeService(net, UDP);
+        MemorySegment service = ServiceAbi.Service.LAYOUT.allocate(arena);
+ServiceAbi.Service.FLAGS.set(service, ServiceAbi.SERVICE_PICK_UP);
+writeService(net, TCP, service);
+writeService(net, UDP, service);
     }
 
-    private void writeService(Addresses net, int protocol) {
+    void writeService(Addresses net, int protocol, MemorySegment service) {
         MemorySegment key = ServiceAbi.ServiceKey.LAYOUT.allocate(arena);
         put(ServiceAbi.ServiceKey.ADDRESS.offset(), key, net.vip());
         ServiceAbi.ServiceKey.PORT.set(key, Addresses.VIP_PORT);
         ServiceAbi.ServiceKey.PROTOCOL.set(key, protocol);
         ServiceAbi.ServiceKey.FAMILY.set(key, net.family());
-        MemorySegment service = ServiceAbi.Service.LAYOUT.allocate(arena);
-        ServiceAbi.Service.FLAGS.set(service, ServiceAbi.SERVICE_PICK_UP);
         map(MapShape.SERVICES).update(key, service);
     }
 

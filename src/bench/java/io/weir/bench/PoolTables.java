@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.bench;
+
+import io.weir.model.IpAddress;
+import io.weir.dataplane.abi.PoolAbi;
+import java.lang.foreign.MemorySegment;
+import io.weir.dataplane.flows.KernelPersistence;
+import java.util.stream.IntStream;
+import io.weir.model.Cidr;
+import io.weir.dataplane.abi.NodeAbi;
+import io.weir.model.Endpoint;
+import io.weir.libbpf.MappedArray;
+import java.time.Duration;
+import java.util.Optional;
+import io.weir.persistence.PersistenceEntry;
+import io.weir.dataplane.abi.MapShape;
+import java.nio.ByteBuffer;
+import java.lang.foreign.Arena;
+import java.util.Random;
+import io.weir.dataplane.abi.ServiceAbi;
+import io.weir.dataplane.abi.Jiffies;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+/** Gives the IPv4 listener of {@link WeirTables} eight targets, and one of the keys of a pool. */
+record PoolTables(WeirTables tables, Driver driver, int hz) {
+
+    private static final Addresses NET = Addresses.V4;
+    private static final int TARGETS = 8;
+    private static final int FIRST_TARGET = 2;
+    private static final int SLOTS = 4096;
+    private static final int STORED_SECONDS = 3600;
+
+    /** The keys, as a file has them. */
+    enum Key {
+        NONE("none", 0),
+        ROUND_ROBIN("round robin", ServiceAbi.SERVICE_TURNS),
+        LEAST_CONNECTIONS("least connections", ServiceAbi.SERVICE_LEAST),
+        MAX_CONNECTIONS("max-connections", 0),
+        RETRIES("retries", 0),
+        STORED("stored persistence", ServiceAbi.SERVICE_STORED | ServiceAbi.SERVICE_PERSISTENT),
+        FEW_DENIED("deny 10", ServiceAbi.SERVICE_ACCESS),
+        MANY_DENIED("deny 100,000", ServiceAbi.SERVICE_ACCESS);
+
+        final String text;
+        private final int flags;
+
+        Key(String text, int flags) {
+            this.text = text;
+            this.flags = flags;
+        }
+    }
+
+    void write(Key key) {
+        try (Arena arena = Arena.ofConfined()) {
+            targets();
+            listener(key, arena);
+            switch (key) {
+                case MAX_CONNECTIONS -> limits();
+                case STORED -> store();
+                case FEW_DENIED -> deny(10, arena);
+                case MANY_DENIED -> deny(100_000, arena);
+                default -> {}
+            }
+        }
+    }
+
+    private void targets() {
+        try (MappedArray slots = tables.map(MapShape.SLOTS).map();
+                MappedArray members = tables.map(MapShape.MEMBERS).map();
+                MappedArray groups = tables.map(MapShape.GROUPS).map()) {
+            members.writeShorts(0, (short) TARGETS, (short) 0);
+            for (int n = 0; n < TARGETS; n++) {
+                tables.writeEndpoint(FIRST_TARGET + n, NET, Addresses.TARGET_PORT + n);
+                members.writeShorts(2 + n, (short) (FIRST_TARGET + n));
+                members.writeShorts(2 + TARGETS + n, (short) 1);
+            }
+            for (int slot = 0; slot < SLOTS; slot++) {
+                slots.writeShorts(slot, (short) (FIRST_TARGET + slot % TARGETS));
+            }
+            groups.writeLong(0, 0, (long) SLOTS << 32);
+        }
+    }
+
+    private void listener(Key key, Arena arena) {
+        MemorySegment service = ServiceAbi.Service.LAYOUT.allocate(arena);
+        ServiceAbi.Service.FLAGS.set(service, ServiceAbi.SERVICE_PICK_UP | key.flags);
+        ServiceAbi.Service.RETRIES.set(service, key == Key.RETRIES ? 2 : 0);
+        if (key == Key.STORED) {
+            MemorySegment options = ServiceAbi.Service.OPTIONS.slice(service, 0);
+            PoolAbi.ProxyOptions.PERSISTENCE_TIMEOUT_SEC.set(options, STORED_SECONDS);
+            PoolAbi.ProxyOptions.PERSISTENCE_PREFIX.set(options, 0, Integer.SIZE);
+        }
+        tables.writeService(NET, WeirTables.TCP, service);
+    }
+
+    private void limits() {
+        try (MappedArray loads = tables.map(MapShape.LOADS).map();
+                MappedArray settings = tables.map(MapShape.SETTINGS).map()) {
+            IntStream.range(0, TARGETS).forEach(n -> loads.writeInt(FIRST_TARGET + n, PoolAbi.Load.LIMIT.offset(), 1 << 24));
+            settings.writeInt(0, NodeAbi.Settings.FLAGS.offset(), NodeAbi.SETTINGS_LIMIT_CONNECTIONS);
+        }
+    }
+
+    /** Stores the first 50,000 clients. */
+    private void store() {
+        new KernelPersistence(tables.map(MapShape.PERSISTENCE), new Jiffies(hz), driver::jiffies)
+                .merge(IntStream.range(0, 50_000)
+                        .mapToObj(client -> new PersistenceEntry(
+                                new PersistenceEntry.Key(0, Cidr.of(IpAddress.ofBytes(NET.clientOf(client << Addresses.PORT_BITS)))),
+                                Optional.of(new Endpoint(IpAddress.ofBytes(NET.target()), Optional.empty(), Addresses.TARGET_PORT + client % TARGETS)),
+                                Duration.ZERO,
+                                Duration.ofSeconds(STORED_SECONDS)))
+                        .toList());
+    }
+
+    /** Random networks of 256 addresses, none of which has a client. */
+    private void deny(int prefixes, Arena arena) {
+        MemorySegment key = PoolAbi.AccessKey.LAYOUT.allocate(arena);
+        PoolAbi.AccessKey.FAMILY.set(key, NET.family());
+        PoolAbi.AccessKey.PREFIX_LENGTH.set(key, 96);
+        tables.map(MapShape.ACCESS_LISTS).update(key, arena.allocateFrom(JAVA_INT, 1));
+        PoolAbi.AccessKey.PREFIX_LENGTH.set(key, 96 + 24);
+        MemorySegment denied = arena.allocate(JAVA_INT);
+        int clients = ByteBuffer.wrap(NET.client()).getInt() >>> 20;
+        new Random(1).ints().filter(network -> network >>> 20 != clients).limit(prefixes).forEach(network -> {
+            PoolAbi.AccessKey.CLIENT.set(key, 0, Integer.toUnsignedLong(network & ~0xff));
+            tables.map(MapShape.ACCESS_LISTS).update(key, denied);
+        });
+    }
+}

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.bench;
+
+import java.util.TreeMap;
+import java.nio.channels.SocketChannel;
+import io.weir.dataplane.abi.Reason;
+import java.util.List;
+import java.net.ServerSocket;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.InetAddress;
+import io.weir.libbpf.NetworkNamespace;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.HashMap;
+import io.weir.bench.PoolTables.Key;
+
+/** Measures what the keys of a pool cost a SYN, and what a refusal costs a client. */
+final class Pools implements Part {
+
+    private static final int CONNECTIONS = 1 << 20;
+    private static final int OPENINGS = 10_000;
+    private static final int CONNECTS = 500;
+    private static final int OPEN = 8000;
+    private static final int CLOSED = 8001;
+
+    @Override
+    public String name() {
+        return "pools";
+    }
+
+    @Override
+    public String method() {
+        return "ns a SYN as in 'packets', IPv4, eight targets, with one key each; the time of connect() through veth with native XDP, to a"
+                + " target that accepts and by way of one that refuses.";
+    }
+
+    @Override
+    public List<String> commands() {
+        return List.of("ethtool");
+    }
+
+    @Override
+    public void run(Effort effort, Consumer<Row> rows) throws Exception {
+        try (Router router = new Router()) {
+            router.inside(Router.BALANCER, () -> {
+                try (Driver driver = new Driver()) {
+                    syns(driver, router.wire(driver), effort, rows);
+                }
+                return true;
+            });
+        }
+        refusals(rows);
+    }
+
+    private static void syns(Driver driver, WeirTables.Wire wire, Effort effort, Consumer<Row> rows) {
+        Map<Key, WeirTables> all = new EnumMap<>(Key.class);
+        try {
+            for (Key key : Key.values()) {
+                all.put(key, new WeirTables(CONNECTIONS, wire));
+                new PoolTables(all.get(key), driver, wire.hz()).write(key);
+                driver.install(1 + key.ordinal(), all.get(key).xdp());
+            }
+            for (Driver.Pick pick : List.of(Driver.Pick.SEQUENCE, Driver.Pick.RANDOM)) {
+                Driver.Plan plan = new Driver.Plan(Addresses.V4, Packets.synAlone(Addresses.V4), pick, 1L << 30);
+                Map<String, Turns.Turn> turns = new HashMap<>();
+                all.keySet().forEach(key -> turns.put(key.text, new Turns.Turn(plan, 1 + key.ordinal(), () -> {}, OPENINGS)));
+                Row row = new Turns(driver, effort).take(pick == Driver.Pick.RANDOM ? "SYN, random clients" : "SYN, client after client", turns, Packets.XDP_REDIRECT);
+                for (Key key : EnumSet.complementOf(EnumSet.of(Key.NONE))) {
+                    row = row.with(Goal.atMost(key.text + " / none", row.ratio(key.text, Key.NONE.text), 1.1));
+                }
+                rows.accept(row);
+            }
+            all.values().forEach(tables -> tables.requireOnly(Reason.NONE, Reason.HALF_OPEN_EVICTED, Reason.RETRIED));
+        } finally {
+            all.values().forEach(WeirTables::close);
+        }
+    }
+
+    /** Nine of ten connections to the second proxy are refused first, so its median is one of those. */
+    private static void refusals(Consumer<Row> rows) throws Exception {
+        try (Site site = new Site()) {
+            Site.Lane lane = site.lane("native");
+            String proxies = """
+                    [{:name "plain" :listen {:interfaces ["client0"] :address "%1$s" :port %3$d} :default-target "%2$s:%3$d"}
+                     {:name "retried" :listen {:interfaces ["client0"] :address "%1$s" :port %4$d} :algorithm :round-robin :retries 1
+                      :default-target [{:ip "%2$s" :port %4$d :weight 9} {:ip "%2$s" :port %3$d :weight 1}]}]
+                    """.formatted(lane.vip(), lane.backend(), OPEN, CLOSED);
+            try (WeirProcess _ = new WeirProcess(site.path(lane.role()), lane.role(), proxies, ":xdp-mode :native");
+                    ServerSocket _ = NetworkNamespace.run(site.path(Site.BACKEND), () -> new ServerSocket(OPEN, 4 * CONNECTS))) {
+                Row row = Row.of("connect", "µs", NetworkNamespace.run(site.path(Site.CLIENT), () -> new TreeMap<>(Map.of(
+                        "accepted", connects(lane.vip(), OPEN), "refused first", connects(lane.vip(), CLOSED)))));
+                rows.accept(row.with(Goal.atMost("refused first", row.median("refused first"), 2 * row.median("accepted") + 1000)));
+            }
+        }
+    }
+
+    private static Samples connects(String vip, int port) throws IOException {
+        double[] micros = new double[CONNECTS];
+        for (int i = 0; i < micros.length; i++) {
+            try (SocketChannel channel = SocketChannel.open()) {
+                InetSocketAddress address = new InetSocketAddress(InetAddress.ofLiteral(vip), port);
+                long start = System.nanoTime();
+                channel.connect(address);
+                micros[i] = (System.nanoTime() - start) / 1e3;
+            }
+        }
+        return new Samples(micros);
+    }
+}
