@@ -5,7 +5,7 @@
 
 #include "flow/direct.h"
 #include "output/reverse_path.h"
-#include "select/access.h"
+#include "select/pool.h"
 #include "select/members.h"
 #include "unconfirmed.h"
 
@@ -142,6 +142,14 @@ static __always_inline void track_close(hook_context *context, const struct scra
 		counters->early_resets++;
 }
 
+/* After a client's RST, the next connection from its port needs its own turn, its own place and its own retries. */
+static __always_inline bool chooses_anew(const struct flow *flow, const struct service *service)
+{
+	const struct settings *settings = settings_find();
+
+	return flow->flags & FLOW_RESET && service && settings && (service->retries || is_pooled(service, settings));
+}
+
 /*
  * Handles a SYN on a confirmed flow. If the target has closed the flow, the SYN replaces it. Otherwise the SYN may be forged, and must
  * neither end nor move the flow. The SYN goes to the flow's target if that still takes connections. If not, it opens a second,
@@ -162,7 +170,7 @@ static __always_inline enum step track_syn(struct scratch *scratch, struct flow 
 	service = listener_find(&scratch->packet);
 	if (is_denied(&scratch->packet, service))
 		return refuse(scratch, REASON_DENIED);
-	if (mode_reopens(flow, service) ||
+	if (mode_reopens(flow, service) || chooses_anew(flow, service) ||
 	    !may_serve(&scratch->packet, flow->target, is_stale ? SERVES_IF_SELECTED : SERVES_NEW)) {
 		confirmed_change(scratch, ON_FLAGS, FLOW_REOPENING);
 		return without_confirmed_flow(scratch);

@@ -288,7 +288,7 @@ static __always_inline bool assign_other_target(struct scratch *scratch)
 	present = previous = scratch->entry.flow.target;
 	retries = retries_of(&scratch->entry.flow);
 #pragma clang loop unroll(disable)
-	for (int i = 0; i < OTHER_SLOTS + OTHER_MEMBERS; i++) {
+	for (int i = 0; i < OTHER_SLOTS + (retries ? OTHER_MEMBERS : 0); i++) {
 		int target = nth_other_target(&scratch->choice, i);
 
 		if (target < 0)

@@ -108,14 +108,6 @@ static __always_inline void flow_expire(__u32 id, struct flow *flow, __u64 word,
 	count_flows(expiry, forgeable, -1);
 }
 
-/* Whether a flow keeps its client's entry in stored persistence alive. A TCP connection may be idle for long and still be open. */
-static __always_inline bool keeps_client(const struct flow *flow)
-{
-	__u64 word = flow_word(flow);
-
-	return is_open(flow->protocol == IPPROTO_TCP ? flow_next(word, ON_ACTIVE, 0) : word);
-}
-
 /* Applies the timeouts to a record. It is a global function, so the verifier checks it once and not for each way of a bucket. */
 __noinline int flow_examine(__u32 id)
 {
@@ -149,7 +141,7 @@ __noinline int flow_examine(__u32 id)
 			flow_change(id, word, ON_ACTIVE, 0); /* a packet arrived just as it became silent */
 		else if (state_of(word) == FLOW_ESTABLISHED)
 			flow_change(id, word, ON_IDLE, 0);
-		if (settings->proxy_options && keeps_client(flow))
+		if (settings->proxy_options && is_open(flow, flow_word(flow)))
 			persistence_note(id);
 	}
 	return 0;

@@ -180,7 +180,7 @@ static __always_inline void account_confirmed(const struct flow_entry *entry, bo
 	count_flows(expiry_find(), is_forgeable(&entry->flow), 1);
 	count_connections(flow_proxy(&entry->flow), entry->flow.target, !was_shadow, 1,
 			  ports_held(&entry->flow, entry->flow.state));
-	load_add_active(entry->flow.target, is_open(flow_word(&entry->flow)));
+	load_add_active(entry->flow.target, is_open(&entry->flow, flow_word(&entry->flow)));
 	load_end_pending(entry->flow.target);
 	if (settings->proxy_options)
 		persistence_note(entry->id);

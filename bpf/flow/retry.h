@@ -2,8 +2,8 @@
 /*
  * :retries. A SYN that its target has refused, or that the client repeats after silence, goes to another target.
  *
- * While a flow is in FLOW_SYN_SENT, flow.retries has the number of retries that are left above the two targets that were tried before
- * the present one. The client never sees a refusal: output/retry.h turns it into the client's SYN again, from a copy in a small cache.
+ * In FLOW_SYN_SENT, the highest four bits of flow.retries count the retries that are left, and two fields of 14 bits name the last two
+ * targets that were tried. The client never sees a refusal: output/retry.h turns it into the client's SYN again, from a copy in a small cache.
  * If that copy is gone, the client's own retransmission takes its place.
  */
 #ifndef WEIR_FLOW_RETRY_H

@@ -140,11 +140,11 @@ static __always_inline void entry_apply(struct flow_entry *entry, enum flow_even
 	entry->flow.flags = flags_of(word);
 }
 
-/* Whether a confirmed flow with this first word counts in its target's load. */
-static __always_inline bool is_open(__u64 word)
+/* Whether a confirmed flow with this first word counts in its target's load. A TCP connection may be idle for long and still be open. */
+static __always_inline bool is_open(const struct flow *flow, __u64 word)
 {
-	return state_of(word) == FLOW_ESTABLISHED && !(flags_of(word) & FLOW_RESET) &&
-	       (flags_of(word) & BOTH_FINS) != BOTH_FINS;
+	return (state_of(word) == FLOW_ESTABLISHED || (state_of(word) == FLOW_SILENT && flow->protocol == IPPROTO_TCP)) &&
+	       !(flags_of(word) & FLOW_RESET) && (flags_of(word) & BOTH_FINS) != BOTH_FINS;
 }
 
 /* How many source ports a flow in this state keeps from new flows: 0 or 1. */
@@ -177,7 +177,8 @@ static __always_inline void account_change(__u32 id, struct flow *flow, __u8 fro
 #define CHANGE_TRIES 4 /* a try fails only if another CPU has changed the same flow meanwhile */
 
 /*
- * The exchange of flow_change(). Returns 0 if nothing changed. Otherwise the low byte has the state before, the next one the state after, and the next two bits is_open() in the same order. It is a global function, so
+ * The exchange of flow_change(). Returns 0 if nothing changed. Otherwise bits 0 to 7 have the old state, bits 8 to 15 the new one,
+ * and bits 16 and 17 is_open() before and after. It is a global function, so
  * that the verifier checks the accounting once and not for each event.
  */
 __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 added)
@@ -196,7 +197,7 @@ __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 
 		if (event == ON_ACTIVE) /* first, or expiry could see the old time and make the flow silent again */
 			flow->seen = jiffies();
 		if (__sync_val_compare_and_swap((__u64 *)flow, current, next) == current)
-			return is_open(next) << 17 | is_open(current) << 16 | state_of(next) << 8 | state_of(current);
+			return is_open(flow, next) << 17 | is_open(flow, current) << 16 | state_of(next) << 8 | state_of(current);
 	}
 	return 0;
 }

@@ -32,7 +32,7 @@ final class AdminApiSetup {
                 loadBalancer,
                 loadBalancer.connections(),
                 loadBalancer.persistence(),
-                loadBalancer.pools()::openConnections,
+                loadBalancer.pools().loads(),
                 loadBalancer.stats(),
                 loadBalancer.cluster(),
                 new FileCodec(),

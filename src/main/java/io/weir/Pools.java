@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir;
 
+import io.weir.stats.TargetLoads;
 import io.weir.api.Persistence;
 import io.weir.checks.ConnectionResets;
 import io.weir.checks.HealthNotifier;
@@ -86,12 +87,11 @@ final class Pools implements AutoCloseable {
         return new StoredClients(dataplane.persistence(), engine::snapshot);
     }
 
-    /** Those of the target with this index that count against its limit. */
-    int openConnections(int target) {
-        return dataplane.openConnections(target);
-    }
+    TargetLoads loads() {
+return dataplane.loads();
+}
 
-    @Override
+@Override
     public void close() {
         parts.close();
     }

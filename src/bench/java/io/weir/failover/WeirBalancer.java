@@ -53,8 +53,8 @@ public final class WeirBalancer implements Balancer {
     /** The same, and every connection takes an SNI route to the backends' other port. */
     public static WeirBalancer byName(Rack rack, Place place, Path files) {
         return new WeirBalancer(rack, place, files, text -> fullNat(text).replaceAll(
-                ":default-target \\[\\{:ip (\"[^\"]*\")",
-                ":sni-routes [{:sni-hostname \"" + Wire.NAME + "\" :target {:ip $1 :port " + Rack.PORT + "}}] $0"));
+                ":default-target \\[\"([^\"]*):[0-9]+\"",
+                ":sni-routes [{:sni-hostname \"" + Wire.NAME + "\" :target \"$1:" + Rack.PORT + "\"}] $0"));
     }
 
     private static String fullNat(String text) {

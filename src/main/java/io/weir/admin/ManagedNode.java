@@ -1,5 +1,6 @@
 package io.weir.admin;
 
+import io.weir.stats.TargetLoads;
 import io.weir.api.Cluster;
 import io.weir.api.Connections;
 import io.weir.api.Operations;
@@ -27,7 +28,7 @@ import java.util.function.Supplier;
  * @param operations the Java API
  * @param connections the connections in the flow table
  * @param persistence the stored clients
- * @param openConnections of the target with an index, as they count against its limit
+ * @param load of the targets
  * @param stats statistics of connections
  * @param cluster the node's cluster
  * @param config reads and writes configurations by the rules of the file
@@ -48,7 +49,7 @@ public record ManagedNode(
         Operations operations,
         Connections connections,
         Persistence persistence,
-        IntUnaryOperator openConnections,
+        TargetLoads load,
         Stats stats,
         Cluster cluster,
         ConfigCodec config,

@@ -1,5 +1,6 @@
 package io.weir.dataplane;
 
+import io.weir.stats.TargetLoads;
 import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.ObjectFiles;
@@ -314,9 +315,8 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
         return new KernelPersistence(loaded.objects().map(MapShape.PERSISTENCE), loaded.jiffies(), orders::now);
     }
 
-    /** The connections of a target that count against its limit. For any thread, until this closes. */
-    public int openConnections(int target) {
-        return tables.loads().open(target);
+    public TargetLoads loads() {
+        return tables.loads();
     }
 
     /** Counters of packets, targets and tables; readable from any thread until this closes. */

@@ -98,9 +98,7 @@ public final class HeapNeed {
 
     /** What a group adds at most, in bytes. */
     public static long of(Group group, Settings settings) {
-        return written(group)
-                + group.targets().size()
-                        * proxyTarget(settings.control().health().enabled());
+        return written(group) + group.targets().size() * proxyTarget(true); // its proxy may have a check of its own
     }
 
     /**

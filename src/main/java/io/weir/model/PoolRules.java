@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 public final class PoolRules {
     private final Settings settings;
     private final Map<Integer, Proxy> groups = new HashMap<>();
-    private final Set<Prefixes> lists = new HashSet<>();
+    private final Set<List<Optional<Prefixes>>> lists = new HashSet<>();
     private int prefixes;
 
     /** @param key of the proxy, in the file */
@@ -49,12 +49,8 @@ public final class PoolRules {
                 .flatMap(check -> unknown(check.options().command().orElse("")).stream())
                 .findFirst()
                 .ifPresent(why -> found.add(new Violation("health-check", why)));
-        for (ProxyOption<Optional<Prefixes>> option : List.of(ProxyOption.ALLOW, ProxyOption.DENY)) {
-            proxy.option(option)
-                    .flatMap(this::excess)
-                    .ifPresent(why -> found.add(new Violation(option.toString(), why)));
-        }
-        return found;
+        excess(proxy).ifPresent(found::add);
+return found;
     }
 
     private Optional<String> persistence(Proxy proxy, StoredPersistence stored) {
@@ -76,10 +72,12 @@ public final class PoolRules {
                         + "\": name its program under :commands in the settings of the node's file");
     }
 
-    private Optional<String> excess(Prefixes list) {
-        prefixes += lists.add(list) ? list.all().size() : 0;
-        return prefixes > Prefixes.MAX
-                ? Optional.of("all proxies together can have " + Prefixes.MAX + " prefixes, not " + prefixes)
-                : Optional.empty();
-    }
+/** The data path has a copy for each pair of lists. */
+private Optional<Violation> excess(Proxy proxy) {
+List<Optional<Prefixes>> pair = List.of(proxy.option(ProxyOption.ALLOW), proxy.option(ProxyOption.DENY));
+int own = lists.add(pair) ? pair.stream().flatMap(Optional::stream).mapToInt(list -> list.all().size()).sum() : 0;
+prefixes += own;
+return Optional.of(new Violation(pair.getLast().isPresent() ? "deny" : "allow", "all proxies together can have " + Prefixes.MAX + " prefixes, not " + prefixes))
+.filter(_ -> own > 0 && prefixes > Prefixes.MAX);
+}
 }

@@ -18,7 +18,7 @@ public record PersistenceEntry(Key key, Optional<Endpoint> server, Duration age,
     /** @param group see {@link io.weir.model.StoredPersistence#groupNumber} */
     public record Key(int group, Cidr client) {}
 
-    /** The younger entry decides. It lives as long as the other if that names the same host, or if it must keep the other from coming back. */
+    /** The younger entry wins. It takes the later expiry of the two if both name the same host, or if it is a cleared entry. */
     public PersistenceEntry merged(PersistenceEntry other) {
         PersistenceEntry younger = other.age.compareTo(age) < 0 ? other : this;
         boolean outlives =

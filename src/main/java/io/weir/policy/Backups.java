@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Decides which backups of a group serve. There are three ranks: the ordinary targets, the backups, and the targets that a backup has
- * replaced for good. A rank serves, beside those before it, while fewer than {@code minTargets} ordinary targets can and no backup does.
+ * Decides which backups of a group serve. Targets have four ranks: ordinary, backup, replaced ordinary and replaced backup. While
+ * fewer than {@code minTargets} ordinary targets can serve, the best other rank that can serve joins them.
  */
 public record Backups(int minTargets, UseBackups use) {
 

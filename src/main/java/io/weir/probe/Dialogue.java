@@ -94,7 +94,7 @@ final class Dialogue {
     }
 
     private UnexpectedException unexpected() {
-        return new UnexpectedException("the answer lacks what is expected: \"" + printable(received) + "\"");
+        return new UnexpectedException("an unexpected answer: \"" + printable(received) + "\"");
     }
 
     /** An operator's pattern may take very long or recurse very deeply on some answers, so the search ends with the check. */

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.probe;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
 import io.weir.model.Endpoint;
 import java.io.IOException;
 import java.io.InputStream;
@@ -53,7 +56,11 @@ public final class Program {
     /** @throws IOException if it cannot be started */
     public static Outcome run(List<String> words, Map<String, String> environment, Duration timeout)
             throws IOException, InterruptedException {
-        ProcessBuilder builder = new ProcessBuilder(words).redirectErrorStream(true);
+        if (!Files.isExecutable(Path.of(words.getFirst()))) {
+throw new IOException(words.getFirst() + " is missing, or this user may not run it");
+}
+// In a process group of its own, all that it has started can be ended with it.
+ProcessBuilder builder = new ProcessBuilder(Stream.concat(Stream.of("setsid"), words.stream()).toList()).redirectErrorStream(true);
         builder.environment().clear();
         builder.environment().put("PATH", PATH);
         builder.environment().putAll(environment);
@@ -69,17 +76,20 @@ public final class Program {
                     output.completeOnTimeout("", OUTPUT_TIME.toMillis(), TimeUnit.MILLISECONDS)
                             .join());
         } finally {
-            List<ProcessHandle> children =
-                    process.isAlive() ? process.descendants().toList() : List.of();
             process.destroyForcibly();
-            children.forEach(ProcessHandle::destroyForcibly);
-        }
-    }
+new ProcessBuilder("/bin/sh", "-c", "kill -s KILL -- -" + process.pid())
+.redirectError(ProcessBuilder.Redirect.DISCARD).redirectOutput(ProcessBuilder.Redirect.DISCARD).start().getOutputStream().close();
+}
+}
 
-    /** The rest is read too, or a program with much to say would never end. */
+/** The rest is read too, or a program with much to say would never end. */
     private static void read(InputStream in, CompletableFuture<String> first) {
         try (in) {
-            first.complete(Dialogue.printable(new String(in.readNBytes(MAX_OUTPUT), StandardCharsets.ISO_8859_1)));
+            StringBuilder line = new StringBuilder();
+for (int next = in.read(); next >= 0 && line.length() < MAX_OUTPUT && (next != '\n' || line.isEmpty()); next = in.read()) {
+line.append((char) next);
+}
+first.complete(Dialogue.printable(line));
             in.transferTo(OutputStream.nullOutputStream());
         } catch (IOException killed) {
             first.complete("");

@@ -48,13 +48,13 @@ final class InheritedWeights {
     /** Adds to the state whatever keeps the shares as the tables have them. */
     static void explain(
             Image image, Desired desired, Function<String, List<IpAddress>> addresses, StoredState state, long now) {
-        ControlPlane control = desired.settings().control();
+        Set<String> checked = desired.proxies().stream().filter(proxy -> proxy.isChecked(desired.settings())).map(Proxy::name).collect(Collectors.toSet());
         Map<ProxyTarget, CompletableFuture<CheckResult>> results = new TreeMap<>();
         try (HealthChecks checks = new HealthChecks()) {
             takenOut(image, desired, addresses, state, now)
                     .forEach((target, probe) -> results.put(
                             target,
-                            control.health().enabled()
+                            checked.contains(target.proxy())
                                     ? checks.start(probe)
                                     : CompletableFuture.completedFuture(
                                             new CheckResult.Passed(Duration.ZERO, "not checked"))));
@@ -75,7 +75,7 @@ final class InheritedWeights {
                                         target,
                                         Drain.start(
                                                 new Drain.Event.Start(
-                                                        control.drains().timeout(), 0),
+                                                        desired.settings().control().drains().timeout(), 0),
                                                 now));
                         LOG.warn(
                                 "target {} got no connections from the earlier version, which has not stored why. It stays drained on this node: 'weir undrain {}' gives it its weight back",
@@ -101,8 +101,8 @@ final class InheritedWeights {
         for (Proxy proxy : desired.proxies()) {
             served(image, proxy, indices)
                     .ifPresent(served -> proxy.groups()
-                            .flatMap(group -> group.targets().stream())
-                            .forEach(target -> {
+                            .flatMap(group -> group.targets().stream().filter(target -> target.weight() > 0 && !group.options(target).backup()))
+.forEach(target -> {
                                 for (Endpoint endpoint : TargetEndpoints.endpoints(target, names)) {
                                     ProxyTarget key = new ProxyTarget(proxy.name(), endpoint);
                                     if (served.contains(endpoint)) {
@@ -113,10 +113,7 @@ final class InheritedWeights {
                                                 Probe.of(
                                                                 target,
                                                                 endpoint,
-                                                                desired.settings()
-                                                                        .control()
-                                                                        .health()
-                                                                        .defaults())
+                                                                proxy.healthDefaults(desired.settings()))
                                                         .behind(proxy));
                                     }
                                 }

@@ -1,5 +1,6 @@
 package io.weir.admin;
 
+import io.weir.stats.TargetLoads;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.weir.admin.routes.EventStreams;
@@ -243,7 +244,13 @@ public final class Rig implements AutoCloseable {
                 operations,
                 connections,
                 new StoredClients(persistence, engine::snapshot),
-                limit -> 0,
+                new TargetLoads() {
+@Override
+public int open(int target) { return 0; }
+
+@Override
+public int limit(int target) { return 0; }
+},
                 new Measured(),
                 cluster,
                 new FileCodec(),

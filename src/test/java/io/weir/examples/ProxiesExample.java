@@ -30,7 +30,7 @@ public final class ProxiesExample {
         Group all = new Group(List.of(Target.of(one)));
         lb.proxies().add(new Proxy("api", listen, all, List.of(), List.of(), false, Optional.empty()));
 
-        // In groups of up to eight targets, weights are percentages.
+        // Weights are relative.
         lb.proxies().replaceTargets("api", new Group(List.of(Target.of(one, 70), Target.of(other, 30))));
 
         // Clients of one network get their own targets.

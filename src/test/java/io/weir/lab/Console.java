@@ -21,7 +21,11 @@ record Console(Host host) {
         return call("POST", path, body);
     }
 
-    JsonNode delete(String path) {
+    JsonNode put(String path, String body) {
+return call("PUT", path, body);
+}
+
+JsonNode delete(String path) {
         return call("DELETE", path, "");
     }
 

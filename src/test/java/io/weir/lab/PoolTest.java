@@ -42,7 +42,7 @@ class PoolTest {
              :default-target ["10.80.1.2:8007" "10.80.2.2:8007"]}
             {:name "data" :listen {:address "192.0.2.80" :ports ["8020-8029"]} :algorithm :round-robin :session-persistence {:group "ftp"}
              :default-target ["10.80.2.2" "10.80.1.2"]}
-            {:name "small" :listen {:address "192.0.2.80" :port 8009} :when-no-target :reject
+            {:name "small" :listen {:address "192.0.2.80" :port 8009} :when-no-target :reject :connection-timeout-sec 1
              :default-target [{:ip "10.80.1.2" :port 8009 :max-connections 2} {:ip "10.80.2.2" :port 8009 :max-connections 1}]}
             {:name "closed" :listen {:address "192.0.2.80" :port 8010} :deny {:file "DENIED"} :default-target "10.80.1.2:8010"}
             {:name "own" :listen {:port 8011} :default-target ["10.80.1.2:8011" "10.80.3.2:8011"]}
@@ -183,7 +183,8 @@ class PoolTest {
         serve(8009, 1, 2);
         List<Conversation> held = List.of(open(8009), open(8009), open(8009));
         assertThat(held.stream().map(PoolTest::server)).containsExactlyInAnyOrder("web1", "web1", "web2");
-        assertThatThrownBy(() -> open(8009)).isInstanceOf(ConnectException.class);
+        Await.until("they are silent", () -> console.get("connections/count?proxy=small").path("count").asInt() == 0);
+assertThatThrownBy(() -> open(8009)).isInstanceOf(ConnectException.class);
         assertThat(reason("small", 1)).contains("full: 2 of 2 connections");
 
         String freed = server(held.getFirst());
@@ -228,7 +229,27 @@ class PoolTest {
         assertThat(answers(8011, 40)).containsOnly("web1", "web3");
     }
 
-    private static List<Backend> serve(int port, int... servers) {
+    @Test
+void the_admin_api_adds_a_proxy_with_two_vips_resets_the_clients_of_a_removed_target_and_names_no_program_or_file() throws IOException {
+serve(8012, 1, 2);
+String proxy = """
+    {"name": "added", "listen": {"addresses": ["192.0.2.80", "2001:db8::80"], "port": 8012}, "on-unhealthy": "reset",
+     "default-target": ["10.80.1.2:8012", "[fd80:2::2]:8012"]%s}""";
+assertThatThrownBy(() -> console.post("proxies", proxy.formatted(", \"deny\": {\"file\": \"/etc/hosts\"}"))).hasMessageContaining("422");
+assertThatThrownBy(() -> console.post("config", "{\"proxies\": [], \"settings\": {\"commands\": {\"x\": [\"/bin/true\"]}}}")).hasMessageContaining("422");
+console.post("proxies", proxy.formatted(""));
+Conversation six = site.lab().closes(Conversation.tcp(site.client(), Site.VIP_V6, 8012));
+Conversation four = open(8012);
+assertThat(List.of(server(four), server(six))).containsExactly("web1", "web2");
+
+console.put("proxies/added/targets", "[\"10.80.2.2:8012\", \"[fd80:2::2]:8012\"]");
+Await.until("one connection is left", () -> console.get("connections/count?proxy=added&state=established").path("count").asInt() == 1);
+assertThatThrownBy(four::seen).isInstanceOf(IOException.class);
+assertThat(server(six)).isEqualTo("web2");
+console.delete("proxies/added");
+}
+
+private static List<Backend> serve(int port, int... servers) {
         return IntStream.of(servers)
                 .mapToObj(number -> Backend.start(site.serverHost(number), Site.name(number), port))
                 .toList();

@@ -90,9 +90,9 @@ class ReloadTest {
         assertThat(answers()).containsOnlyKeys("web" + (3 - own));
         download.allow(16L << 20);
 
-        Program.End refused = weir.reload(weir.text(desired(50, 50)).replaceFirst(":weight 50", ":weight 60"));
+        Program.End refused = weir.reload(weir.text(desired(50, 50)).replaceFirst(":weight 50", ":weight 70000"));
         assertThat(refused.status()).isEqualTo(2);
-        assertThat(refused.errors()).singleElement().asString().contains(".edn:", "default-target", "110");
+        assertThat(refused.errors()).singleElement().asString().contains(".edn:", "default-target", "70000");
         assertThat(answers()).containsOnlyKeys("web" + (3 - own)).containsValue(40);
         download.awaitAllowed();
 

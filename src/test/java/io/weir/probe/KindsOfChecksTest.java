@@ -124,11 +124,12 @@ class KindsOfChecksTest {
                         failed -> assertThat(failed.message()).contains("192.0.2.9 81 $HOME;"));
         program = List.of("/bin/true");
         assertThat(run(target, keys)).isInstanceOf(CheckResult.Passed.class);
-        program = List.of("/bin/sleep", "600");
+        program = List.of("/bin/sh", "-c", "(sleep 600.125 &); echo waits; sleep 600");
         assertThat(run(target, keys + " :timeout-ms 100"))
                 .isInstanceOfSatisfying(
                         CheckResult.Failed.class,
                         failed -> assertThat(failed.error()).isEqualTo(CheckError.TIMEOUT));
+io.weir.lab.Await.until("its children have ended too", () -> ProcessHandle.allProcesses().noneMatch(process -> process.info().commandLine().orElse("").endsWith("sleep 600.125")));
         program = List.of("/nowhere/program");
         assertThat(run(target, keys)).isInstanceOf(CheckResult.NotMade.class);
     }

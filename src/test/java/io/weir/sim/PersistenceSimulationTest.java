@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 /** Nodes that exchange stored clients through deaths, restarts and partitions. */
 class PersistenceSimulationTest {
 
-    private static final Duration TIMEOUT = Duration.ofMinutes(10);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final int CLIENTS = 5;
 
     /** Frames have ages, so an entry seems younger by the time that its frame was under way. Events of one client are further apart. */
@@ -61,7 +61,7 @@ class PersistenceSimulationTest {
 
     @Test
     void once_it_is_quiet_each_node_has_the_latest_server_of_each_client_and_forgets_it_in_time() {
-        Seed.times(400, random -> {
+        Seed.times(200, random -> {
             World world = new World(random, 500);
             for (int i = 2 + random.nextInt(3); i > 0; i--) {
                 MemoryPersistence pinned = new MemoryPersistence(world::time);

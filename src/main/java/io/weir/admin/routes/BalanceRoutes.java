@@ -27,7 +27,7 @@ final class BalanceRoutes {
                         .by(request -> Answer.ok(view())),
                 Route.post("lb/update", "Changes nothing: least connections always compares the present connections")
                         .answers(Shape.of(LoadBalancingView.class))
-                        .by(this::update),
+                        .by(request -> Answer.ok(view())),
                 Route.put("statistics", "Keep statistics of every connection, or stop it")
                         .takes(Shape.of(StatisticsView.class))
                         .answers(Shape.of(StatisticsView.class))
@@ -40,11 +40,6 @@ final class BalanceRoutes {
                 balancing.algorithm(),
                 balancing.weighted(),
                 balancing.updateInterval().toMillis());
-    }
-
-    private Answer update(Request request) {
-        node.operations().rebalance();
-        return Answer.ok(view());
     }
 
     private Answer enable(Request request) {

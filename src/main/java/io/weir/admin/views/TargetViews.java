@@ -172,7 +172,7 @@ public final class TargetViews {
             boolean isPlain = status.reason() instanceof Weights.Reason.Configured;
             List<String> parts = new ArrayList<>();
             parts.add(
-                    isPlain && proxy.proxy().algorithm(settings) == Algorithm.ROUND_ROBIN
+                    isPlain && !proxy.proxy().sessionPersistence() && proxy.proxy().algorithm(settings) == Algorithm.ROUND_ROBIN
                             ? "round robin"
                             : status.reason().text());
             if (!(status.reason() instanceof Weights.Reason.Excluded excluded)) {
@@ -184,12 +184,12 @@ public final class TargetViews {
                     && List.of(Exclusion.DRAINED, Exclusion.NO_WEIGHT).contains(excluded.exclusion())) {
                 parts.add("keeps its stored clients");
             }
-            if (options.maxConnections() > 0 && status.index() != 0) {
-                int open = node.openConnections().applyAsInt(status.index());
-                parts.add((open >= options.maxConnections() ? "full: " : "") + open + " of "
-                        + Plural.of(options.maxConnections(), "connection"));
-            }
-            return String.join("; ", parts);
+            int limit = node.load().limit(status.index());
+if (limit > 0) {
+int open = node.load().open(status.index());
+parts.add((open >= limit ? "full: " : "") + open + " of " + Plural.of(limit, "connection"));
+}
+return String.join("; ", parts);
         }
     }
 

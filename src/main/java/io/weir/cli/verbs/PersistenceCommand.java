@@ -34,20 +34,30 @@ final class PersistenceCommand extends NodeCommand {
     @Option(names = "--clear", description = "Forget their servers on all nodes; connections go on")
     private boolean clear;
 
-    PersistenceCommand(CommandServices services) {
+    @Option(names = "--all", description = "With --clear: all clients")
+private boolean all;
+
+PersistenceCommand(CommandServices services) {
         super(services);
     }
 
     @Override
+void validateOptions() {
+if (clear && all != (proxy == null && client == null && server == null)) {
+throw misuse("--clear needs --proxy, --client or --server, or else --all");
+}
+}
+
+@Override
     int call(NodeClient node) {
-        boolean isAll = proxy == null && client == null && server == null;
+        
         String path = NodeClient.path(
                 "persistence",
                 Map.of(
                         "proxy", Optional.ofNullable(proxy),
                         "client", Optional.ofNullable(client),
                         "server", Optional.ofNullable(server),
-                        "all", Optional.of("true").filter(_ -> clear && isAll)));
+                        "all", Optional.of("true").filter(_ -> clear && all)));
         JsonNode answer = clear ? node.delete(path) : node.get(path);
         show(answer, () -> print(answer));
         return ExitCode.DONE;

@@ -64,7 +64,7 @@ final class CheckOptionKeys {
             keys.refuse("steps", "found :send or :expect beside it; write them as one of the steps");
         }
         CheckOptions options = new CheckOptions(
-                hasSingle ? List.of(single) : steps.orElse(base.steps()),
+                hasSingle ? List.of(over(single, base)) : steps.orElse(base.steps()),
                 keys.key("method", "of the HTTP request")
                         .maybe(METHOD, "`\"GET\"`", CheckOptions::method)
                         .or(base::method),
@@ -87,7 +87,12 @@ final class CheckOptionKeys {
         return options;
     }
 
-    private static void refuseMisfits(Keys<CheckOptions> keys, Type type, CheckOptions options) {
+    private static Step over(Step own, CheckOptions base) {
+Optional<Step> inherited = base.steps().stream().findFirst().filter(_ -> base.steps().size() == 1);
+return new Step(own.send().or(() -> inherited.flatMap(Step::send)), own.expect().or(() -> inherited.flatMap(Step::expect)));
+}
+
+private static void refuseMisfits(Keys<CheckOptions> keys, Type type, CheckOptions options) {
         Set<Type> expecting = EnumSet.copyOf(DIALOGUES);
         expecting.addAll(HTTP);
         only(keys, type, DIALOGUES, "send", "steps");

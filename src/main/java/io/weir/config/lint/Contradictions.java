@@ -87,7 +87,7 @@ public final class Contradictions {
             case Contradiction.Loopback target -> refuse(path, target.text());
             case Contradiction.NoPort target -> refuse(path, target.text());
             case Contradiction.WrongSum _, Contradiction.TargetTwice _ -> {
-                // Already reported by GroupKind, which knows the line of each target.
+                // GroupKind reports a target that is there twice, with its line. Weights are relative.
             }
         }
     }

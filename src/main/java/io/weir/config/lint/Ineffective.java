@@ -1,5 +1,6 @@
 package io.weir.config.lint;
 
+import java.util.Set;
 import io.weir.config.edn.Edn;
 import io.weir.config.edn.Finding;
 import io.weir.config.edn.Findings;
@@ -123,8 +124,7 @@ public final class Ineffective {
                     && proxy.groups()
                             .flatMap(group -> group.targets().stream())
                             .map(target -> target.healthCheck().orElse(proxy.healthDefaults(desired.settings())))
-                            .anyMatch(check -> check.type() == HealthCheck.Type.TCP
-                                    && check.port().isEmpty())) {
+                            .anyMatch(check -> check.needsPort() && !Set.of(HealthCheck.Type.UDP, HealthCheck.Type.DNS).contains(check.type()) && check.port().isEmpty())) {
                 tell(
                         path,
                         "takes only UDP, but its targets are checked by TCP on the same port: write :health-check {:type :udp}, :dns or :ping, or the :port that takes TCP");

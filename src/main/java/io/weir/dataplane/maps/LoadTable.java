@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.dataplane.maps;
 
+import io.weir.stats.TargetLoads;
 import io.weir.dataplane.abi.PoolAbi;
 import io.weir.libbpf.BpfMap;
 import io.weir.libbpf.MappedArray;
@@ -9,7 +10,7 @@ import java.util.Map;
 import java.util.Set;
 
 /** The map {@code loads}, mapped into memory, so that a limit is written without touching the counts beside it. */
-public final class LoadTable implements AutoCloseable {
+public final class LoadTable implements TargetLoads, AutoCloseable {
     private final MappedArray loads;
     private Set<Integer> limited = Set.of();
 
@@ -37,7 +38,12 @@ public final class LoadTable implements AutoCloseable {
         return limits;
     }
 
-    /** The connections of a target that count against its limit. For any thread. */
+    @Override
+public int limit(int index) {
+return loads.readInt(index, PoolAbi.Load.LIMIT.offset());
+}
+
+@Override
     public int open(int index) {
         return loads.readInt(index, PoolAbi.Load.ACTIVE.offset());
     }

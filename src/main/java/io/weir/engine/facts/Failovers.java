@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.engine.facts;
 
+import java.util.HashSet;
+import java.util.Set;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.model.Group;
@@ -59,10 +61,15 @@ public final class Failovers {
             return;
         }
         Iterator<Group> groups = proxy.groups().iterator();
-        status.groups().forEach(targets -> settle(proxy.name(), groups.next(), targets));
+        Set<ProxyTarget> needed = new HashSet<>();
+Set<ProxyTarget> replaced = new HashSet<>();
+status.groups().forEach(targets -> sort(proxy.name(), groups.next(), targets, needed, replaced));
+needed.stream().filter(target -> !replaced.contains(target)).forEach(this::end);
+replaced.stream().filter(this::hasFailedForAll).forEach(this::begin);
     }
 
-    private void settle(String proxy, Group group, List<TargetStatus> targets) {
+    /** A drain is for all groups of a proxy, so it goes on while a backup replaces the target in any of them. */
+private void sort(String proxy, Group group, List<TargetStatus> targets, Set<ProxyTarget> needed, Set<ProxyTarget> replaced) {
         int serving = IntStream.range(0, targets.size())
                 .filter(i -> group.options(targets.get(i).target()).backup() && serves(proxy, targets.get(i)))
                 .findFirst()
@@ -71,10 +78,10 @@ public final class Failovers {
             TargetStatus target = targets.get(i);
             Optional<ProxyTarget> key = target.endpoint().map(endpoint -> new ProxyTarget(proxy, endpoint));
             if (serves(proxy, target)) {
-                key.ifPresent(this::end);
+                key.ifPresent(needed::add);
             } else if (serving >= 0
                     && (i < serving || !group.options(target.target()).backup())) {
-                key.filter(this::hasFailedForAll).ifPresent(this::begin);
+                key.ifPresent(replaced::add);
             }
         }
     }

@@ -140,10 +140,8 @@ final class Refusals {
                 new RefusedException(
                         Reason.DUPLICATE_ROUTE,
                         proxy + " would have two routes for " + taken.hostname() + "; replace the first, or remove it");
-            case Contradiction.WrongSum wrong ->
-                new RefusedException(
-                        Reason.INVALID_GROUP, proxy + ": the weights of a group sum to 100, not " + wrong.sum());
-            case Contradiction.TargetTwice _ ->
+            case Contradiction.WrongSum _ -> throw new IllegalStateException("weights are relative");
+case Contradiction.TargetTwice _ ->
                 new RefusedException(Reason.INVALID_GROUP, proxy + " has a target twice in one group");
             case Contradiction.FamilyUnserved unserved ->
                 new RefusedException(

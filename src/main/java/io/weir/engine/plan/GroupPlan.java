@@ -119,7 +119,7 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
                 demand(planned, clientFamily, Family.V6, order));
     }
 
-    /** Stored clients stay after the end of a drain too: a proxy for data connections is drained long before that for control. */
+    /** A drained target keeps its stored clients after the drain has ended: FTP's data proxy empties long before its control proxy. */
     private static boolean keepsClients(Place place, Weighing weighing) {
         List<Exclusion> exclusions = place.member().candidate().exclusions();
         return place.adjustment().keepsDatagrams()
