@@ -143,7 +143,8 @@ static __always_inline void entry_apply(struct flow_entry *entry, enum flow_even
 /* Whether a confirmed flow with this first word counts in its target's load. A TCP connection may be idle for long and still be open. */
 static __always_inline bool is_open(const struct flow *flow, __u64 word)
 {
-	return (state_of(word) == FLOW_ESTABLISHED || (state_of(word) == FLOW_SILENT && flow->protocol == IPPROTO_TCP)) &&
+	return (state_of(word) == FLOW_ESTABLISHED ||
+		(state_of(word) == FLOW_SILENT && flow->protocol == IPPROTO_TCP)) &&
 	       !(flags_of(word) & FLOW_RESET) && (flags_of(word) & BOTH_FINS) != BOTH_FINS;
 }
 
@@ -197,7 +198,8 @@ __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 
 		if (event == ON_ACTIVE) /* first, or expiry could see the old time and make the flow silent again */
 			flow->seen = jiffies();
 		if (__sync_val_compare_and_swap((__u64 *)flow, current, next) == current)
-			return is_open(flow, next) << 17 | is_open(flow, current) << 16 | state_of(next) << 8 | state_of(current);
+			return is_open(flow, next) << 17 | is_open(flow, current) << 16 | state_of(next) << 8 |
+			       state_of(current);
 	}
 	return 0;
 }

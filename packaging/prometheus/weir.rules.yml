@@ -202,6 +202,46 @@ groups:
           summary: "{{ $labels.instance }} is still in standby"
           description: "It protects no other node until weir standby --off."
 
+      - alert: WeirConfigDiffers
+        expr: lb_outages{kind="config_differs"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} serves something else than a peer"
+          description: "A failover would change the service. weir cluster diff says where."
+
+      - alert: WeirConfigUnsaved
+        expr: lb_outages{kind="config_unsaved"} > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has changes that are not in its file"
+          description: "The next reload or start undoes them. weir cluster diff says which."
+
+      - alert: WeirRevisionRefused
+        expr: lb_outages{kind="revision_refused"} > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot take the newest revision"
+          description: "It serves an earlier one. weir status says why."
+
+      - alert: WeirRevisionFork
+        expr: lb_outages{kind="revision_fork"} > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has a change that a split has left aside"
+          description: "See weir history, then run weir confirm or weir rollback."
+
+      - alert: WeirRevisionUnconfirmed
+        expr: lb_outages{kind="revision_unconfirmed"} > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} runs a revision that will take itself back"
+          description: "weir confirm keeps it."
+
       - alert: WeirRoleUnknown
         expr: lb_outages{kind="role_unknown"} > 0
         for: 1m

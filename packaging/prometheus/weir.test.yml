@@ -31,6 +31,11 @@ tests:
       - {series: 'lb_outages{instance="b", kind="access_log_loss"}', values: '1x60'}
       - {series: 'lb_outages{instance="b", kind="bgp_down"}', values: '1x60'}
       - {series: 'lb_outages{instance="b", kind="standby"}', values: '1x60'}
+      - {series: 'lb_outages{instance="b", kind="config_differs"}', values: '1x60'}
+      - {series: 'lb_outages{instance="b", kind="config_unsaved"}', values: '1x60'}
+      - {series: 'lb_outages{instance="b", kind="revision_refused"}', values: '1x60'}
+      - {series: 'lb_outages{instance="b", kind="revision_fork"}', values: '1x60'}
+      - {series: 'lb_outages{instance="b", kind="revision_unconfirmed"}', values: '1x60'}
       - {series: 'lb_outages{instance="c", kind="peer_dead"}', values: '1x60'}
       - {series: 'lb_outages{instance="c", kind="program_refused"}', values: '1x60'}
       - {series: 'lb_outages{instance="c", kind="no_source_port"}', values: '1x60'}
@@ -45,6 +50,11 @@ tests:
           - {labels: '{alertname="WeirAllTargetsFailed"}', value: 1}
           - {labels: '{alertname="WeirBgpDown"}', value: 1}
           - {labels: '{alertname="WeirStandby"}', value: 1}
+          - {labels: '{alertname="WeirConfigDiffers"}', value: 1}
+          - {labels: '{alertname="WeirConfigUnsaved"}', value: 1}
+          - {labels: '{alertname="WeirRevisionRefused"}', value: 1}
+          - {labels: '{alertname="WeirRevisionFork"}', value: 1}
+          - {labels: '{alertname="WeirRevisionUnconfirmed"}', value: 1}
           - {labels: '{alertname="WeirCircuitOpen"}', value: 1}
           - {labels: '{alertname="WeirConnectionsUnprotected"}', value: 1}
           - {labels: '{alertname="WeirDown"}', value: 1}

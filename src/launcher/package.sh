@@ -104,6 +104,7 @@ copy_surroundings() {
         io.weir.PackageFiles "$made" "$ROOT/packaging/weir.edn"
     install -D -m 755 "$ROOT/packaging/weir" "$root/usr/bin/weir"
     install -D -m 755 "$ROOT/cluster-config/weir-ready" "$root/usr/bin/weir-ready"
+    install -D -m 755 "$ROOT/cluster-config/weir-vips" "$root/usr/lib/weir/weir-vips"
     install -D -m 644 "$ROOT/packaging/systemd/weir.service" "$root/usr/lib/systemd/system/weir.service"
     install -D -m 644 "$ROOT/packaging/systemd/weir.sysusers" "$root/usr/lib/sysusers.d/weir.conf"
     install -D -m 644 "$made/weir.edn" "$root/etc/weir/weir.edn"

@@ -69,13 +69,18 @@ if in_machine "$active" dpkg --remove weir >"$SHARED/remove.log" 2>&1 || ! grep 
     fail "the host with the VIP must refuse to remove the package, and go on: $(<"$SHARED/remove.log")"
 fi
 
+# shellcheck source=src/test/machines/changes.sh
+. src/test/machines/changes.sh
+join_again
 download web-1 web-2
+[[ $one_card ]] || change_on "$backup"
 await "the backup holds the download" in_machine "$active" weir cluster sync
 has_vip "$active" || fail "the VIP has moved without a reason"
 say "$active has the VIP, and dies"
 cut "$active"
 await "the VIPs answer again" serves
 say "served after the death: $(serves)"
+[[ $one_card ]] || await "the new VIPs have moved too" serves_second
 downloaded "$active died"
 
 # The dead host comes back as the backup, which has no VIP and so may remove the package.

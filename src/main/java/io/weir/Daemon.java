@@ -1,27 +1,33 @@
 package io.weir;
 
+import io.weir.admin.Configurations;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.server.AdminServer;
 import io.weir.cli.CommandServices;
 import io.weir.cli.RunRequest;
 import io.weir.config.ConfigException;
+import io.weir.host.ConfigOutages;
 import io.weir.host.HeapWatch;
 import io.weir.host.HostObstacles;
 import io.weir.host.NodeSummary;
 import io.weir.host.SystemdNotifier;
 import io.weir.metrics.MetricsServer;
 import io.weir.metrics.ReloadCounts.Result;
+import io.weir.model.Desired;
+import io.weir.model.Outage;
 import io.weir.model.Settings;
 import io.weir.reload.AdminReload;
 import io.weir.reload.ConfigSource;
 import io.weir.reload.ConfigWatch;
 import io.weir.reload.ManagementServers;
+import io.weir.reload.OwnFile;
 import io.weir.reload.Reload;
 import io.weir.reload.ReloadRecord;
 import io.weir.reload.ReloadRequests;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,11 +57,19 @@ final class Daemon implements CommandServices.RunningNode {
         Settings settings = request.desired().settings();
         this.loadBalancer = loadBalancer;
         this.participation = new Participation(loadBalancer, settings.pinPath());
-        this.source = request.file().map(file -> new ConfigSource(file, request.statistics()));
+        this.source = request.file()
+                .map(file -> new ConfigSource(
+                        file,
+                        request.statistics(),
+                        loadBalancer
+                                .revisions()
+                                .<UnaryOperator<ConfigSource.Wanted>>map(revisions ->
+                                        new OwnFile(revisions, loadBalancer::replaceOwn, request.desired()))
+                                .orElse(UnaryOperator.identity())));
         this.record = ReloadRecord.open(ReloadRecord.of(settings.pinPath()));
         this.servers = new ManagementServers(
-                admin ->
-                        AdminServer.start(admin, AdminApiSetup.managedNode(loadBalancer, participation, adminReload())),
+                admin -> AdminServer.start(
+                        admin, AdminApiSetup.managedNode(loadBalancer, participation, adminReload(), configurations())),
                 page -> MetricsServer.start(page, loadBalancer.allMetrics()));
         this.reload = new Reload(
                 loadBalancer,
@@ -67,6 +81,7 @@ final class Daemon implements CommandServices.RunningNode {
                 this::reloadEnded);
         this.requests = new ReloadRequests(this::reload);
         this.watch = request.file().filter(_ -> request.watch()).map(file -> new ConfigWatch(file, this::fileChanged));
+        source.ifPresent(_ -> reload.unsaved().read(request.desired()));
         try {
             servers.start(settings.control());
         } catch (RuntimeException failed) {
@@ -75,7 +90,11 @@ final class Daemon implements CommandServices.RunningNode {
         }
         participation.start();
         this.heap = HeapWatch.start();
-        record.recordConfiguration(request.desired());
+        record.recordConfiguration(configuration().orElseThrow());
+        loadBalancer
+                .outages()
+                .addSingle(Outage.Kind.CONFIG_UNSAVED, reload.unsaved()::warning)
+                .afterLook(new ConfigOutages(settings.pinPath())::write);
         requests.start();
         Thread.ofVirtual().name("weir-obstacles").start(this::lookAtHost);
         watch.ifPresent(ConfigWatch::start);
@@ -111,6 +130,16 @@ final class Daemon implements CommandServices.RunningNode {
             LOG.debug("the file has errors, which the reload reports", wrong);
         }
         fileChanged();
+    }
+
+    private Configurations configurations() {
+        return new AdminApiSetup.NodeConfigurations(
+                loadBalancer.shared(), reload.unsaved(), source.map(ConfigSource::file));
+    }
+
+    @Override
+    public Optional<Desired> configuration() {
+        return loadBalancer.status().desired();
     }
 
     private Optional<ManagedNode.Reload> adminReload() {

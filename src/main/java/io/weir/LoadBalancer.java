@@ -50,6 +50,7 @@ import io.weir.model.Destination;
 import io.weir.model.Endpoint;
 import io.weir.model.Outage;
 import io.weir.model.Proxy;
+import io.weir.model.Settings;
 import io.weir.model.Settings.OnStop;
 import io.weir.model.Subscription;
 import io.weir.operations.EngineOperations;
@@ -64,6 +65,9 @@ import io.weir.peers.ClusterReload;
 import io.weir.peers.ClusterService;
 import io.weir.peers.MembershipNotifier;
 import io.weir.peers.PortShares;
+import io.weir.peers.RevisionService;
+import io.weir.peers.SharedConfiguration;
+import io.weir.peers.StoredRevisions;
 import io.weir.policy.VipRole;
 import io.weir.state.StateKeeper;
 import io.weir.stats.DataPathCounts;
@@ -96,7 +100,9 @@ public final class LoadBalancer implements Operations {
     private final Engine engine;
     private final StateKeeper keeper;
     private final TargetProbes probes;
-    private final Operations operations;
+    private final EngineOperations local;
+    private volatile Operations operations;
+    private volatile Optional<SharedConfiguration> shared = Optional.empty();
     private final FlowStatistics statistics;
     private final Connections connections;
     private final DataPathCounts counts;
@@ -140,7 +146,8 @@ public final class LoadBalancer implements Operations {
         this.probes = resources.add(
                 TargetProbes.over(engine, desired.settings().control(), new CheckDetours(dataplane.checks())::put),
                 TargetProbes::close);
-        this.operations = new EngineOperations(engine, probes, keeper::flush);
+        this.local = new EngineOperations(engine, probes, keeper::flush);
+        this.operations = local;
         SnapshotLookup names = new SnapshotLookup(engine::snapshot);
         clusterService.ifPresent(
                 cluster -> cluster.replicate(dataplane, () -> engine.snapshot().proxyNames(), resources));
@@ -198,14 +205,18 @@ public final class LoadBalancer implements Operations {
      *
      * @param file that the configuration was read from
      */
-    static LoadBalancer start(Desired desired, Optional<Path> file) {
-        RunConditions.require(desired);
-        PinOwnership pins = PinOwnership.acquire(desired.settings().pinPath());
+    static LoadBalancer start(Desired own, Optional<Path> file) {
+        RunConditions.require(own);
+        PinOwnership pins = PinOwnership.acquire(own.settings().pinPath());
         OpenResources resources = new OpenResources();
         try {
+            Optional<StoredRevisions> stored =
+                    own.settings().revisions() ? Optional.of(StoredRevisions.of(own, file)) : Optional.empty();
+            Desired desired = stored.map(StoredRevisions::desired).orElse(own);
             LoadBalancer loadBalancer = new LoadBalancer(pins, resources, desired, file);
             loadBalancer.apply(desired);
             loadBalancer.requireListening();
+            loadBalancer.share(own, stored);
             loadBalancer.clusterService.ifPresent(loadBalancer::join);
             loadBalancer.keeper.start();
             loadBalancer.pools.start(loadBalancer.counts);
@@ -229,18 +240,49 @@ public final class LoadBalancer implements Operations {
         }
     }
 
+    private void share(Desired own, Optional<StoredRevisions> stored) {
+        shared = Optional.of(resources.add(
+                new SharedConfiguration(own, stored, clusterService, local, probes::unresolved, counts),
+                SharedConfiguration::close));
+        revisions().ifPresent(revisions -> operations = local.revisedBy(revisions::change));
+    }
+
+    SharedConfiguration shared() {
+        return shared.orElseThrow();
+    }
+
+    Optional<RevisionService> revisions() {
+        return shared.flatMap(SharedConfiguration::revisions);
+    }
+
     @Override
     public void apply(Desired desired) {
-        operations.apply(desired);
-        statistics.accessLog(desired.settings().control().accessLog());
-        vips.listen(desired.settings().control().vrrpNotifyFifo());
+        revisions().ifPresentOrElse(revisions -> revise(revisions, desired), () -> local.apply(desired));
+        follow(desired.settings());
     }
 
     @Override
     public void replace(Desired desired) {
-        operations.replace(desired);
-        statistics.accessLog(desired.settings().control().accessLog());
-        vips.listen(desired.settings().control().vrrpNotifyFifo());
+        revisions().ifPresentOrElse(revisions -> revise(revisions, desired), () -> local.replace(desired));
+        follow(desired.settings());
+    }
+
+    private void revise(RevisionService revisions, Desired desired) {
+        revisions.change(_ -> local.trial(desired));
+        if (!status().settings().equals(Optional.of(desired.settings()))) {
+            revisions.replaceOwn(desired);
+        }
+    }
+
+    /** For a node with revisions, whose file has been read again. */
+    void replaceOwn(Desired desired) {
+        revisions().orElseThrow().replaceOwn(desired);
+        follow(desired.settings());
+    }
+
+    private void follow(Settings settings) {
+        statistics.accessLog(settings.control().accessLog());
+        vips.listen(settings.control().vrrpNotifyFifo());
     }
 
     /**
@@ -270,9 +312,9 @@ public final class LoadBalancer implements Operations {
         return outages;
     }
 
-    /** Why this host can serve no client although its data path is attached. */
+    /** Why this host should take no VIP although its data path is attached. */
     Optional<String> standstill() {
-        return forwarding.standstill();
+        return forwarding.standstill().or(() -> revisions().flatMap(RevisionService::yields));
     }
 
     /**

@@ -21,6 +21,7 @@ import io.weir.stats.DataPathCounts;
 import io.weir.vip.VipWatch;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Connects each kind of outage to the part of a load balancer that knows of it. */
 final class NodeOutages {
@@ -61,6 +62,8 @@ final class NodeOutages {
                                 .reason()
                                 .map(why -> "lines of the access log are being lost: " + why))
                 .addSingle(Kind.RELOAD_FAILED, node.reloads()::failure);
+        Stream.of(Kind.CONFIG_DIFFERS, Kind.REVISION_REFUSED, Kind.REVISION_FORK, Kind.REVISION_UNCONFIRMED)
+                .forEach(kind -> watch.add(kind, () -> node.shared().outages(kind)));
     }
 
     private static Optional<String> unserved(Snapshot status, String refusal) {

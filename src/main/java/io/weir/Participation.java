@@ -9,6 +9,7 @@ import io.weir.host.HeldVips;
 import io.weir.host.HostAddresses;
 import io.weir.host.ReadyFile;
 import io.weir.host.StandbyFile;
+import io.weir.host.VipFile;
 import io.weir.model.BgpStatus;
 import io.weir.model.Outage;
 import io.weir.peers.ClusterService;
@@ -18,7 +19,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Whether a node takes part in serving the VIPs. keepalived asks its {@link ReadyFile}, BIRD its {@link Announcer}, and an operator may take it out. */
 final class Participation implements ManagedNode.Standby, AutoCloseable {
@@ -33,6 +37,7 @@ final class Participation implements ManagedNode.Standby, AutoCloseable {
     private final StandbyFile file;
     private final Announcer announcer;
     private volatile Optional<ReadyFile> ready = Optional.empty();
+    private Optional<VipFile> vips = Optional.empty();
     private volatile boolean isStandby;
 
     /** Told to peers before they are asked, so that two nodes cannot both rely on the other. */
@@ -55,10 +60,22 @@ final class Participation implements ManagedNode.Standby, AutoCloseable {
     }
 
     synchronized void start() {
+        vips = Optional.of(new VipFile(pinPath, node::status, this::nodeAddresses));
         ready = Optional.of(new ReadyFile(
                 pinPath, node::status, node::starting, () -> standby().or(node::standstill)));
         announcer.start();
         node.outages().look();
+    }
+
+    private Set<String> nodeAddresses() {
+        return Stream.concat(
+                        node.status().settings().stream()
+                                .flatMap(settings -> settings.control().cluster().seeds().stream())
+                                .map(seed -> seed.host()),
+                        node.peers().stream()
+                                .flatMap(peers -> peers.membership().members().stream())
+                                .map(member -> member.address().host()))
+                .collect(Collectors.toSet());
     }
 
     BgpStatus bgp() {
@@ -184,10 +201,12 @@ final class Participation implements ManagedNode.Standby, AutoCloseable {
     @Override
     public void close() {
         announcer.close();
+        vips.ifPresent(VipFile::close);
         ready.ifPresent(ReadyFile::close);
         if (node.detachesOnStop()) {
             new Announcements(pinPath).withdraw();
             ReadyFile.remove(pinPath);
+            VipFile.remove(pinPath);
         }
     }
 }

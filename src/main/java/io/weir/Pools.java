@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir;
 
-import io.weir.stats.TargetLoads;
 import io.weir.api.Persistence;
 import io.weir.checks.ConnectionResets;
 import io.weir.checks.HealthNotifier;
@@ -14,6 +13,7 @@ import io.weir.operations.StoredClients;
 import io.weir.peers.ClusterService;
 import io.weir.persistence.PersistenceExchange;
 import io.weir.stats.DataPathCounts;
+import io.weir.stats.TargetLoads;
 import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -88,10 +88,10 @@ final class Pools implements AutoCloseable {
     }
 
     TargetLoads loads() {
-return dataplane.loads();
-}
+        return dataplane.loads();
+    }
 
-@Override
+    @Override
     public void close() {
         parts.close();
     }

@@ -10,9 +10,12 @@ import io.weir.cli.Finding;
 import io.weir.cli.RunRequest;
 import io.weir.cli.StatusView;
 import io.weir.cli.setup.SetupHost;
+import io.weir.cluster.link.Invitations;
+import io.weir.cluster.link.PeerAddress;
 import io.weir.config.ConfigException;
 import io.weir.config.ConfigFile;
 import io.weir.config.Flags;
+import io.weir.config.keys.ClusterKeys;
 import io.weir.dataplane.PinnedDataplane;
 import io.weir.dataplane.TrialLoad;
 import io.weir.dataplane.attach.Detach;
@@ -24,26 +27,31 @@ import io.weir.doctor.ServiceChecks;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.RefusedException;
 import io.weir.engine.plan.TrialPlan;
+import io.weir.host.ConfigOutages;
 import io.weir.host.HeldVips;
 import io.weir.host.PinLock;
 import io.weir.host.ReadyFile;
+import io.weir.host.VipFile;
 import io.weir.host.WarmUp;
 import io.weir.libbpf.BpfException;
 import io.weir.libbpf.Errno;
 import io.weir.metrics.ReloadCounts;
 import io.weir.model.Change;
+import io.weir.model.Cluster;
 import io.weir.model.Desired;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import io.weir.model.NodeLocation;
 import io.weir.model.TranslatedSource;
 import io.weir.outage.VipHoldings;
+import io.weir.peers.StoredRevisions;
 import io.weir.reload.NodeRecord;
 import io.weir.reload.ReloadRecord;
 import io.weir.reload.ReloadSignal;
 import io.weir.reload.RunningConfig;
 import io.weir.setup.Network;
 import io.weir.state.StateKeeper;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -96,10 +104,42 @@ final class Wiring implements CommandServices {
 
     /** As {@link #check}, but a shortage of room is only a refusal, so that the doctor goes on. */
     Configuration loadForDoctor(Path file) {
-        Configuration read = load(file);
+        Configuration own = load(file);
+        Configuration read = new Configuration(
+                served(own.desired(), file), own.refusals(), own.warnings(), own.notes(), own.unusableFiles());
         return TrialPlan.shortage(read.desired())
                 .map(shortage -> refusedFor(shortage, read))
                 .orElseGet(() -> warnedOfNames(read));
+    }
+
+    @Override
+    public String text(Path file) {
+        return checked(() -> ConfigFile.text(file));
+    }
+
+    @Override
+    public Desired served(Desired own, Path file) {
+        return own.settings().revisions()
+                ? checked(() -> translated(
+                        () -> StoredRevisions.of(own, Optional.of(file)).desired()))
+                : own;
+    }
+
+    @Override
+    public String join(String node, String token) {
+        Cluster.Seed seed;
+        try {
+            seed = ClusterKeys.seed(
+                    node.matches("([^:]*|.*]):[0-9]+")
+                            ? node
+                            : new Cluster.Seed(node, Cluster.DEFAULT.bindPort()).toString());
+        } catch (IllegalArgumentException none) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    "--join: " + none.getMessage() + "; write it as 'weir cluster invite' prints it",
+                    none);
+        }
+        return translated(() -> new String(Invitations.fetch(PeerAddress.of(seed), token), StandardCharsets.UTF_8));
     }
 
     /** A start reports other refusals first. They name the line of an SNI route too many. */
@@ -267,6 +307,8 @@ final class Wiring implements CommandServices {
                 List<String> done = Detach.everythingUnder(pinPath);
                 ReloadRecord.open(ReloadRecord.of(pinPath)).remove(); // left by a node that was killed
                 ReadyFile.remove(pinPath);
+                VipFile.remove(pinPath);
+                new ConfigOutages(pinPath).write(List.of());
                 StateKeeper.forgetHealth(pinPath);
                 VipHoldings.remove(HeldVips.holdings(pinPath));
                 return done;

@@ -42,6 +42,7 @@ class ArchitectureTest {
             Map.entry("libbpf", List.of()),
             Map.entry("flow", List.of("model")),
             Map.entry("persistence", List.of("model")),
+            Map.entry("revision", List.of("model", "files", "engine")),
             Map.entry(
                     "cluster",
                     List.of(
@@ -119,11 +120,12 @@ class ArchitectureTest {
                             "stats",
                             "persistence",
                             "api")),
-            Map.entry("admin", List.of("model", "policy", "engine", "api")),
+            Map.entry("admin", List.of("revision", "stats", "model", "policy", "engine", "api")),
             Map.entry("admin.views", List.of("model", "policy", "engine", "api", "probe", "stats", "flow", "admin")),
             Map.entry(
                     "admin.routes",
                     List.of(
+                            "revision",
                             "model",
                             "policy",
                             "engine",
@@ -202,6 +204,10 @@ class ArchitectureTest {
             Map.entry(
                     "peers",
                     List.of(
+                            "config",
+                            "operations",
+                            "revision",
+                            "engine.plan",
                             "model",
                             "policy",
                             "engine",

@@ -58,6 +58,7 @@ final class Changes implements Part {
                     measure("Java API", kinds.byJava(weir.loadBalancer(), witness), Changes::call, effort, rows);
                 }
                 byAdminApi(router, kinds, effort, rows);
+rows.accept(SharedChanges.measure(router, effort));
                 return true;
             });
         }

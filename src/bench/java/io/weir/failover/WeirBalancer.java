@@ -84,11 +84,9 @@ public final class WeirBalancer implements Balancer {
         String seeds = rack.others(place).stream()
                 .map(other -> "\"" + other.address() + ":7946\"")
                 .collect(Collectors.joining(" "));
-        Place like = place == Place.THREE ? Place.TWO : place;
-        return Files.readString(EXAMPLES.resolve("ha-pair-" + like.role() + ".edn"))
-                .replace("\"" + like.role() + "\"", "\"" + place.role() + "\"")
-                .replace("\"" + like.address() + "\"", "\"" + place.address() + "\"")
-                .replaceAll(":seeds \\[.*]", ":seeds [" + seeds + "]")
+        return Files.readString(EXAMPLES.resolve("ha-pair.edn"))
+.replace(":bind-address :auto", ":node-id \"" + place.role() + "\" :bind-address \"" + place.address() + "\"")
+.replaceAll(":seeds \\[.*]", ":seeds [" + seeds + "]")
                 .replace("/etc/weir/keyring", keyring.toString())
                 .replace("/run/weir/vrrp", file.resolveSibling("vrrp").toString())
                 .replace(":settings\n {", ":settings\n {:pin-path \"" + pins + "\"\n  ");

@@ -8,6 +8,7 @@ import io.weir.model.Settings;
 import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
 import java.util.Map;
+import java.util.function.Supplier;
 
 /**
  * Port: converts configurations to and from plain trees with the keys and rules of the configuration file. A tree has maps with
@@ -17,6 +18,9 @@ import java.util.Map;
  * <p>Methods that read throw {@link Refusal} with all errors.
  */
 public interface ConfigCodec {
+
+    /** Turns the errors of a configuration that some work finds into a {@link Refusal}. */
+    <T> T checked(Supplier<T> work);
 
     /** JSON schemas of a configuration and its parts, by name; they refer to each other as those of an OpenAPI document. */
     Map<String, Object> schemas();

@@ -1,6 +1,5 @@
 package io.weir.admin;
 
-import io.weir.stats.TargetLoads;
 import io.weir.api.Cluster;
 import io.weir.api.Connections;
 import io.weir.api.Operations;
@@ -14,11 +13,11 @@ import io.weir.model.Outage;
 import io.weir.model.SourceUse;
 import io.weir.model.Subscription;
 import io.weir.policy.VipRole;
+import io.weir.stats.TargetLoads;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntFunction;
-import java.util.function.IntUnaryOperator;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -34,6 +33,7 @@ import java.util.function.Supplier;
  * @param config reads and writes configurations by the rules of the file
  * @param notices subscribes to changes of targets, VIPs and peers, with a queue of this size
  * @param reload reloads the configuration; empty without a configuration file
+ * @param configurations revisions, and differences to the peers
  * @param vips roles by VRRP instance
  * @param bgp what the node announces, and to whom
  * @param standby takes the node out
@@ -55,6 +55,7 @@ public record ManagedNode(
         ConfigCodec config,
         IntFunction<Subscription<Notice>> notices,
         Optional<Reload> reload,
+        Configurations configurations,
         Supplier<Map<String, VipRole>> vips,
         Supplier<BgpStatus> bgp,
         Standby standby,

@@ -49,8 +49,8 @@ public final class ConnectionResets implements AutoCloseable {
     /** The connections of each failed or removed target at the last look. The table is walked again only if there are more. */
     private Map<Place, Long> walked = Map.of();
 
-/** The failed targets that still got new connections at the last look, because no other could. */
-private Set<Place> lastResorts = Set.of();
+    /** The failed targets that still got new connections at the last look, because no other could. */
+    private Set<Place> lastResorts = Set.of();
 
     /** @param prompt makes the client of an ended flow send a packet, which the data path answers with the reset */
     public ConnectionResets(Engine engine, TrackedFlows flows, DataPathCounts counts, Consumer<Flow> prompt) {
@@ -101,18 +101,21 @@ private Set<Place> lastResorts = Set.of();
                 ? new HashMap<>()
                 : active(place -> resetting.contains(place.proxy()) && !sound.contains(place));
         serving.keySet().stream().filter(place -> !sound.contains(place)).forEach(place -> out.putIfAbsent(place, 0L));
-// While all targets have failed they still get new connections, which must work until another target can take them.
+        // While all targets have failed they still get new connections, which must work until another target can take
+        // them.
         Set<Place> due = out.keySet().stream()
                 .filter(place -> !walked.containsKey(place)
                         || (out.getOrDefault(place, 0L) > walked.getOrDefault(place, 0L) || lastResorts.contains(place))
-&& !serving.getOrDefault(place, false))
+                                && !serving.getOrDefault(place, false))
                 .collect(Collectors.toSet());
         if (!due.isEmpty()) {
             reset(due);
             out.putAll(active(due::contains));
         }
         walked = out;
-lastResorts = out.keySet().stream().filter(place -> serving.getOrDefault(place, false)).collect(Collectors.toSet());
+        lastResorts = out.keySet().stream()
+                .filter(place -> serving.getOrDefault(place, false))
+                .collect(Collectors.toSet());
     }
 
     private Map<Place, Long> active(Predicate<Place> wanted) {

@@ -40,12 +40,27 @@ public interface CommandServices {
                 .map(console -> console.readLine("%s", question));
     }
 
+    /** The text of a configuration file, whatever it says. */
+    default String text(Path file) {
+        throw new UnsupportedOperationException();
+    }
+
     /** Reads and validates a configuration file. */
     Configuration load(Path file);
 
     /** As {@link #load}, but also fails as a start would if the data path has no room for it. That takes longer. */
     default Configuration check(Path file) {
         return load(file);
+    }
+
+    /** What the node of a file serves. With revisions, that is stored elsewhere. */
+    default Desired served(Desired own, Path file) {
+        return own;
+    }
+
+    /** Calls a node with the token of its invitation. Returns the cluster's keyring, a zero character, and a configuration file. */
+    default String join(String node, String token) {
+        throw new UnsupportedOperationException();
     }
 
     /** Where the node of a configuration file is, although {@link #load} refuses the file. Empty if nothing is known. */
@@ -115,6 +130,11 @@ public interface CommandServices {
 
         /** Waits for the first health checks, and tells systemd that the node is ready. The node may be stopped meanwhile. */
         void awaitReady();
+
+        /** What it runs, if it knows better than its file. */
+        default Optional<Desired> configuration() {
+            return Optional.empty();
+        }
 
         /** The interfaces and how the data path is attached to each, one line each. */
         List<String> attachments();

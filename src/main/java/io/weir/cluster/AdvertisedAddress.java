@@ -5,6 +5,7 @@ import io.weir.model.Cluster.Seed;
 import io.weir.model.IpAddress;
 import java.io.IOException;
 import java.net.DatagramSocket;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.util.List;
@@ -14,7 +15,7 @@ import java.util.Optional;
  * The address where peers reach this node. If the settings have none, it is derived, because peers cannot connect to
  * 0.0.0.0.
  */
-final class AdvertisedAddress {
+public final class AdvertisedAddress {
 
     private AdvertisedAddress() {}
 
@@ -32,6 +33,40 @@ final class AdvertisedAddress {
                 .or(() -> ofInterface(bind.family()))
                 .orElseThrow(() -> new IllegalStateException(
                         "this host has no address that peers could reach: write an :advertise-address"));
+    }
+
+    /**
+     * The settings with the address that {@code :bind-address :auto} stands for on this host.
+     *
+     * @throws IllegalStateException if there is none
+     */
+    public static Cluster bound(Cluster settings) {
+        if (!settings.findsBindAddress()) {
+            return settings;
+        }
+        List<InetSocketAddress> seeds = settings.seeds().stream()
+                .map(seed -> new InetSocketAddress(seed.host(), seed.port()))
+                .filter(seed -> !seed.isUnresolved())
+                .toList();
+        Optional<IpAddress> own = seeds.stream()
+                .map(InetSocketAddress::getAddress)
+                .filter(AdvertisedAddress::isOwn)
+                .findFirst()
+                .map(IpAddress::of)
+                .or(() -> seeds.stream().flatMap(seed -> source(seed).stream()).findFirst());
+        if (own.isEmpty()) {
+            throw new IllegalStateException(
+                    ":bind-address is :auto, but this host has neither one of the :seeds nor a route to one: bring its interface up, or write the address");
+        }
+        return settings.withBindAddress(own);
+    }
+
+    private static boolean isOwn(InetAddress address) {
+        try {
+            return NetworkInterface.getByInetAddress(address) != null;
+        } catch (IOException unknown) {
+            return false;
+        }
     }
 
     private static Optional<IpAddress> towards(List<Seed> seeds, IpAddress.Family family) {

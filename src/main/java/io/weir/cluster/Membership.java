@@ -64,6 +64,7 @@ public final class Membership implements AutoCloseable {
     private final Feed<MembershipEvent> events = new Feed<>();
     private final Links links;
     private final FlowLinks flows;
+    private final ConfigLinks configs;
     private final Swim swim;
     private final Optional<String> hostName;
     private final NodeNames names = new NodeNames();
@@ -94,6 +95,7 @@ public final class Membership implements AutoCloseable {
         this.isolation = new IsolationAlarm(settings.gossip().pushPull(), started);
         this.links = listen(settings, keyring);
         this.flows = new FlowLinks(links);
+        this.configs = new ConfigLinks(this, links);
         AllowlistCodec codec = new AllowlistCodec(this::seen);
         this.transport = new LinkTransport(
                 address, links, codec, there -> aliases.resolve(there, System.nanoTime()), this::missing);
@@ -108,7 +110,7 @@ public final class Membership implements AutoCloseable {
      */
     public static void requireHost(Cluster settings) {
         Swim.requireHostName();
-        AdvertisedAddress.of(settings);
+        AdvertisedAddress.of(AdvertisedAddress.bound(settings));
     }
 
     private List<PeerAddress> others(List<Seed> seeds) {
@@ -275,7 +277,16 @@ public final class Membership implements AutoCloseable {
         return links.refused(refusal);
     }
 
-    private Optional<PeerAddress> addressOf(NodeId peer) {
+    public ConfigLinks configs() {
+        return configs;
+    }
+
+    /** Where peers reach this node. */
+    public PeerAddress address() {
+        return address;
+    }
+
+    Optional<PeerAddress> addressOf(NodeId peer) {
         synchronized (peers) {
             return peers.address(peer);
         }
@@ -412,6 +423,7 @@ public final class Membership implements AutoCloseable {
                 case CONTROL -> transport.receive(frame);
                 case FACTS -> facts.accept(peer.node(), frame);
                 case FLOWS -> flows.frame(peer.node(), frame);
+                case CONFIG -> configs.frame(peer.node(), frame);
             }
         }
 
@@ -441,6 +453,7 @@ public final class Membership implements AutoCloseable {
                 return false;
             }
             names.met(peer);
+            configs.met(peer);
             missing.met(peer.address());
             synchronized (peers) {
                 peers.met(peer.node(), peer.boot(), peer.address());

@@ -68,6 +68,13 @@ public final class Changes {
         return List.copyOf(changes.found);
     }
 
+    /** @param before trees by their paths */
+    static List<Change> betweenParts(Map<String, Object> before, Map<String, Object> after) {
+        Changes changes = new Changes(false, false);
+        both(before, after).forEach(path -> changes.compare(path, before.get(path), after.get(path)));
+        return List.copyOf(changes.found);
+    }
+
     private static Map<String, Proxy> byName(Desired desired) {
         Map<String, Proxy> proxies = new LinkedHashMap<>();
         desired.proxies().forEach(proxy -> proxies.putIfAbsent(proxy.name(), proxy));
@@ -133,7 +140,7 @@ public final class Changes {
         return named;
     }
 
-    private static String name(Map<?, ?> item) {
+    static String name(Map<?, ?> item) {
         for (String key : List.of("source", "sni-hostname")) {
             if (item.get(key) instanceof String name) {
                 return name;

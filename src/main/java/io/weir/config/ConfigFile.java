@@ -94,6 +94,20 @@ public final class ConfigFile {
         return new ConfigFile(read.name, read.desired, read.lines, Optional.of(file));
     }
 
+    /**
+     * The text of a file, in whichever encoding it was saved.
+     *
+     * @throws ConfigException if it cannot be read
+     */
+    public static String text(Path file) {
+        return FileText.of(file);
+    }
+
+    /** Empty if the text came from elsewhere. */
+    public Optional<Path> path() {
+        return path;
+    }
+
     /** Like {@link #parse}, and keeps the line numbers. */
     public static ConfigFile read(String text, String fileName) {
         Edn document = document(text, fileName, Heap.MAX_VALUES);
@@ -107,7 +121,7 @@ public final class ConfigFile {
         }
     }
 
-    private static Edn document(String text, String fileName, int maxValues) {
+    static Edn document(String text, String fileName, int maxValues) {
         try {
             return EdnReader.read(text, maxValues);
         } catch (EdnReader.SyntaxException wrong) {
@@ -137,9 +151,10 @@ public final class ConfigFile {
         }
         Section section = whole.get();
         Settings settings = section.optional("settings", SettingsKeys.STRUCTURE, Settings.DEFAULT);
-        SortedMap<Integer, Proxy> proxies = section.required(
-                        "proxies", value -> proxies(value, settings), "write a vector of proxies")
-                .orElseGet(TreeMap::new);
+        SortedMap<Integer, Proxy> proxies = settings.revisions()
+                ? section.optional("proxies", value -> proxies(value, settings), new TreeMap<>())
+                : section.required("proxies", value -> proxies(value, settings), "write a vector of proxies")
+                        .orElseGet(TreeMap::new);
         section.close();
         long listeners = proxies.values().stream()
                 .mapToLong(proxy -> proxy.listen().listeners())
@@ -192,6 +207,10 @@ public final class ConfigFile {
     public List<String> notes() {
         return Stream.of(
                         Exposures.note(desired).stream(),
+                        Stream.of(
+                                        "with :revisions true, its proxies and common settings are only the first revision: 'weir apply' and 'weir edit' change them")
+                                .filter(_ -> desired.settings().revisions()
+                                        && !desired.proxies().isEmpty()),
                         Ineffective.quicNotes(desired),
                         Ineffective.weightNotes(desired))
                 .flatMap(notes -> notes)

@@ -29,6 +29,13 @@ public final class ConfigText {
         return line(ConfigTree.of(desired));
     }
 
+    /** A value of {@link ConfigTree} that begins in this column. */
+    static String indented(Object value, int column) {
+        ConfigText written = new ConfigText();
+        written.print(value, column);
+        return written.text.toString();
+    }
+
     /** A value of {@link ConfigTree}, on one line. */
     static String line(Object value) {
         ConfigText written = new ConfigText();

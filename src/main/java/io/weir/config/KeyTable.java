@@ -1,10 +1,10 @@
 package io.weir.config;
 
-import io.weir.config.keys.PoolKeys;
 import io.weir.config.keys.CircuitBreakerKeys;
 import io.weir.config.keys.ClusterKeys;
 import io.weir.config.keys.ControlKeys;
 import io.weir.config.keys.HealthCheckKeys;
+import io.weir.config.keys.PoolKeys;
 import io.weir.config.keys.ProxyKeys;
 import io.weir.config.keys.RouteKeys;
 import io.weir.config.keys.SettingsKeys;
@@ -28,7 +28,7 @@ public final class KeyTable {
     private static Map<String, Structure<?>> tables() {
         Map<String, Structure<?>> tables = new LinkedHashMap<>();
         tables.put("PROXY", ProxyKeys.STRUCTURE);
-tables.put("PERSISTENCE", PoolKeys.STORED);
+        tables.put("PERSISTENCE", PoolKeys.STORED);
         tables.put("SOURCE-ROUTE", RouteKeys.SOURCE_ROUTE);
         tables.put("SNI-ROUTE", RouteKeys.SNI_ROUTE);
         tables.put("TARGET", TargetKeys.STRUCTURE);

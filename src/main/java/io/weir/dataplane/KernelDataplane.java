@@ -1,6 +1,5 @@
 package io.weir.dataplane;
 
-import io.weir.stats.TargetLoads;
 import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.ObjectFiles;
@@ -50,6 +49,7 @@ import io.weir.model.Settings;
 import io.weir.persistence.PersistenceTable;
 import io.weir.stats.Cursor;
 import io.weir.stats.EventSource;
+import io.weir.stats.TargetLoads;
 import io.weir.stats.TrackedFlows;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -8,6 +8,7 @@ import io.weir.cli.CommandFailure;
 import io.weir.cli.Configuration;
 import io.weir.cli.Finding;
 import io.weir.dataplane.TrialLoad;
+import io.weir.host.ConfigOutages;
 import io.weir.host.HostListeners;
 import io.weir.host.HostObstacles;
 import io.weir.host.PinLock;
@@ -124,6 +125,9 @@ public final class Doctor {
         }
         if (StandbyFile.of(desired.settings().pinPath()).exists()) {
             findings.add(warning(StandbyFile.REASON));
+        }
+        if (node(desired).isPresent()) {
+            new ConfigOutages(desired.settings().pinPath()).read().forEach(line -> findings.add(problem(line)));
         }
         check("backends", backends::answers);
         if (seesAll) {

@@ -5,6 +5,7 @@ import static io.weir.cli.Finding.problem;
 import static io.weir.cli.Finding.warning;
 
 import io.weir.cli.Finding;
+import io.weir.cluster.AdvertisedAddress;
 import io.weir.cluster.link.Keyring;
 import io.weir.cluster.link.LinkRefusal;
 import io.weir.cluster.link.LinkSecurity;
@@ -27,13 +28,18 @@ public final class PeerChecks {
 
     /** @throws IllegalStateException if the keyring cannot be read */
     public PeerChecks(Cluster cluster) {
-        this.cluster = cluster;
+        this.cluster = AdvertisedAddress.bound(cluster);
         this.security = new LinkSecurity(
                 cluster.keyringFile().map(Keyring::read).orElseGet(Keyring::none), cluster.requireForwardSecrecy());
     }
 
     public List<Finding> peers() {
-        return cluster.seeds().stream().map(PeerAddress::of).map(this::peer).toList();
+        return cluster.seeds().stream()
+                .map(PeerAddress::of)
+                .filter(seed ->
+                        !seed.equals(new PeerAddress(cluster.bindAddress().toString(), cluster.bindPort())))
+                .map(this::peer)
+                .toList();
     }
 
     private Finding peer(PeerAddress address) {

@@ -148,7 +148,7 @@ public final class VipChecks {
     List<Finding> compare(KeepalivedFile file, Map<String, VipRole> roles) {
         List<Finding> findings = new ArrayList<>();
         vips().forEach((vip, proxy) -> {
-            if (!file.instances().containsKey(vip)) {
+            if (!file.instances().containsKey(vip) && !file.followsWeir()) {
                 findings.add(missing(vip, proxy, file));
             }
         });

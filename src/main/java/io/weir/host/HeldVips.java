@@ -174,7 +174,9 @@ public final class HeldVips {
     static Optional<Set<IpAddress>> moving() {
         return keepalived()
                 .map(HeldVips::fileOf)
-                .filter(file -> file.isUnderstood() && !file.instances().isEmpty())
+                .filter(file -> file.isUnderstood()
+                        && !file.followsWeir()
+                        && !file.instances().isEmpty())
                 .map(file -> file.instances().keySet());
     }
 }

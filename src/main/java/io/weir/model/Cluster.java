@@ -155,6 +155,34 @@ public record Cluster(
         }
     }
 
+    /** A note of the seeds, see {@link AnnotatedList}. */
+    private enum Binding {
+        AS_WRITTEN,
+        AUTO
+    }
+
+    /** Whether the node binds to the seed that is its own, whatever {@link #bindAddress} says. */
+    public boolean findsBindAddress() {
+        return AnnotatedList.note(seeds, Binding.AS_WRITTEN) == Binding.AUTO;
+    }
+
+    /** @param address empty to find it */
+    public Cluster withBindAddress(Optional<IpAddress> address) {
+        return new Cluster(
+                enabled,
+                nodeId,
+                address.orElse(DEFAULT.bindAddress),
+                bindPort,
+                advertiseAddress,
+                AnnotatedList.of(seeds, address.isEmpty() ? Binding.AUTO : Binding.AS_WRITTEN, Binding.AS_WRITTEN),
+                gossip,
+                detection,
+                sync,
+                keyringFile,
+                insecure,
+                requireForwardSecrecy);
+    }
+
     Cluster withSeeds(List<Seed> others) {
         return new Cluster(
                 enabled,

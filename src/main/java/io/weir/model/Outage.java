@@ -28,7 +28,12 @@ public record Outage(Kind kind, String subject, String text, boolean unready) {
         HEALTH_DISPUTED(false, 0),
         STATE_NOT_STORED(false, 0),
         ACCESS_LOG_LOSS(false, 0),
-        RELOAD_FAILED(false, 0);
+        RELOAD_FAILED(false, 0),
+        CONFIG_DIFFERS(false, 5),
+        CONFIG_UNSAVED(false, 0),
+        REVISION_REFUSED(false, 0),
+        REVISION_FORK(false, 0),
+        REVISION_UNCONFIRMED(false, 0);
 
         private final boolean stopsTraffic;
         private final int patienceSeconds;

@@ -50,7 +50,7 @@ public final class PoolRules {
                 .findFirst()
                 .ifPresent(why -> found.add(new Violation("health-check", why)));
         excess(proxy).ifPresent(found::add);
-return found;
+        return found;
     }
 
     private Optional<String> persistence(Proxy proxy, StoredPersistence stored) {
@@ -72,12 +72,19 @@ return found;
                         + "\": name its program under :commands in the settings of the node's file");
     }
 
-/** The data path has a copy for each pair of lists. */
-private Optional<Violation> excess(Proxy proxy) {
-List<Optional<Prefixes>> pair = List.of(proxy.option(ProxyOption.ALLOW), proxy.option(ProxyOption.DENY));
-int own = lists.add(pair) ? pair.stream().flatMap(Optional::stream).mapToInt(list -> list.all().size()).sum() : 0;
-prefixes += own;
-return Optional.of(new Violation(pair.getLast().isPresent() ? "deny" : "allow", "all proxies together can have " + Prefixes.MAX + " prefixes, not " + prefixes))
-.filter(_ -> own > 0 && prefixes > Prefixes.MAX);
-}
+    /** The data path has a copy for each pair of lists. */
+    private Optional<Violation> excess(Proxy proxy) {
+        List<Optional<Prefixes>> pair = List.of(proxy.option(ProxyOption.ALLOW), proxy.option(ProxyOption.DENY));
+        int own = lists.add(pair)
+                ? pair.stream()
+                        .flatMap(Optional::stream)
+                        .mapToInt(list -> list.all().size())
+                        .sum()
+                : 0;
+        prefixes += own;
+        return Optional.of(new Violation(
+                        pair.getLast().isPresent() ? "deny" : "allow",
+                        "all proxies together can have " + Prefixes.MAX + " prefixes, not " + prefixes))
+                .filter(_ -> own > 0 && prefixes > Prefixes.MAX);
+    }
 }

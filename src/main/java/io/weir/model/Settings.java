@@ -224,8 +224,9 @@ public record Settings(
     }
 
     /** The settings that are younger than this record's release. They are attached to {@link #control()}, see {@link AnnotatedList}. */
-    private record Attached(List<IpAddress> sourceAddresses, Bgp bgp, Map<String, List<String>> commands) {
-        static final Attached NONE = new Attached(List.of(), Bgp.DEFAULT, Map.of());
+    private record Attached(
+            List<IpAddress> sourceAddresses, Bgp bgp, Map<String, List<String>> commands, boolean revisions) {
+        static final Attached NONE = new Attached(List.of(), Bgp.DEFAULT, Map.of(), false);
     }
 
     private Attached attached() {
@@ -240,7 +241,7 @@ public record Settings(
     /** @throws IllegalArgumentException if they cannot be source addresses */
     public Settings withSourceAddresses(List<IpAddress> addresses) {
         ProxyOption.checkSourceAddresses(addresses);
-        return with(control, new Attached(List.copyOf(addresses), bgp(), commands()));
+        return with(control, new Attached(List.copyOf(addresses), bgp(), commands(), revisions()));
     }
 
     public Bgp bgp() {
@@ -248,7 +249,7 @@ public record Settings(
     }
 
     public Settings withBgp(Bgp other) {
-        return with(control, new Attached(sourceAddresses(), other, commands()));
+        return with(control, new Attached(sourceAddresses(), other, commands(), revisions()));
     }
 
     /** The programs that checks and notifications may run, each with its arguments, by name. */
@@ -257,7 +258,16 @@ public record Settings(
     }
 
     public Settings withCommands(Map<String, List<String>> other) {
-        return with(control, new Attached(sourceAddresses(), bgp(), Map.copyOf(other)));
+        return with(control, new Attached(sourceAddresses(), bgp(), Map.copyOf(other), revisions()));
+    }
+
+    /** Whether the proxies and the common settings are kept as revisions, which the cluster shares. */
+    public boolean revisions() {
+        return attached().revisions();
+    }
+
+    public Settings withRevisions(boolean kept) {
+        return with(control, new Attached(sourceAddresses(), bgp(), commands(), kept));
     }
 
     private Settings with(ControlPlane plain, Attached attached) {
@@ -314,6 +324,7 @@ public record Settings(
                 onStop,
                 guards,
                 control,
+                control.cluster().findsBindAddress(),
                 attached());
     }
 }

@@ -20,6 +20,7 @@ import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.Snapshot.RouteStatus;
 import io.weir.engine.Snapshot.SniRouteStatus;
 import io.weir.engine.facts.Event;
+import io.weir.engine.facts.Fold;
 import io.weir.engine.loop.Engine;
 import io.weir.model.ControlPlane.Rate;
 import io.weir.model.ControlPlane.RateLimits;
@@ -37,6 +38,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /** The Java API: each call becomes a command of the engine, and waits for its answer. */
@@ -45,12 +48,44 @@ public final class EngineOperations implements Operations {
     private final Engine engine;
     private final Probes probes;
     private final Commands commands;
+    private final Optional<Consumer<UnaryOperator<Desired>>> reviser;
 
     /** @param store returns when the engine's state is on the disk */
     public EngineOperations(Engine engine, Probes probes, Runnable store) {
-        this.engine = engine;
+        this(new Commands(engine, store), probes, Optional.empty());
+    }
+
+    private EngineOperations(Commands commands, Probes probes, Optional<Consumer<UnaryOperator<Desired>>> reviser) {
+        this.engine = commands.engine();
         this.probes = probes;
-        this.commands = new Commands(engine, store);
+        this.commands = commands;
+        this.reviser = reviser;
+    }
+
+    /** The same, but changes of proxies, routes and rate limits go to a reviser, as functions of the present configuration. */
+    public EngineOperations revisedBy(Consumer<UnaryOperator<Desired>> other) {
+        return new EngineOperations(commands, probes, Optional.of(other));
+    }
+
+    /**
+     * What {@link #replace} would make of a configuration. Nothing changes.
+     *
+     * @throws RefusedException if it contradicts the present state
+     */
+    public Desired trial(Desired desired) {
+        return outcome(resolve(desired.proxies().stream().flatMap(Proxy::hosts)), new Event.Replace(desired));
+    }
+
+    private void change(Stream<String> hosts, Event.Command command) {
+        Event.NamesResolved names = resolve(hosts);
+        reviser.ifPresentOrElse(
+                present -> present.accept(_ -> outcome(names, command)), () -> commands.carryOut(command));
+    }
+
+    private Desired outcome(Event.NamesResolved names, Event.Command command) {
+        return Fold.fold(Fold.fold(engine.state(), names, engine.now()), command, engine.now())
+                .desired()
+                .orElseThrow();
     }
 
     @Override
@@ -134,7 +169,7 @@ public final class EngineOperations implements Operations {
      * Resolves host names in the caller's thread, so that a slow DNS server does not block the engine. Known names keep their
      * addresses.
      */
-    private void resolve(Stream<String> hosts) {
+    private Event.NamesResolved resolve(Stream<String> hosts) {
         Map<String, CompletableFuture<List<IpAddress>>> answers = new HashMap<>();
         hosts.forEach(host -> answers.computeIfAbsent(
                 host,
@@ -144,9 +179,11 @@ public final class EngineOperations implements Operations {
         Map<String, List<IpAddress>> addresses = new HashMap<>();
         answers.forEach((host, answer) -> addresses.put(host, answer.join()));
         addresses.values().removeIf(List::isEmpty);
+        Event.NamesResolved names = new Event.NamesResolved(addresses);
         if (!addresses.isEmpty()) {
-            engine.tell(new Event.NamesResolved(addresses));
+            engine.tell(names);
         }
+        return names;
     }
 
     private static Stream<String> names(Group group) {
@@ -164,19 +201,17 @@ public final class EngineOperations implements Operations {
 
         @Override
         public void add(Proxy proxy) {
-            resolve(proxy.hosts());
-            commands.carryOut(new Event.AddProxy(proxy));
+            change(proxy.hosts(), new Event.AddProxy(proxy));
         }
 
         @Override
         public void remove(String name) {
-            commands.carryOut(new Event.RemoveProxy(name));
+            change(Stream.empty(), new Event.RemoveProxy(name));
         }
 
         @Override
         public void replaceTargets(String name, Group group) {
-            resolve(names(group));
-            commands.carryOut(new Event.ReplaceTargets(name, Optional.empty(), group));
+            change(names(group), new Event.ReplaceTargets(name, Optional.empty(), group));
         }
 
         @Override
@@ -210,19 +245,17 @@ public final class EngineOperations implements Operations {
 
         @Override
         public void add(SourceRoute route) {
-            resolve(Stream.concat(sourceName(route), names(route.group())));
-            commands.carryOut(new Event.AddRoute(proxy, route));
+            change(Stream.concat(sourceName(route), names(route.group())), new Event.AddRoute(proxy, route));
         }
 
         @Override
         public void remove(Source source) {
-            commands.carryOut(new Event.RemoveRoute(proxy, source));
+            change(Stream.empty(), new Event.RemoveRoute(proxy, source));
         }
 
         @Override
         public void replaceTargets(Source source, Group group) {
-            resolve(names(group));
-            commands.carryOut(new Event.ReplaceTargets(proxy, Optional.of(source), group));
+            change(names(group), new Event.ReplaceTargets(proxy, Optional.of(source), group));
         }
 
         @Override
@@ -246,25 +279,22 @@ public final class EngineOperations implements Operations {
 
         @Override
         public void add(SniRoute route) {
-            resolve(names(route.group()));
-            commands.carryOut(new Event.AddSniRoute(proxy, route));
+            change(names(route.group()), new Event.AddSniRoute(proxy, route));
         }
 
         @Override
         public void replace(SniRoute route) {
-            resolve(names(route.group()));
-            commands.carryOut(new Event.ReplaceSniRoute(proxy, route));
+            change(names(route.group()), new Event.ReplaceSniRoute(proxy, route));
         }
 
         @Override
         public void replaceTargets(String hostname, Group group) {
-            resolve(names(group));
-            commands.carryOut(new Event.ReplaceSniTargets(proxy, SniRoute.normalised(hostname), group));
+            change(names(group), new Event.ReplaceSniTargets(proxy, SniRoute.normalised(hostname), group));
         }
 
         @Override
         public void remove(String hostname) {
-            commands.carryOut(new Event.RemoveSniRoute(proxy, SniRoute.normalised(hostname)));
+            change(Stream.empty(), new Event.RemoveSniRoute(proxy, SniRoute.normalised(hostname)));
         }
 
         @Override
@@ -285,17 +315,17 @@ public final class EngineOperations implements Operations {
 
         @Override
         public void limitSources(Rate rate) {
-            commands.carryOut(new Event.LimitRates(RateLimits.ofSources(rate)));
+            change(Stream.empty(), new Event.LimitRates(RateLimits.ofSources(rate)));
         }
 
         @Override
         public void limitTargets(Rate rate) {
-            commands.carryOut(new Event.LimitRates(RateLimits.ofTargets(rate)));
+            change(Stream.empty(), new Event.LimitRates(RateLimits.ofTargets(rate)));
         }
 
         @Override
         public void clear() {
-            commands.carryOut(new Event.ClearRateLimits());
+            change(Stream.empty(), new Event.ClearRateLimits());
         }
     }
 

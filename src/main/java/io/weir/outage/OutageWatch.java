@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -34,6 +35,7 @@ public final class OutageWatch implements AutoCloseable {
     private final Thread thread =
             Thread.ofPlatform().name("weir-outages").daemon().unstarted(this::run);
     private volatile List<Seen> begun = List.of();
+    private Consumer<List<Outage>> listener = _ -> {};
 
     /** @param seen the last answer, by subject */
     private record Source(Supplier<List<Outage>> outages, Map<String, Seen> seen) {}
@@ -59,6 +61,11 @@ public final class OutageWatch implements AutoCloseable {
                 kind,
                 () -> text.get().map(line -> new Outage(kind, "", line)).stream()
                         .toList());
+    }
+
+    /** @param consumer gets the present outages after each look */
+    public synchronized void afterLook(Consumer<List<Outage>> consumer) {
+        listener = consumer;
     }
 
     public void start() {
@@ -96,6 +103,7 @@ public final class OutageWatch implements AutoCloseable {
             source.seen().values().stream().filter(Seen::hasBegun).forEach(present::add);
         });
         begun = List.copyOf(present);
+        listener.accept(begun.stream().map(Seen::outage).toList());
     }
 
     private void update(Map<String, Seen> seen, List<Outage> outages) {

@@ -1,6 +1,7 @@
 package io.weir.peers;
 
 import io.weir.checks.TargetProbes;
+import io.weir.cluster.AdvertisedAddress;
 import io.weir.cluster.Membership;
 import io.weir.cluster.NodeIdFile;
 import io.weir.cluster.NodeNames;
@@ -52,8 +53,10 @@ public final class ClusterService implements AutoCloseable {
     private volatile LongSupplier unshared = () -> 0;
 
     private volatile Keyring keys;
+    private volatile BooleanSupplier isOut = () -> true;
     private final InitialSync initialSync;
     private Optional<Thread> configurationWatch = Optional.empty();
+    private volatile Supplier<Optional<String>> revisions = Optional::empty;
 
     private final OrphanWait orphans = new OrphanWait(this::askForOrphans);
 
@@ -77,7 +80,7 @@ public final class ClusterService implements AutoCloseable {
         return wanted.enabled()
                 ? Optional.of(new ClusterService(
                         wanted.nodeId().map(NodeId::new).orElseGet(() -> NodeIdFile.of(nodeIdFile(settings.pinPath()))),
-                        wanted,
+                        AdvertisedAddress.bound(wanted),
                         ReadyFile.saysReady(settings.pinPath())))
                 : Optional.empty();
     }
@@ -187,6 +190,7 @@ public final class ClusterService implements AutoCloseable {
 
     /** @param out whether this node could take no VIP now; must not block */
     public void reportOutWhen(BooleanSupplier out) {
+        isOut = out;
         membership.reportStanding(() -> new Standing(
                 out.getAsBoolean(),
                 owners(),
@@ -194,6 +198,10 @@ public final class ClusterService implements AutoCloseable {
                         .flatMap(thread -> thread.incomplete().stream())
                         .map(Standing::mark)
                         .toList()));
+    }
+
+    boolean isOut() {
+        return isOut.getAsBoolean();
     }
 
     private List<Integer> owners() {
@@ -215,6 +223,11 @@ public final class ClusterService implements AutoCloseable {
         return unheld.filter(count -> count > 0)
                 .map(count -> membership.nameOf(peer) + " cannot hold " + Plural.of(count, "connection")
                         + " of this node: upgrade it, or give full NAT :source-addresses");
+    }
+
+    /** @param unfetched what a starting node still lacks of its peers' revisions */
+    void awaitRevisions(Supplier<Optional<String>> unfetched) {
+        revisions = unfetched;
     }
 
     /** Joins the cluster. */
@@ -266,6 +279,10 @@ public final class ClusterService implements AutoCloseable {
         if (!facts.isReady()) {
             return Optional.of("what peers know of targets is not drawn yet");
         }
+        Optional<String> unfetched = revisions.get();
+        if (unfetched.isPresent()) {
+            return unfetched;
+        }
         Map<NodeId, ReplicationStatus.Peer> peers = replication().peers();
         return membership.present().stream()
                 .filter(peer -> flows.isPresent()
@@ -301,7 +318,7 @@ public final class ClusterService implements AutoCloseable {
             membership.seeds(wanted.seeds());
             facts.share(wanted.sync());
             keys = reloaded;
-            settings = wanted;
+            settings = wanted.withBindAddress(Optional.of(settings.bindAddress()));
         });
     }
 

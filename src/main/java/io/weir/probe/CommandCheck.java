@@ -16,7 +16,7 @@ record CommandCheck(Map<String, List<String>> commands) implements Check {
             return new CheckResult.NotMade("the command \"" + name + "\" runs only for configured targets");
         }
         Map<String, String> environment = Program.environment(probe.way().proxy(), probe.place());
-environment.put("WEIR_TARGET", probe.target().toString());
+        environment.put("WEIR_TARGET", probe.target().toString());
         probe.name().ifPresent(host -> environment.put("WEIR_HOST", host));
         try {
             Program.Outcome outcome =

@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.probe;
 
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.stream.Stream;
 import io.weir.model.Endpoint;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -16,6 +14,7 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /** Runs a program of {@code :commands}: without a shell, without input, and with none of this process's environment. */
 public final class Program {
@@ -57,10 +56,12 @@ public final class Program {
     public static Outcome run(List<String> words, Map<String, String> environment, Duration timeout)
             throws IOException, InterruptedException {
         if (!Files.isExecutable(Path.of(words.getFirst()))) {
-throw new IOException(words.getFirst() + " is missing, or this user may not run it");
-}
-// In a process group of its own, all that it has started can be ended with it.
-ProcessBuilder builder = new ProcessBuilder(Stream.concat(Stream.of("setsid"), words.stream()).toList()).redirectErrorStream(true);
+            throw new IOException(words.getFirst() + " is missing, or this user may not run it");
+        }
+        // In a process group of its own, all that it has started can be ended with it.
+        ProcessBuilder builder = new ProcessBuilder(
+                        Stream.concat(Stream.of("setsid"), words.stream()).toList())
+                .redirectErrorStream(true);
         builder.environment().clear();
         builder.environment().put("PATH", PATH);
         builder.environment().putAll(environment);
@@ -77,19 +78,25 @@ ProcessBuilder builder = new ProcessBuilder(Stream.concat(Stream.of("setsid"), w
                             .join());
         } finally {
             process.destroyForcibly();
-new ProcessBuilder("/bin/sh", "-c", "kill -s KILL -- -" + process.pid())
-.redirectError(ProcessBuilder.Redirect.DISCARD).redirectOutput(ProcessBuilder.Redirect.DISCARD).start().getOutputStream().close();
-}
-}
+            new ProcessBuilder("/bin/sh", "-c", "kill -s KILL -- -" + process.pid())
+                    .redirectError(ProcessBuilder.Redirect.DISCARD)
+                    .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                    .start()
+                    .getOutputStream()
+                    .close();
+        }
+    }
 
-/** The rest is read too, or a program with much to say would never end. */
+    /** The rest is read too, or a program with much to say would never end. */
     private static void read(InputStream in, CompletableFuture<String> first) {
         try (in) {
             StringBuilder line = new StringBuilder();
-for (int next = in.read(); next >= 0 && line.length() < MAX_OUTPUT && (next != '\n' || line.isEmpty()); next = in.read()) {
-line.append((char) next);
-}
-first.complete(Dialogue.printable(line));
+            for (int next = in.read();
+                    next >= 0 && line.length() < MAX_OUTPUT && (next != '\n' || line.isEmpty());
+                    next = in.read()) {
+                line.append((char) next);
+            }
+            first.complete(Dialogue.printable(line));
             in.transferTo(OutputStream.nullOutputStream());
         } catch (IOException killed) {
             first.complete("");

@@ -5,8 +5,10 @@ import io.weir.admin.Refusal;
 import io.weir.config.ConfigException;
 import io.weir.config.ConfigParts;
 import io.weir.config.FilePaths;
+import io.weir.config.SharedText;
 import io.weir.engine.DataplaneException;
 import io.weir.model.Change;
+import io.weir.model.Settings;
 import io.weir.reload.ConfigSource.Wanted;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +32,10 @@ public record AdminReload(Reload reload, ConfigSource source) implements Managed
 
     /** A caller may change everything but the files that this host reads and writes. */
     private Wanted withOwnFiles(Wanted wanted) {
-        Map<String, String> moved = FilePaths.moved(reload.running(), wanted.desired());
+        Settings own = reload.running().settings();
+        Map<String, String> moved = own.revisions()
+                ? SharedText.ownChanges(own, wanted.desired().settings())
+                : FilePaths.moved(reload.running(), wanted.desired());
         if (!moved.isEmpty()) {
             throw wanted.file().wrong(moved);
         }

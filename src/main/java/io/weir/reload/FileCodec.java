@@ -83,7 +83,8 @@ public final class FileCodec implements ConfigCodec {
         return checked(() -> ConfigParts.healthCheck(tree, base));
     }
 
-    private static <T> T checked(Supplier<T> reading) {
+    @Override
+    public <T> T checked(Supplier<T> reading) {
         try {
             return reading.get();
         } catch (ConfigException refused) {

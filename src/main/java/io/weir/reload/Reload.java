@@ -43,6 +43,7 @@ public final class Reload {
     private final ReloadCounts counts;
     private final ReloadRecord record;
     private final Runnable ended;
+    private final UnsavedChanges unsaved = new UnsavedChanges(this::running);
 
     /**
      * @param unresolved returns those of some host names that have no known address
@@ -82,6 +83,7 @@ public final class Reload {
             Wanted wanted = reading.get();
             List<Change> changes = carryOut(wanted);
             record.recordConfiguration(wanted.desired());
+            wanted.file().path().ifPresent(_ -> unsaved.read(wanted.desired()));
             done(why, changes);
             wanted.file().warnings().forEach(LOG::warn);
             return changes;
@@ -114,6 +116,10 @@ public final class Reload {
         reasons.forEach(line -> LOG.error("  {}", line));
     }
 
+    public UnsavedChanges unsaved() {
+        return unsaved;
+    }
+
     /** What a reload would change. Does not test whether the data path and the ports would accept it. */
     public List<Change> preview(Wanted wanted) {
         return Changes.between(running(), wanted.desired());
@@ -123,13 +129,15 @@ public final class Reload {
         Desired running = running();
         List<Change> changes = Changes.between(running, wanted.desired());
         requireNoRestart(wanted, changes);
-        requireNames(wanted, running);
+        if (wanted.installer().isEmpty()) {
+            requireNames(wanted, running);
+        }
         ClusterReload cluster =
                 clusters.apply(wanted.desired().settings().control().cluster());
         ManagementServers.PreparedChange listeners =
                 servers.prepare(wanted.desired().settings().control());
         try {
-            operations.replace(wanted.desired());
+            wanted.installer().orElse(operations::replace).accept(wanted.desired());
         } catch (RuntimeException refused) {
             listeners.undo().run();
             throw refused;

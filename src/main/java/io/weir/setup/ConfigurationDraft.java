@@ -15,11 +15,13 @@ final class ConfigurationDraft {
 
     private static final int CLUSTER_PORT = 7946;
 
+    static final String OPTIONS = ";; `weir setup --join` reads this: ";
+
     private ConfigurationDraft() {}
 
-    static String of(Wish wish, Placement place) {
+    static String of(Wish wish, Placement place, boolean isShared, String options) {
         return """
-                ;; Written by `weir setup`. `weir check` says what is wrong with it; `systemctl reload weir` applies changes.
+                ;; Written by `weir setup`. `weir check` says what is wrong with it; %s.
                 {:proxies
                  [%s]
 
@@ -29,7 +31,15 @@ final class ConfigurationDraft {
                   :access-log {:enabled false :path "/var/log/weir/access.log"}
                   :admin-api {:enabled true :api-key-file "/etc/weir/api-key"}%s}}
                 """.formatted(
-                proxies(wish, place), checks(wish).strip().replace("\n", "\n  "), vipKeys(wish) + cluster(wish, place));
+                        isShared ? "`weir edit` changes all nodes" : "`systemctl reload weir` applies changes",
+                        proxies(wish, place),
+                        checks(wish).strip().replace("\n", "\n  "),
+                        (isShared
+                                        ? "\n  ;; The proxies and checks of this file are the first revision; `weir history` has the present one.\n  :revisions true"
+                                        : "")
+                                + ownSources(wish, place)
+                                + vipKeys(wish)
+                                + cluster(wish, place, options));
     }
 
     private static String proxies(Wish wish, Placement place) {
@@ -37,10 +47,13 @@ final class ConfigurationDraft {
         for (IpAddress vip : wish.vips()) {
             proxies.add("""
                     {:name "%s"
-                       :listen {:interfaces ["%s"] %s :address "%s" :protocols [:%s]}%s
+                       :listen {%s%s :address "%s" :protocols [:%s]}%s
                        :default-target [%s]}""".formatted(
                             name(wish, vip),
-                            place.clients().get(vip),
+                            // The interfaces of peers may have other names.
+                            wish.peer().isPresent() && wish.clients().isEmpty()
+                                    ? ""
+                                    : ":interfaces [\"" + place.clients().get(vip) + "\"] ",
                             ports(wish.ports()),
                             vip,
                             wish.protocol().name().toLowerCase(Locale.ROOT),
@@ -59,7 +72,12 @@ final class ConfigurationDraft {
         if (!isFullNat && !place.hairpins().contains(vip)) {
             return "";
         }
-        List<IpAddress> named = (isFullNat ? wish.sources() : wish.gateways())
+        return (isFullNat ? "\n   :mode :full-nat" : "\n   :hairpin true")
+                + (wish.peering().isPresent() ? "" : sourcesKey("\n   ", sources(wish, place, vip)));
+    }
+
+    private static List<IpAddress> sources(Wish wish, Placement place, IpAddress vip) {
+        List<IpAddress> named = (wish.mode() == Mode.FULL_NAT ? wish.sources() : wish.gateways())
                 .stream()
                         .filter(source -> source.family() == vip.family() && !source.isLinkLocal())
                         .toList();
@@ -68,13 +86,28 @@ final class ConfigurationDraft {
                         .filter(own -> own.family() == vip.family())
                         .toList()
                 : wish.peer().map(_ -> List.of(vip)).orElse(List.of());
-        List<IpAddress> sources = named.isEmpty() ? usual : named;
-        return (isFullNat ? "\n   :mode :full-nat" : "\n   :hairpin true")
-                + (sources.isEmpty()
-                        ? ""
-                        : sources.stream()
-                                .map(source -> "\"" + source + "\"")
-                                .collect(Collectors.joining(" ", "\n   :source-addresses [", "]")));
+        return named.isEmpty() ? usual : named;
+    }
+
+    /** With BGP each node has source addresses of its own, so they are in the settings and not in the proxies. */
+    static String ownSources(Wish wish, Placement place) {
+        return sourcesKey(
+                "\n  ",
+                wish.vips().stream()
+                        .filter(vip -> wish.peering().isPresent()
+                                && (wish.mode() == Mode.FULL_NAT
+                                        || place.hairpins().contains(vip)))
+                        .flatMap(vip -> sources(wish, place, vip).stream())
+                        .distinct()
+                        .toList());
+    }
+
+    private static String sourcesKey(String indent, List<IpAddress> sources) {
+        return sources.isEmpty()
+                ? ""
+                : sources.stream()
+                        .map(source -> "\"" + source + "\"")
+                        .collect(Collectors.joining(" ", indent + ":source-addresses [", "]"));
     }
 
     /** The first VIP has the name alone; the first one of the other family says which. */
@@ -150,16 +183,17 @@ final class ConfigurationDraft {
         return wish.peering().isPresent() ? "\n  :bgp {:enabled true}" : "";
     }
 
-    private static String cluster(Wish wish, Placement place) {
-        String seeds = wish.peers().stream()
+    private static String cluster(Wish wish, Placement place, String options) {
+        String seeds = place.nodes(wish).stream()
                 .map(peer -> "\"" + peer.beforePort() + ":" + CLUSTER_PORT + "\"")
                 .collect(Collectors.joining(" "));
         return wish.peer()
                 .map(_ -> String.join(
                         "\n  ",
                         "",
+                        OPTIONS + options,
                         ":cluster {:enabled true",
-                        "          :bind-address \"" + place.own().orElseThrow() + "\"",
+                        "          :bind-address :auto",
                         "          :seeds [" + seeds + "]",
                         "          :keyring-file \"/etc/weir/keyring\"}"))
                 .orElse("");

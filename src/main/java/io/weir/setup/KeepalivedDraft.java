@@ -12,6 +12,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The text of {@code keepalived.conf} for a wish with a peer. What is the same on all hosts comes from the example of the manual, up
@@ -21,9 +22,19 @@ final class KeepalivedDraft {
 
     private static final String EXAMPLE = "/io/weir/setup/keepalived-lb-1.conf";
 
+    private static final String FOLLOWER = """
+            # Moves the addresses that revisions add, with those that are named here. It never fails.
+            vrrp_script weir_vips {
+                script %s
+                interval 1
+                timeout 30
+            }
+
+            """;
+
     private KeepalivedDraft() {}
 
-    static String of(Wish wish, Placement place, Network network) {
+    static String of(Wish wish, Placement place, Network network, boolean isShared) {
         String hostName = word(network.hostName());
         IpAddress peer = wish.peer().orElseThrow();
         IpAddress own = place.own().orElseThrow();
@@ -52,11 +63,21 @@ final class KeepalivedDraft {
         String head = "# keepalived on " + hostName + ", written by `weir setup`.\n\n"
                 + example.substring(example.indexOf("global_defs"), example.indexOf("vrrp_instance "))
                         .replace("router_id lb-1", "router_id " + hostName);
-        String first = instance("clients", clients, priority, vips, unicast);
+        String command = Stream.concat(vips.keySet().stream(), gateways.keySet().stream())
+                .map(IpAddress::toString)
+                .collect(Collectors.joining(" ", "\"/usr/bin/bash /usr/lib/weir/weir-vips ", "\""));
+        // keepalived takes no group of one instance, so without gateways the instance tracks weir_ready itself.
+        String tracked = (gateways.isEmpty() ? "        weir_ready\n" : "") + (isShared ? "        weir_vips\n" : "");
+        String plain = instance("clients", clients, priority, vips, unicast);
+        String first = (isShared ? FOLLOWER.formatted(command) : "") + plain.substring(0, plain.lastIndexOf('}'))
+                + Stream.of("master", "backup", "fault", "stop")
+                        .filter(_ -> isShared)
+                        .map(state -> "    notify_" + state + " " + command + "\n")
+                        .collect(Collectors.joining())
+                + (tracked.isEmpty() ? "" : "    track_script {\n" + tracked + "    }\n") + "}\n";
         if (gateways.isEmpty()) {
-            // keepalived takes no group of one instance, so the instance tracks the script itself.
-            return head.substring(0, head.lastIndexOf("\n\n", head.indexOf("vrrp_sync_group")) + 2)
-                    + first.substring(0, first.lastIndexOf('}')) + "    track_script {\n        weir_ready\n    }\n}\n";
+
+            return head.substring(0, head.lastIndexOf("\n\n", head.indexOf("vrrp_sync_group")) + 2) + first;
         }
         int backends = number(gateways.keySet().iterator().next());
         return head

@@ -101,6 +101,11 @@ record Placement(
                 towardsTargets);
     }
 
+    /** All load balancers, in the same order on each. */
+    List<IpAddress> nodes(Wish wish) {
+        return Stream.concat(own.stream(), wish.peers().stream()).sorted().toList();
+    }
+
     private static IpAddress besideRouter(IpAddress router, Network network) {
         return inNetworkOf(router, network)
                 .map(Held::address)

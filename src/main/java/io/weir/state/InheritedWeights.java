@@ -4,7 +4,6 @@ import io.weir.engine.HealthStatus;
 import io.weir.engine.facts.Observed;
 import io.weir.engine.facts.TargetEndpoints;
 import io.weir.engine.image.Image;
-import io.weir.model.ControlPlane;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
@@ -48,7 +47,10 @@ final class InheritedWeights {
     /** Adds to the state whatever keeps the shares as the tables have them. */
     static void explain(
             Image image, Desired desired, Function<String, List<IpAddress>> addresses, StoredState state, long now) {
-        Set<String> checked = desired.proxies().stream().filter(proxy -> proxy.isChecked(desired.settings())).map(Proxy::name).collect(Collectors.toSet());
+        Set<String> checked = desired.proxies().stream()
+                .filter(proxy -> proxy.isChecked(desired.settings()))
+                .map(Proxy::name)
+                .collect(Collectors.toSet());
         Map<ProxyTarget, CompletableFuture<CheckResult>> results = new TreeMap<>();
         try (HealthChecks checks = new HealthChecks()) {
             takenOut(image, desired, addresses, state, now)
@@ -75,7 +77,11 @@ final class InheritedWeights {
                                         target,
                                         Drain.start(
                                                 new Drain.Event.Start(
-                                                        desired.settings().control().drains().timeout(), 0),
+                                                        desired.settings()
+                                                                .control()
+                                                                .drains()
+                                                                .timeout(),
+                                                        0),
                                                 now));
                         LOG.warn(
                                 "target {} got no connections from the earlier version, which has not stored why. It stays drained on this node: 'weir undrain {}' gives it its weight back",
@@ -101,8 +107,10 @@ final class InheritedWeights {
         for (Proxy proxy : desired.proxies()) {
             served(image, proxy, indices)
                     .ifPresent(served -> proxy.groups()
-                            .flatMap(group -> group.targets().stream().filter(target -> target.weight() > 0 && !group.options(target).backup()))
-.forEach(target -> {
+                            .flatMap(group -> group.targets().stream()
+                                    .filter(target -> target.weight() > 0
+                                            && !group.options(target).backup()))
+                            .forEach(target -> {
                                 for (Endpoint endpoint : TargetEndpoints.endpoints(target, names)) {
                                     ProxyTarget key = new ProxyTarget(proxy.name(), endpoint);
                                     if (served.contains(endpoint)) {
@@ -110,10 +118,7 @@ final class InheritedWeights {
                                     } else if (known.contains(endpoint) && !state.explains(key)) {
                                         out.putIfAbsent(
                                                 key,
-                                                Probe.of(
-                                                                target,
-                                                                endpoint,
-                                                                proxy.healthDefaults(desired.settings()))
+                                                Probe.of(target, endpoint, proxy.healthDefaults(desired.settings()))
                                                         .behind(proxy));
                                     }
                                 }

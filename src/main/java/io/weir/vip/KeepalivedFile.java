@@ -37,6 +37,7 @@ public final class KeepalivedFile {
     private final Map<String, Map<String, String>> keywords = new HashMap<>();
 
     private boolean isUnderstood = true;
+    private boolean followsWeir;
 
     private final Set<Path> reading = new HashSet<>();
 
@@ -122,6 +123,11 @@ public final class KeepalivedFile {
         return Optional.ofNullable(keywords.getOrDefault(instance, Map.of()).get(keyword));
     }
 
+    /** Whether the script {@code weir-vips} moves the addresses that the file does not name. */
+    public boolean followsWeir() {
+        return followsWeir;
+    }
+
     /** False if it has parameters, conditions or loops: what seems missing may then be there. */
     public boolean isUnderstood() {
         return isUnderstood;
@@ -139,6 +145,7 @@ public final class KeepalivedFile {
                     .map(word -> Objects.requireNonNullElse(word.group(1), word.group()))
                     .toList();
             isUnderstood &= words.stream().noneMatch(word -> word.matches("[@~].*|.*\\$.*"));
+            followsWeir |= words.stream().anyMatch(word -> word.contains("/weir-vips "));
             if (words.size() > 1 && words.getFirst().matches("include[rmwba]?")) {
                 isUnderstood &= words.size() == 2;
                 for (Path included : matching(file.toAbsolutePath().resolveSibling(words.get(1)))) {

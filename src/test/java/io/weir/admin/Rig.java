@@ -1,6 +1,5 @@
 package io.weir.admin;
 
-import io.weir.stats.TargetLoads;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.weir.admin.routes.EventStreams;
@@ -50,6 +49,7 @@ import io.weir.stats.HelloOutcome;
 import io.weir.stats.IndexLookup;
 import io.weir.stats.Latencies.TargetLatencies;
 import io.weir.stats.Sourced;
+import io.weir.stats.TargetLoads;
 import io.weir.stats.TrackedFlows;
 import io.weir.testing.CannedCluster;
 import io.weir.testing.FakeCounts;
@@ -110,6 +110,9 @@ public final class Rig implements AutoCloseable {
 
     /** The state of the cluster. */
     public final CannedCluster cluster = new CannedCluster();
+
+    public final CannedConfigurations configurations =
+            new CannedConfigurations(() -> this.operations.status().desired().orElseThrow());
 
     public volatile Optional<String> firstChecks = Optional.empty();
     public final Engine engine = new Engine(dataplane, index -> active.get(), Tallies.NONE).start();
@@ -245,17 +248,22 @@ public final class Rig implements AutoCloseable {
                 connections,
                 new StoredClients(persistence, engine::snapshot),
                 new TargetLoads() {
-@Override
-public int open(int target) { return 0; }
+                    @Override
+                    public int open(int target) {
+                        return 0;
+                    }
 
-@Override
-public int limit(int target) { return 0; }
-},
+                    @Override
+                    public int limit(int target) {
+                        return 0;
+                    }
+                },
                 new Measured(),
                 cluster,
                 new FileCodec(),
                 engine::subscribe,
                 Optional.of(new Reloading()),
+                configurations,
                 () -> Map.of("clients", new VipRole.Master(0)),
                 () -> bgp,
                 standby,

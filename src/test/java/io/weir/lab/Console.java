@@ -22,10 +22,10 @@ record Console(Host host) {
     }
 
     JsonNode put(String path, String body) {
-return call("PUT", path, body);
-}
+        return call("PUT", path, body);
+    }
 
-JsonNode delete(String path) {
+    JsonNode delete(String path) {
         return call("DELETE", path, "");
     }
 

@@ -183,8 +183,10 @@ class PoolTest {
         serve(8009, 1, 2);
         List<Conversation> held = List.of(open(8009), open(8009), open(8009));
         assertThat(held.stream().map(PoolTest::server)).containsExactlyInAnyOrder("web1", "web1", "web2");
-        Await.until("they are silent", () -> console.get("connections/count?proxy=small").path("count").asInt() == 0);
-assertThatThrownBy(() -> open(8009)).isInstanceOf(ConnectException.class);
+        Await.until(
+                "they are silent",
+                () -> console.get("connections/count?proxy=small").path("count").asInt() == 0);
+        assertThatThrownBy(() -> open(8009)).isInstanceOf(ConnectException.class);
         assertThat(reason("small", 1)).contains("full: 2 of 2 connections");
 
         String freed = server(held.getFirst());
@@ -230,26 +232,35 @@ assertThatThrownBy(() -> open(8009)).isInstanceOf(ConnectException.class);
     }
 
     @Test
-void the_admin_api_adds_a_proxy_with_two_vips_resets_the_clients_of_a_removed_target_and_names_no_program_or_file() throws IOException {
-serve(8012, 1, 2);
-String proxy = """
+    void the_admin_api_adds_a_proxy_with_two_vips_resets_the_clients_of_a_removed_target_and_names_no_program_or_file()
+            throws IOException {
+        serve(8012, 1, 2);
+        String proxy = """
     {"name": "added", "listen": {"addresses": ["192.0.2.80", "2001:db8::80"], "port": 8012}, "on-unhealthy": "reset",
      "default-target": ["10.80.1.2:8012", "[fd80:2::2]:8012"]%s}""";
-assertThatThrownBy(() -> console.post("proxies", proxy.formatted(", \"deny\": {\"file\": \"/etc/hosts\"}"))).hasMessageContaining("422");
-assertThatThrownBy(() -> console.post("config", "{\"proxies\": [], \"settings\": {\"commands\": {\"x\": [\"/bin/true\"]}}}")).hasMessageContaining("422");
-console.post("proxies", proxy.formatted(""));
-Conversation six = site.lab().closes(Conversation.tcp(site.client(), Site.VIP_V6, 8012));
-Conversation four = open(8012);
-assertThat(List.of(server(four), server(six))).containsExactly("web1", "web2");
+        assertThatThrownBy(() -> console.post("proxies", proxy.formatted(", \"deny\": {\"file\": \"/etc/hosts\"}")))
+                .hasMessageContaining("422");
+        assertThatThrownBy(() -> console.post(
+                        "config", "{\"proxies\": [], \"settings\": {\"commands\": {\"x\": [\"/bin/true\"]}}}"))
+                .hasMessageContaining("422");
+        console.post("proxies", proxy.formatted(""));
+        Conversation six = site.lab().closes(Conversation.tcp(site.client(), Site.VIP_V6, 8012));
+        Conversation four = open(8012);
+        assertThat(List.of(server(four), server(six))).containsExactly("web1", "web2");
 
-console.put("proxies/added/targets", "[\"10.80.2.2:8012\", \"[fd80:2::2]:8012\"]");
-Await.until("one connection is left", () -> console.get("connections/count?proxy=added&state=established").path("count").asInt() == 1);
-assertThatThrownBy(four::seen).isInstanceOf(IOException.class);
-assertThat(server(six)).isEqualTo("web2");
-console.delete("proxies/added");
-}
+        console.put("proxies/added/targets", "[\"10.80.2.2:8012\", \"[fd80:2::2]:8012\"]");
+        Await.until(
+                "one connection is left",
+                () -> console.get("connections/count?proxy=added&state=established")
+                                .path("count")
+                                .asInt()
+                        == 1);
+        assertThatThrownBy(four::seen).isInstanceOf(IOException.class);
+        assertThat(server(six)).isEqualTo("web2");
+        console.delete("proxies/added");
+    }
 
-private static List<Backend> serve(int port, int... servers) {
+    private static List<Backend> serve(int port, int... servers) {
         return IntStream.of(servers)
                 .mapToObj(number -> Backend.start(site.serverHost(number), Site.name(number), port))
                 .toList();

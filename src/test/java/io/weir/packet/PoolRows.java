@@ -73,7 +73,7 @@ final class PoolRows {
                     pool(story, TURNS.withOptions(new ProxyOptions(0, 5, 0, 0, 0, 0)), TARGET, OTHER_TARGET);
                     Packet datagram = story.udp(CLIENT, VIP);
                     story.asks(datagram);
-                    
+
                     story.later(7);
                     story.client(datagram).sent(story.forwarded(datagram, OTHER_TARGET));
                 }));
@@ -105,15 +105,19 @@ final class PoolRows {
                             completes(story, 2, TARGET);
                         })
                         .counting(Reason.TARGET_FULL),
-                Row.of("a connection that its client has reset gives its place up, and the next one from its port needs a new one", story -> {
-pool(story, oneEach, TARGET);
-connects(story, 1, TARGET);
-story.later(2);
-story.asks(from(story, 1, story.tcp(CLIENT, VIP, RST)));
-connects(story, 2, TARGET);
-story.client(from(story, 1, story.syn(CLIENT, VIP))).dropped(Reason.TARGET_FULL);
-}).counting(Reason.TARGET_FULL),
-Row.of("with :reject, a client is told that all targets are full", story -> {
+                Row.of(
+                                "a connection that its client has reset gives its place up, and the next one from its port needs a new one",
+                                story -> {
+                                    pool(story, oneEach, TARGET);
+                                    connects(story, 1, TARGET);
+                                    story.later(2);
+                                    story.asks(from(story, 1, story.tcp(CLIENT, VIP, RST)));
+                                    connects(story, 2, TARGET);
+                                    story.client(from(story, 1, story.syn(CLIENT, VIP)))
+                                            .dropped(Reason.TARGET_FULL);
+                                })
+                        .counting(Reason.TARGET_FULL),
+                Row.of("with :reject, a client is told that all targets are full", story -> {
                             story.node(setup -> setup.withListeners(setup.listeners().stream()
                                     .map(Setup.Listener::rejecting)
                                     .toList()));

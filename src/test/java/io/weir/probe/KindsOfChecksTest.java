@@ -129,7 +129,11 @@ class KindsOfChecksTest {
                 .isInstanceOfSatisfying(
                         CheckResult.Failed.class,
                         failed -> assertThat(failed.error()).isEqualTo(CheckError.TIMEOUT));
-io.weir.lab.Await.until("its children have ended too", () -> ProcessHandle.allProcesses().noneMatch(process -> process.info().commandLine().orElse("").endsWith("sleep 600.125")));
+        io.weir.lab.Await.until(
+                "its children have ended too",
+                () -> ProcessHandle.allProcesses()
+                        .noneMatch(process ->
+                                process.info().commandLine().orElse("").endsWith("sleep 600.125")));
         program = List.of("/nowhere/program");
         assertThat(run(target, keys)).isInstanceOf(CheckResult.NotMade.class);
     }

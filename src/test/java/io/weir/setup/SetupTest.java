@@ -197,13 +197,13 @@ class SetupTest {
     }
 
     @Test
-    void with_BGP_a_node_has_all_others_as_seeds_a_source_address_of_its_own_and_no_keepalived() throws IOException {
+    void with_BGP_a_node_has_all_nodes_as_seeds_a_source_address_of_its_own_and_no_keepalived() throws IOException {
         Setup setup = routed(Mode.FULL_NAT, "203.0.113.80", "192.0.2.1");
         Desired desired = read(setup);
 
         assertThat(desired.settings().bgp().enabled()).isTrue();
         assertThat(desired.settings().control().vrrpNotifyFifo()).isEmpty();
-        assertThat(desired.settings().control().cluster().seeds()).hasSize(2);
+        assertThat(desired.settings().control().cluster().seeds()).hasSize(3);
         assertThat(desired.proxies().getFirst().sourceAddresses(desired.settings()))
                 .containsExactly(IpAddress.parse("10.0.0.251"));
         assertThat(setup.keepalived()).isEmpty();
@@ -251,8 +251,7 @@ class SetupTest {
                         .map(line -> line.replace("virtual_router_id 51", "virtual_router_id 10")
                                 .replace("virtual_router_id 52", "virtual_router_id 254"))
                         .toList());
-        Desired example =
-                ConfigFile.read(Path.of("cluster-config/ha-pair-lb-1.edn")).desired();
+        Desired example = ConfigFile.read(Path.of("cluster-config/ha-pair.edn")).desired();
         Desired written = read(setup);
         assertThat(written.proxies()).isEqualTo(example.proxies());
         assertThat(written.settings().control().cluster().seeds())
@@ -262,6 +261,21 @@ class SetupTest {
                         + "--target 10.0.0.1:8443 --target 10.0.0.2:8443"
                         + " --target '[2001:db8:1::1]:8443' --target '[2001:db8:1::2]:8443'"
                         + " --gateway 10.0.0.254 --gateway 2001:db8:1::fe --name web --peer 10.0.0.251");
+    }
+
+    @Test
+    void with_revisions_keepalived_follows_them_and_the_file_has_the_options_for_a_node_that_joins()
+            throws IOException {
+        Setup setup = Setup.of(wish("192.0.2.80", "80", "10.0.0.1:80", "10.0.0.252", "10.0.0.254"), new FirstHost())
+                .shared();
+
+        assertThat(read(setup).settings().revisions()).isTrue();
+        assertThat(Setup.optionsIn(setup.configuration()).orElseThrow())
+                .endsWith("--peer", "10.0.0.251", "--peer", "10.0.0.252", "--shared");
+        assertThat(setup.keepalived().orElseThrow())
+                .contains(
+                        "notify_master \"/usr/bin/bash /usr/lib/weir/weir-vips 192.0.2.80 10.0.0.254\"",
+                        "        weir_vips\n");
     }
 
     /** Whether a line of keepalived's file is more than a comment. */
@@ -419,7 +433,8 @@ class SetupTest {
     void each_VIP_is_on_the_interface_of_its_network() throws IOException {
         Setup setup = Setup.of(
                 wish("192.0.2.80 10.0.0.80", "80", "10.0.0.1:80", "10.0.0.252", "10.0.0.254"), new FirstHost());
-        assertThat(read(setup).proxies())
+        assertThat(read(Setup.of(wish("192.0.2.80 10.0.0.80", "80", "10.0.0.1:80", null, null), new FirstHost()))
+                        .proxies())
                 .extracting(proxy -> proxy.listen().interfaces())
                 .containsExactly(List.of("eth0"), List.of("eth1"));
         assertThat(setup.keepalived().orElseThrow()).contains("192.0.2.80/32 dev eth0", "10.0.0.80/32 dev eth1");

@@ -73,6 +73,14 @@ public final class Request implements AutoCloseable {
         return rights.compareTo(access) >= 0;
     }
 
+    /** The caller's address, after the name that it gives itself. */
+    String author() {
+        return Optional.ofNullable(context.header("X-Weir-User"))
+                        .filter(name -> name.matches("[!-~]{1,64}"))
+                        .orElse("the admin API")
+                + " from " + context.ip();
+    }
+
     /** The decoded path parameter of this name. */
     String path(String name) {
         return context.pathParam(name);

@@ -2,6 +2,7 @@ package io.weir.admin.routes;
 
 import io.weir.admin.ManagedNode;
 import io.weir.admin.routes.Route.Method;
+import io.weir.revision.Author;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -27,6 +28,8 @@ public record RouteTable(List<Route> routes) {
         return new RouteTable(Stream.of(
                         new StatusRoutes(node, events).routes(),
                         new ConfigRoutes(node).routes(),
+                        new RevisionRoutes(node).routes(),
+                        new OneTargetRoutes(node).routes(),
                         new ProxyRoutes(node).routes(),
                         new SourceRoutes(node).routes(),
                         new SniRoutes(node).routes(),
@@ -44,7 +47,15 @@ public record RouteTable(List<Route> routes) {
                         new StandbyRoutes(node).routes(),
                         events.routes())
                 .flatMap(List::stream)
+                .map(route -> route.access() == Route.Access.WRITE ? authored(route, node) : route)
                 .toList());
+    }
+
+    /** Any change may become a revision, which has an author and is read by the rules of the file. */
+    private static Route authored(Route route, ManagedNode node) {
+        return route.by(request -> Author.as(
+                request.author(),
+                () -> node.config().checked(() -> route.handler().answer(request))));
     }
 
     /** @param method HEAD finds the route of GET */

@@ -172,7 +172,9 @@ public final class TargetViews {
             boolean isPlain = status.reason() instanceof Weights.Reason.Configured;
             List<String> parts = new ArrayList<>();
             parts.add(
-                    isPlain && !proxy.proxy().sessionPersistence() && proxy.proxy().algorithm(settings) == Algorithm.ROUND_ROBIN
+                    isPlain
+                                    && !proxy.proxy().sessionPersistence()
+                                    && proxy.proxy().algorithm(settings) == Algorithm.ROUND_ROBIN
                             ? "round robin"
                             : status.reason().text());
             if (!(status.reason() instanceof Weights.Reason.Excluded excluded)) {
@@ -185,11 +187,11 @@ public final class TargetViews {
                 parts.add("keeps its stored clients");
             }
             int limit = node.load().limit(status.index());
-if (limit > 0) {
-int open = node.load().open(status.index());
-parts.add((open >= limit ? "full: " : "") + open + " of " + Plural.of(limit, "connection"));
-}
-return String.join("; ", parts);
+            if (limit > 0) {
+                int open = node.load().open(status.index());
+                parts.add((open >= limit ? "full: " : "") + open + " of " + Plural.of(limit, "connection"));
+            }
+            return String.join("; ", parts);
         }
     }
 

@@ -126,6 +126,10 @@ public final class NodeClient {
         return isDone ? Optional.empty() : Optional.of(answer(response));
     }
 
+    public JsonNode put(String path) {
+        return call("PUT", path, Optional.empty());
+    }
+
     public JsonNode put(String path, Map<String, ?> body) {
         return call("PUT", path, Optional.of(body));
     }
@@ -205,6 +209,11 @@ public final class NodeClient {
         address.key().ifPresent(key -> http.setRequestProperty("X-API-Key", key));
         if (!method.equals("GET")) {
             http.setDoOutput(true);
+            http.setRequestProperty(
+                    "X-Weir-User",
+                    Optional.ofNullable(System.getenv("SUDO_USER"))
+                            .orElse(System.getProperty("user.name"))
+                            .replaceAll("[^!-~]", "?"));
             // Without a length, Java would send the request again if the connection breaks, although the node may have
             // carried it out.
             http.setFixedLengthStreamingMode(length);

@@ -32,8 +32,11 @@ public final class ChangesPage {
 
     /** Reads the changes from an answer of the admin API. */
     public static List<Change> read(JsonNode answer) {
-        return answer.path("changes")
-                .valueStream()
+        return changes(answer.path("changes"));
+    }
+
+    static List<Change> changes(JsonNode list) {
+        return list.valueStream()
                 .map(change -> new Change(
                         change.path("path").asText(),
                         Optional.ofNullable(change.path("before").textValue()),

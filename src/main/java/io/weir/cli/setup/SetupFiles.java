@@ -15,6 +15,7 @@ import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** The files of a setup: how they differ from those that are there, and their way to the disk. */
@@ -25,6 +26,7 @@ public final class SetupFiles {
 
     private final List<Draft> drafts = new ArrayList<>();
     private final Path keyring;
+    private final Optional<String> keys;
     private final boolean needsKey;
     private final boolean isWithheld;
 
@@ -44,12 +46,29 @@ public final class SetupFiles {
     }
 
     public SetupFiles(Path etc, Setup setup, String serviceGroup) {
-        drafts.add(new Draft(etc.resolve("weir/weir.edn"), setup.configuration()));
-        setup.keepalived().ifPresent(text -> drafts.add(new Draft(etc.resolve("keepalived/keepalived.conf"), text)));
-        setup.bird().ifPresent(text -> drafts.add(new Draft(etc.resolve("bird/bird.conf"), text)));
+        this(etc, setup.configuration(), Optional.of(setup), Optional.empty(), serviceGroup);
+    }
+
+    /**
+     * Of a node that joins.
+     *
+     * @param setup empty if only Weir's own files can be written
+     */
+    public SetupFiles(Path etc, String configuration, Optional<Setup> setup, String keys) {
+        this(etc, configuration, setup, Optional.of(keys), SERVICE_GROUP);
+    }
+
+    private SetupFiles(
+            Path etc, String configuration, Optional<Setup> setup, Optional<String> keys, String serviceGroup) {
+        drafts.add(new Draft(etc.resolve("weir/weir.edn"), configuration));
+        setup.flatMap(Setup::keepalived)
+                .ifPresent(text -> drafts.add(new Draft(etc.resolve("keepalived/keepalived.conf"), text)));
+        setup.flatMap(Setup::bird).ifPresent(text -> drafts.add(new Draft(etc.resolve("bird/bird.conf"), text)));
         this.keyring = etc.resolve("weir/keyring");
-        this.needsKey = setup.peer().isPresent() && !Files.exists(keyring);
-        this.isWithheld = setup.peer().isPresent() && isWithheld(keyring, serviceGroup);
+        this.keys = keys;
+        boolean isKeptOrMade = keys.isEmpty() && setup.flatMap(Setup::peer).isPresent();
+        this.needsKey = keys.isPresent() || (isKeptOrMade && !Files.exists(keyring));
+        this.isWithheld = isKeptOrMade && isWithheld(keyring, serviceGroup);
     }
 
     /** Whether the service may not read a file, as one that root has copied from another host. */
@@ -115,7 +134,8 @@ public final class SetupFiles {
         List<String> lines = new ArrayList<>();
         drafts.stream().filter(Draft::isChanged).forEach(draft -> lines.addAll(difference(draft)));
         if (needsKey) {
-            lines.add("+++ " + keyring + ": a new key, which all load balancers need");
+            lines.add("+++ " + keyring
+                    + (keys.isPresent() ? ": the keys of the cluster" : ": a new key, which all load balancers need"));
         }
         if (isWithheld) {
             lines.add("    " + keyring + ": stays as it is, and the service may read it");
@@ -164,7 +184,7 @@ public final class SetupFiles {
         if (needsKey) {
             byte[] key = new byte[KEY_BYTES];
             new SecureRandom().nextBytes(key);
-            services.writeSecret(keyring, Base64.getEncoder().encodeToString(key) + "\n");
+            services.writeSecret(keyring, keys.orElse(Base64.getEncoder().encodeToString(key) + "\n"));
             written.add("wrote " + keyring);
         }
         if (isWithheld) {

@@ -47,7 +47,7 @@ final class BackendCommand extends PrintingCommand {
     @Override
     public Integer call() {
         Path config = RunOptions.config(Optional.ofNullable(given), services);
-        Proxy proxy = services.load(config).desired().proxies().stream()
+        Proxy proxy = services.served(services.load(config).desired(), config).proxies().stream()
                 .filter(one -> one.name().equals(name))
                 .findFirst()
                 .orElseThrow(() -> new CommandFailure(

@@ -102,6 +102,12 @@ public final class Cli {
         commands.put("cluster", () -> new ClusterCommand(services));
         commands.put("standby", () -> new StandbyCommand(services));
         commands.put("reload", () -> new ReloadCommand(services));
+        commands.put("apply", () -> new ApplyCommand(services));
+        commands.put("edit", () -> new EditCommand(services));
+        commands.put("target", () -> new TargetCommand(services));
+        commands.put("confirm", () -> new ConfirmCommand(services));
+        commands.put("history", () -> new HistoryCommand(services));
+        commands.put("rollback", () -> new RollbackCommand(services));
         commands.put("detach", () -> new DetachCommand(services));
         commands.put("demo", DemoCommand::new);
         commands.put("demo-server", DemoServerCommand::new);

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
+import io.weir.cli.render.DifferencesPage;
 import io.weir.cli.render.NodeStatus;
 import io.weir.cli.render.Table;
 import java.util.ArrayList;
@@ -16,16 +17,17 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "cluster",
         description = {
-            "Show how the node stands among its peers (status), all nodes of the cluster (nodes), or have it exchange facts"
-                    + " with all of them now and wait until connections and facts agree (sync).",
+            "Show how the node stands among its peers (status), all nodes of the cluster (nodes), or where they serve"
+                    + " something else (diff). Have it exchange facts with all of them now and wait until connections and facts"
+                    + " agree (sync). Print the command with which a new node joins (invite).",
             "",
-            "Exit codes: 0 done; 1 sync ended before all agreed, or found no cluster; 3 no node answers."
+            "Exit codes: 0 done; 1 sync ended before all agreed, or found no cluster, or diff found differences; 3 no node answers."
         })
 final class ClusterCommand extends NodeCommand {
 
-    private static final List<String> ACTIONS = List.of("status", "nodes", "sync");
+    private static final List<String> ACTIONS = List.of("status", "nodes", "sync", "diff", "invite");
 
-    @Parameters(arity = "0..1", paramLabel = "WHAT", description = "status (default), nodes or sync")
+    @Parameters(arity = "0..1", paramLabel = "WHAT", description = "status (default), nodes, sync, diff or invite")
     private String what = ACTIONS.getFirst();
 
     ClusterCommand(CommandServices services) {
@@ -35,7 +37,7 @@ final class ClusterCommand extends NodeCommand {
     @Override
     void validateOptions() {
         if (!ACTIONS.contains(what)) {
-            throw misuse("'weir cluster' takes status, nodes or sync, not '" + what + "'");
+            throw misuse("'weir cluster' takes status, nodes, sync, diff or invite, not '" + what + "'");
         }
     }
 
@@ -44,13 +46,20 @@ final class ClusterCommand extends NodeCommand {
         return switch (what) {
             case "nodes" -> nodes(node);
             case "sync" -> sync(node);
+            case "diff" -> diff(node);
+            case "invite" -> invite(node);
             default -> status(node);
         };
     }
 
     private int status(NodeClient node) {
         JsonNode status = node.get("cluster/status");
-        show(status, () -> print(status));
+        show(status, () -> {
+            print(status);
+            node.find("cluster/diff")
+                    .map(DifferencesPage::new)
+                    .ifPresent(page -> page.summary().forEach(out()::println));
+        });
         return ExitCode.DONE;
     }
 
@@ -152,6 +161,20 @@ final class ClusterCommand extends NodeCommand {
             });
             table.print(out());
         });
+        return ExitCode.DONE;
+    }
+
+    private int diff(NodeClient node) {
+        JsonNode answer = node.get("cluster/diff");
+        DifferencesPage page = new DifferencesPage(answer);
+        show(answer, () -> page.print(out()));
+        return page.summary().isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
+    }
+
+    private int invite(NodeClient node) {
+        JsonNode answer = node.post("cluster/invite");
+        show(answer, () -> out().println(answer.path("command").asText()));
+        note("run this on the new node within ten minutes; it works once, and whoever has it gets the cluster's key");
         return ExitCode.DONE;
     }
 

@@ -35,22 +35,22 @@ final class PersistenceCommand extends NodeCommand {
     private boolean clear;
 
     @Option(names = "--all", description = "With --clear: all clients")
-private boolean all;
+    private boolean all;
 
-PersistenceCommand(CommandServices services) {
+    PersistenceCommand(CommandServices services) {
         super(services);
     }
 
     @Override
-void validateOptions() {
-if (clear && all != (proxy == null && client == null && server == null)) {
-throw misuse("--clear needs --proxy, --client or --server, or else --all");
-}
-}
+    void validateOptions() {
+        if (clear && all != (proxy == null && client == null && server == null)) {
+            throw misuse("--clear needs --proxy, --client or --server, or else --all");
+        }
+    }
 
-@Override
+    @Override
     int call(NodeClient node) {
-        
+
         String path = NodeClient.path(
                 "persistence",
                 Map.of(

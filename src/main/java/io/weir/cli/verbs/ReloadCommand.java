@@ -9,6 +9,7 @@ import io.weir.cli.client.NodeClient;
 import io.weir.cli.client.NodeOrPins;
 import io.weir.cli.render.ChangesPage;
 import io.weir.model.Change;
+import io.weir.model.Desired;
 import io.weir.model.NodeLocation;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -106,10 +107,10 @@ final class ReloadCommand extends PrintingCommand {
         if (Files.exists(file) && !Files.isRegularFile(file)) {
             return; // a pipe has been read already, for the node's address
         }
-        boolean isOther = services
-                .difference(Json.map(client.get("config")), services.load(file).desired())
-                .stream()
-                .anyMatch(change -> !change.path().equals("settings.stats-enabled")); // weir run --stats
+        Desired read = services.load(file).desired();
+        boolean isOther = !read.settings().revisions()
+                && services.difference(Json.map(client.get("config")), read).stream()
+                        .anyMatch(change -> !change.path().equals("settings.stats-enabled")); // weir run --stats
         if (isOther) {
             note("this node does not run " + file + ": it has read the file again that it was started with");
         }

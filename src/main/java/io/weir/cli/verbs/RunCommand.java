@@ -66,12 +66,10 @@ final class RunCommand implements Callable<Integer> {
             return ExitCode.DONE; // the hook ends the process
         }
         node.attachments().forEach(log::info);
-        int proxies = desired.proxies().size();
+        Desired served = node.configuration().orElse(desired);
+        int proxies = served.proxies().size();
         log.info(
-                "ready: {} {}: {}",
-                proxies,
-                proxies == 1 ? "proxy" : "proxies",
-                ConfigurationSummary.describe(desired));
+                "ready: {} {}: {}", proxies, proxies == 1 ? "proxy" : "proxies", ConfigurationSummary.describe(served));
         request.warnings().forEach(log::warn);
         ConfigurationSummary.warnings(desired).forEach(log::warn);
         stopped.await();

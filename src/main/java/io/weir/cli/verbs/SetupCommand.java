@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -100,6 +101,20 @@ final class SetupCommand implements Callable<Integer> {
     @Option(names = "--unicast", description = "Send VRRP to the peer's address, for networks without multicast")
     private boolean unicast;
 
+    @Option(
+            names = "--shared",
+            description = "Keep the configuration as revisions, so that one command changes all nodes")
+    private boolean shared;
+
+    @Option(
+            names = "--join",
+            paramLabel = "ADDRESS",
+            description = "Take all options and the keyring from this node, as 'weir cluster invite' says there")
+    private @Nullable String join;
+
+    @Option(names = "--token", paramLabel = "TOKEN", description = "Of that invitation")
+    private @Nullable String token;
+
     @Mixin
     private final BgpOptions bgp = new BgpOptions();
 
@@ -125,6 +140,14 @@ final class SetupCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         PrintWriter out = spec.commandLine().getOut();
+        if (join != null || token != null) {
+            return join(out);
+        }
+        Setup setup = setup(out);
+        return write(new SetupFiles(etc, setup), nextSteps(setup, true), out);
+    }
+
+    private Setup setup(PrintWriter out) {
         Setup setup = new SetupQuestions(
                         services,
                         out,
@@ -136,7 +159,10 @@ final class SetupCommand implements Callable<Integer> {
                                 bgp.peering(peers.stream().skip(1).toList())),
                         options())
                 .setup(draft -> new SetupFiles(etc, draft).requireValid(services));
-        SetupFiles files = new SetupFiles(etc, setup);
+        return shared ? setup.shared() : setup;
+    }
+
+    private int write(SetupFiles files, List<String> nextSteps, PrintWriter out) {
         files.difference().forEach(out::println);
         out.flush();
         if (dryRun) {
@@ -144,14 +170,54 @@ final class SetupCommand implements Callable<Integer> {
         }
         if (!files.isChanged()) {
             out.println("the files are as they should be");
-        } else if (yes || isWanted(out)) {
+        } else if (yes
+                || Consent.isGiven(
+                        services,
+                        out,
+                        "Write this?",
+                        "nothing was written: without a terminal nobody can be asked; --yes writes without a question")) {
             files.write(services).forEach(out::println);
         } else {
             out.println("nothing was written");
             return ExitCode.DONE;
         }
-        nextSteps(setup).forEach(out::println);
+        nextSteps.forEach(out::println);
         return ExitCode.DONE;
+    }
+
+    private int join(PrintWriter out) {
+        boolean hasOthers = spec.commandLine().getParseResult().matchedOptions().stream()
+                .anyMatch(option -> !option.longestName().matches("--(join|token|interface|etc|yes|dry-run|verbose)"));
+        if (join == null || token == null || hasOthers) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    "--join needs --token, and takes all else but --interface from the cluster: 'weir cluster invite' on one of its nodes prints the command");
+        }
+        String[] welcome = services.join(join, token).split("\0", 2);
+        Optional<Setup> setup = Setup.optionsIn(welcome[1]).flatMap(options -> setupBy(options, out));
+        SetupFiles files = new SetupFiles(
+                etc, setup.map(own -> own.configuration(welcome[1])).orElse(welcome[1]), setup, welcome[0]);
+        files.requireValid(services);
+        return write(
+                files,
+                setup.map(own -> nextSteps(own, false))
+                        .orElse(List.of(
+                                "",
+                                "Then, on this host:",
+                                "  systemctl restart weir",
+                                "and set keepalived or BIRD up as on the other nodes.")),
+                out);
+    }
+
+    /** Empty for a third node beside a pair, because the priorities and unicast peers of keepalived are written for two. */
+    private Optional<Setup> setupBy(List<String> options, PrintWriter out) {
+        SetupCommand first = new SetupCommand(services);
+        new picocli.CommandLine(first).setExpandAtFiles(false).parseArgs(options.toArray(String[]::new));
+        first.clients = clients;
+        services.network()
+                .addresses()
+                .forEach(own -> first.peers.remove(own.address().toString()));
+        return first.peers.size() == 1 || options.contains("--bgp") ? Optional.of(first.setup(out)) : Optional.empty();
     }
 
     private Map<Part, List<String>> options() {
@@ -191,23 +257,7 @@ final class SetupCommand implements Callable<Integer> {
         return name;
     }
 
-    private boolean isWanted(PrintWriter out) {
-        while (true) {
-            String answer = services.ask("Write this? [y/N] ")
-                    .orElseThrow(
-                            () -> new CommandFailure(
-                                    ExitCode.USAGE,
-                                    "nothing was written: without a terminal nobody can be asked; --yes writes without a question"))
-                    .strip();
-            if (answer.matches("(?i)y|yes|n|no|")) {
-                return answer.matches("(?i)y|yes");
-            }
-            out.println("answer y or n");
-            out.flush();
-        }
-    }
-
-    private List<String> nextSteps(Setup setup) {
+    private List<String> nextSteps(Setup setup, boolean isFirst) {
         List<String> steps = new ArrayList<>(List.of("", "Then, on this host:"));
         setup.missingAddresses()
                 .forEach(address -> steps.add("  ip address add " + address
@@ -217,12 +267,18 @@ final class SetupCommand implements Callable<Integer> {
                 : "  systemctl restart weir" + (setup.peer().isPresent() ? " keepalived" : "");
         steps.add(restart);
         setup.optionsOfPeer()
-                .ifPresent(options -> steps.addAll(List.of(
-                        "  scp -p " + etc.resolve("weir/keyring") + " root@"
-                                + setup.peer().orElseThrow().beforePort() + ":/etc/weir/",
-                        "and on the other one, unless that was done:",
-                        "  weir setup " + options + " --yes",
-                        restart)));
+                .filter(_ -> isFirst)
+                .ifPresent(options -> steps.addAll(
+                        shared
+                                ? List.of(
+                                        "  weir cluster invite",
+                                        "and on the other one the command that it prints, unless that was done.")
+                                : List.of(
+                                        "  scp -p " + etc.resolve("weir/keyring") + " root@"
+                                                + setup.peer().orElseThrow().beforePort() + ":/etc/weir/",
+                                        "and on the other one, unless that was done:",
+                                        "  weir setup " + options + " --yes",
+                                        restart)));
         if (mode() == Mode.DSR) {
             steps.add("'weir backend PROXY' prints what each backend needs.");
         }

@@ -33,6 +33,7 @@ final class Acceptor implements AutoCloseable {
     private final ServerSocketChannel server;
     private final LinkContext context;
     private final RecentNonces nonces = new RecentNonces();
+    private final Invitations invitations = new Invitations();
     private final Map<Slot, AcceptedConnection> connections = new ConcurrentHashMap<>();
     private volatile Optional<Thread> accepting = Optional.empty();
 
@@ -42,6 +43,10 @@ final class Acceptor implements AutoCloseable {
     Acceptor(ServerSocketChannel server, LinkContext context) {
         this.server = server;
         this.context = context;
+    }
+
+    Invitations invitations() {
+        return invitations;
     }
 
     void open() {
@@ -120,12 +125,19 @@ final class Acceptor implements AutoCloseable {
         try {
             channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
             channel.setOption(StandardSocketOptions.SO_KEEPALIVE, true);
-            Session session = context.handshake()
+            Session session = context.handshake(invitations.keys())
                     .answer(
                             nonces,
                             () -> context.pending().prove(caller),
                             new BufferedInputStream(channel.socket().getInputStream(), Dialer.BUFFER_BYTES),
                             new BufferedOutputStream(channel.socket().getOutputStream(), Dialer.BUFFER_BYTES));
+            if (session.key() != 0
+                    && context.security().get().keyring().byId(session.key()).isEmpty()) {
+                if (invitations.redeem(session)) {
+                    LOG.info("cluster: {} has fetched the keys with an invitation", LinkRefusals.name(from));
+                }
+                return Optional.empty();
+            }
             return Optional.of(context.admit(session, from));
         } catch (RefusedLinkException refused) {
             refuse(caller.rejection().orElse(refused.refusal()), from, early);

@@ -90,6 +90,11 @@ public record Identity(
         this(node, boot, address, age, true, Optional.empty(), true, true, Standing.UNKNOWN, true);
     }
 
+    /** Stored clients and {@link LinkKind#CONFIG} came with the same version, and share a bit. */
+    public boolean takesConfigLinks() {
+        return holdsPersistence;
+    }
+
     /** Its host name, else its id. */
     public String name() {
         return hostName.orElseGet(node::name);

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The keys of a cluster. A node encrypts with the first of its keys that the peer also has, and accepts any of them.
@@ -137,6 +138,10 @@ public final class Keyring {
     /** In the order of the file. */
     List<Key> keys() {
         return keys;
+    }
+
+    Keyring with(List<Key> more) {
+        return new Keyring(Stream.concat(keys.stream(), more.stream()).toList());
     }
 
     Optional<Key> byId(long id) {

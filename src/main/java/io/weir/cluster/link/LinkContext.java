@@ -3,6 +3,7 @@ package io.weir.cluster.link;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.security.SecureRandom;
+import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Supplier;
 
@@ -56,8 +57,17 @@ record LinkContext(
     }
 
     Handshake handshake() {
+        return handshake(List.of());
+    }
+
+    /** @param tokens keys that a caller may use besides the cluster's */
+    Handshake handshake(List<Key> tokens) {
         LinkSecurity now = security.get();
         return new Handshake(
-                self.get(), now.keyring(), now.requireForwardSecrecy(), random, () -> EphemeralKey.generate(random));
+                self.get(),
+                now.keyring().with(tokens),
+                now.requireForwardSecrecy(),
+                random,
+                () -> EphemeralKey.generate(random));
     }
 }

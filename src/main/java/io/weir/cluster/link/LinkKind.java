@@ -9,7 +9,9 @@ public enum LinkKind {
     /** Health, circuits and drains from node to node. */
     FACTS(1 << 20, 4 << 20),
     /** Flows, in bulk. */
-    FLOWS(64 << 10, 4 << 20);
+    FLOWS(64 << 10, 4 << 20),
+    /** Whole configurations. Earlier versions count a call of this kind as malformed, see {@link Identity#takesConfigLinks}. */
+    CONFIG(16 << 20, 32 << 20);
 
     private final int frameBytes;
     private final int queueBytes;

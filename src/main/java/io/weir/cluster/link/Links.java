@@ -68,6 +68,10 @@ public final class Links implements AutoCloseable {
         timer.scheduleWithFixedDelay(this::maintain, MAINTENANCE_MILLIS, MAINTENANCE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
+    public Invitations invitations() {
+        return acceptor.invitations();
+    }
+
     /** Begins to accept connections. */
     public void start() {
         acceptor.open();

@@ -64,7 +64,7 @@ public final class TrialCall {
         }
     }
 
-    private static Session shakeHands(Socket socket, PeerAddress address, LinkSecurity security) throws IOException {
+    static Session shakeHands(Socket socket, PeerAddress address, LinkSecurity security) throws IOException {
         SecureRandom random = new SecureRandom();
         // A node keeps calling the address that a caller names, unless it is its own.
         Identity self = new Identity(CALLER, UUID.randomUUID(), address, Duration.ZERO);

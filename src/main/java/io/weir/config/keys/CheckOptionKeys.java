@@ -88,11 +88,14 @@ final class CheckOptionKeys {
     }
 
     private static Step over(Step own, CheckOptions base) {
-Optional<Step> inherited = base.steps().stream().findFirst().filter(_ -> base.steps().size() == 1);
-return new Step(own.send().or(() -> inherited.flatMap(Step::send)), own.expect().or(() -> inherited.flatMap(Step::expect)));
-}
+        Optional<Step> inherited =
+                base.steps().stream().findFirst().filter(_ -> base.steps().size() == 1);
+        return new Step(
+                own.send().or(() -> inherited.flatMap(Step::send)),
+                own.expect().or(() -> inherited.flatMap(Step::expect)));
+    }
 
-private static void refuseMisfits(Keys<CheckOptions> keys, Type type, CheckOptions options) {
+    private static void refuseMisfits(Keys<CheckOptions> keys, Type type, CheckOptions options) {
         Set<Type> expecting = EnumSet.copyOf(DIALOGUES);
         expecting.addAll(HTTP);
         only(keys, type, DIALOGUES, "send", "steps");

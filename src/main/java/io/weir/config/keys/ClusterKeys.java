@@ -11,6 +11,7 @@ import io.weir.model.Cluster.Gossip;
 import io.weir.model.Cluster.Seed;
 import io.weir.model.Cluster.Sync;
 import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
 import java.util.Optional;
 import java.util.OptionalInt;
 
@@ -25,34 +26,47 @@ public final class ClusterKeys {
     private static Optional<Cluster> read(Keys<Cluster> keys) {
         Keys<Cluster> atStart = keys.restart(Restart.YES);
         String seed = "a seed is host:port, [v6]:port for IPv6";
+        boolean enabled = atStart.key("enabled", "join peers").optional(Kind.flag(), Cluster::enabled);
+        Optional<String> id = atStart.key("node-id", "the node's name, 1–64 of `[A-Za-z0-9._-]`")
+                .optional(nodeId(), Cluster::nodeId);
+        Optional<IpAddress> bind = atStart.key(
+                        "bind-address",
+                        "address for connections to and from peers; `0.0.0.0` takes no IPv6. `:auto`: the seed that is this host's, else its address towards the first seed")
+                .optional(
+                        Kind.orAuto(Kind.address()),
+                        cluster -> Optional.of(cluster.bindAddress()).filter(_ -> !cluster.findsBindAddress()));
         Cluster read = new Cluster(
-                atStart.key("enabled", "join peers").optional(Kind.flag(), Cluster::enabled),
-                atStart.key("node-id", "the node's name, 1–64 of `[A-Za-z0-9._-]`")
-                        .optional(nodeId(), Cluster::nodeId),
-                atStart.key("bind-address", "address for connections to and from peers; `0.0.0.0` takes no IPv6")
-                        .optional(Kind.address(), Cluster::bindAddress),
-                atStart.key("bind-port", "TCP port for all traffic between nodes")
-                        .optional(Kind.port(), Cluster::bindPort),
-                atStart.key("advertise-address", "address that peers connect to")
-                        .maybe(
-                                Kind.hostAddress("peers connect to the address of this one"),
-                                "the bind address",
-                                Cluster::advertiseAddress),
-                keys.key("seeds", "`[\"host:port\" …]`: peers to ask first, and again as long as they are missing")
-                        .optional(
-                                Kind.vectorOf(Kind.parsed(ClusterKeys::seed, seed), "write a vector; " + seed),
-                                Cluster::seeds),
-                gossip(atStart.part(Cluster::gossip)),
-                detection(atStart.part(Cluster::detection)),
-                sync(keys.part(Cluster::sync)),
-                // The first keyring, and the removal of the last one, split a running cluster into nodes with and
-                // without
-                // encryption.
-                keys.restart(Restart.OF_FIRST_AND_LAST)
-                        .key("keyring-file", "file of the keys that encrypt the traffic")
-                        .maybe(Kind.path(), "none", Cluster::keyringFile),
-                atStart.key("insecure", "run without a keyring on an address that others reach: anyone can join")
-                        .optional(Kind.flag(), Cluster::insecure));
+                        enabled,
+                        id,
+                        Cluster.DEFAULT.bindAddress(),
+                        atStart.key("bind-port", "TCP port for all traffic between nodes")
+                                .optional(Kind.port(), Cluster::bindPort),
+                        atStart.key("advertise-address", "address that peers connect to")
+                                .maybe(
+                                        Kind.hostAddress("peers connect to the address of this one"),
+                                        "the bind address",
+                                        Cluster::advertiseAddress),
+                        keys.key(
+                                        "seeds",
+                                        "`[\"host:port\" …]`: peers to ask first, and again as long as they are missing")
+                                .optional(
+                                        Kind.vectorOf(Kind.parsed(ClusterKeys::seed, seed), "write a vector; " + seed),
+                                        Cluster::seeds),
+                        gossip(atStart.part(Cluster::gossip)),
+                        detection(atStart.part(Cluster::detection)),
+                        sync(keys.part(Cluster::sync)),
+                        // The first keyring, and the removal of the last one, split a running cluster into nodes with
+                        // and
+                        // without
+                        // encryption.
+                        keys.restart(Restart.OF_FIRST_AND_LAST)
+                                .key("keyring-file", "file of the keys that encrypt the traffic")
+                                .maybe(Kind.path(), "none", Cluster::keyringFile),
+                        atStart.key(
+                                        "insecure",
+                                        "run without a keyring on an address that others reach: anyone can join")
+                                .optional(Kind.flag(), Cluster::insecure))
+                .withBindAddress(bind);
         return Optional.of(
                 requireForwardSecrecy(keys, read.keyringFile().isPresent()) ? read.withForwardSecrecy() : read);
     }
@@ -135,7 +149,7 @@ public final class ClusterKeys {
     }
 
     /** An address with a port, or a host name with a port. */
-    private static Seed seed(String text) {
+    public static Seed seed(String text) {
         int colon = text.lastIndexOf(':');
         boolean name = colon > 0
                 && text.indexOf(':') == colon

@@ -84,10 +84,11 @@ final class PrefixesKind {
             int comment = line.replace(';', '#').indexOf('#');
             String prefix = (comment < 0 ? line : line.substring(0, comment)).strip();
             try {
-                if (!prefix.isEmpty() && line.substring(Math.max(0, comment)).matches(";\\s*[0-9a-fA-F]*[.:][0-9a-fA-F.:/]+(;.*)?")) {
-throw new IllegalArgumentException("a second prefix would count as a comment");
-}
-if (!prefix.isEmpty()) {
+                if (!prefix.isEmpty()
+                        && line.substring(Math.max(0, comment)).matches(";\\s*[0-9a-fA-F]*[.:][0-9a-fA-F.:/]+(;.*)?")) {
+                    throw new IllegalArgumentException("a second prefix would count as a comment");
+                }
+                if (!prefix.isEmpty()) {
                     prefixes.add(Cidr.parse(prefix));
                 }
             } catch (IllegalArgumentException none) {

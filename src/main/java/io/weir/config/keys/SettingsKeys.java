@@ -82,7 +82,11 @@ public final class SettingsKeys {
                                 COMMANDS,
                                 "none",
                                 all -> Optional.of(all.commands()).filter(some -> !some.isEmpty()))
-                        .orElse(Map.of())));
+                        .orElse(Map.of()))
+                .withRevisions(atStart.key(
+                                "revisions",
+                                "keep the proxies and the common settings as revisions, which the cluster shares")
+                        .optional(Kind.flag(), Settings::revisions)));
     }
 
     private static Guards guards(Keys<Guards> keys) {

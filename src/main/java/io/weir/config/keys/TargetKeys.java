@@ -32,7 +32,7 @@ public final class TargetKeys {
     private static final Kind<Integer> PORT = Kind.port();
     private static final Kind<Integer> WEIGHT = Kind.whole("weights are", 0, 65535);
     private static final int EQUAL_WEIGHT = 100;
-    
+
     private static final Kind<Integer> CONNECTIONS = Kind.whole("connections are", 1, 16_777_216);
 
     /** An address or a name, in brackets if it has colons, and perhaps a port. */
@@ -128,7 +128,8 @@ public final class TargetKeys {
 
     private static TargetOptions options(Keys<TargetOptions> keys) {
         return new TargetOptions(
-                keys.key("name", "for `weir status` and `weir drain`").maybe(CommonKinds.NAME, "none", TargetOptions::name),
+                keys.key("name", "for `weir status` and `weir drain`")
+                        .maybe(CommonKinds.NAME, "none", TargetOptions::name),
                 keys.key("backup", "serves only while fewer than `:min-targets` others can")
                         .maybe(
                                 Kind.flag(),

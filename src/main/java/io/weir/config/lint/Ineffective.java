@@ -1,6 +1,5 @@
 package io.weir.config.lint;
 
-import java.util.Set;
 import io.weir.config.edn.Edn;
 import io.weir.config.edn.Finding;
 import io.weir.config.edn.Findings;
@@ -25,6 +24,7 @@ import io.weir.model.WhenNoName;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** Finds what a valid configuration says and what has no effect, or probably another one than was meant. */
@@ -124,7 +124,10 @@ public final class Ineffective {
                     && proxy.groups()
                             .flatMap(group -> group.targets().stream())
                             .map(target -> target.healthCheck().orElse(proxy.healthDefaults(desired.settings())))
-                            .anyMatch(check -> check.needsPort() && !Set.of(HealthCheck.Type.UDP, HealthCheck.Type.DNS).contains(check.type()) && check.port().isEmpty())) {
+                            .anyMatch(check -> check.needsPort()
+                                    && !Set.of(HealthCheck.Type.UDP, HealthCheck.Type.DNS)
+                                            .contains(check.type())
+                                    && check.port().isEmpty())) {
                 tell(
                         path,
                         "takes only UDP, but its targets are checked by TCP on the same port: write :health-check {:type :udp}, :dns or :ping, or the :port that takes TCP");

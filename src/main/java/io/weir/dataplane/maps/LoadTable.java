@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.dataplane.maps;
 
-import io.weir.stats.TargetLoads;
 import io.weir.dataplane.abi.PoolAbi;
 import io.weir.libbpf.BpfMap;
 import io.weir.libbpf.MappedArray;
+import io.weir.stats.TargetLoads;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -39,11 +39,11 @@ public final class LoadTable implements TargetLoads, AutoCloseable {
     }
 
     @Override
-public int limit(int index) {
-return loads.readInt(index, PoolAbi.Load.LIMIT.offset());
-}
+    public int limit(int index) {
+        return loads.readInt(index, PoolAbi.Load.LIMIT.offset());
+    }
 
-@Override
+    @Override
     public int open(int index) {
         return loads.readInt(index, PoolAbi.Load.ACTIVE.offset());
     }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.engine.facts;
 
-import java.util.HashSet;
-import java.util.Set;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.model.Group;
@@ -15,10 +13,12 @@ import io.weir.policy.Exclusion;
 import io.weir.policy.Weights;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -62,14 +62,15 @@ public final class Failovers {
         }
         Iterator<Group> groups = proxy.groups().iterator();
         Set<ProxyTarget> needed = new HashSet<>();
-Set<ProxyTarget> replaced = new HashSet<>();
-status.groups().forEach(targets -> sort(proxy.name(), groups.next(), targets, needed, replaced));
-needed.stream().filter(target -> !replaced.contains(target)).forEach(this::end);
-replaced.stream().filter(this::hasFailedForAll).forEach(this::begin);
+        Set<ProxyTarget> replaced = new HashSet<>();
+        status.groups().forEach(targets -> sort(proxy.name(), groups.next(), targets, needed, replaced));
+        needed.stream().filter(target -> !replaced.contains(target)).forEach(this::end);
+        replaced.stream().filter(this::hasFailedForAll).forEach(this::begin);
     }
 
     /** A drain is for all groups of a proxy, so it goes on while a backup replaces the target in any of them. */
-private void sort(String proxy, Group group, List<TargetStatus> targets, Set<ProxyTarget> needed, Set<ProxyTarget> replaced) {
+    private void sort(
+            String proxy, Group group, List<TargetStatus> targets, Set<ProxyTarget> needed, Set<ProxyTarget> replaced) {
         int serving = IntStream.range(0, targets.size())
                 .filter(i -> group.options(targets.get(i).target()).backup() && serves(proxy, targets.get(i)))
                 .findFirst()

@@ -141,7 +141,7 @@ final class Refusals {
                         Reason.DUPLICATE_ROUTE,
                         proxy + " would have two routes for " + taken.hostname() + "; replace the first, or remove it");
             case Contradiction.WrongSum _ -> throw new IllegalStateException("weights are relative");
-case Contradiction.TargetTwice _ ->
+            case Contradiction.TargetTwice _ ->
                 new RefusedException(Reason.INVALID_GROUP, proxy + " has a target twice in one group");
             case Contradiction.FamilyUnserved unserved ->
                 new RefusedException(

@@ -136,8 +136,9 @@ class KnownParametersTest {
         assertThat(Rig.json(rig.put("/api/v1/proxies/web/targets", target))
                         .path("error")
                         .asText())
-                .isEqualTo("health-check.type: found the string \":http\"; write \"tcp\" or \"http\" or \"https\" or"
-                        + " \"none\"");
+                .isEqualTo(
+                        "health-check.type: found the string \":http\"; write \"tcp\" or \"http\" or \"https\" or"
+                                + " \"none\" or \"tls\" or \"udp\" or \"dns\" or \"mysql\" or \"postgres\" or \"redis\" or \"smtp\" or \"ping\" or \"command\"");
     }
 
     /** Requests that Java's client refuses to send, but curl does not. */

@@ -67,14 +67,15 @@ class BackupsTest {
     }
 
     @Test
-void a_route_that_needs_a_replaced_target_does_not_bring_it_back_for_the_others() {
-apply(":failback false :default-target [\"10.0.0.1:80\" {:ip \"10.0.0.3\" :port 80 :backup true}] :source-routes [{:source \"10.9.0.0/16\" :target \"10.0.0.1:80\"}]");
-happen("-1");
-happen("+1");
-assertThat(List.of(serving(0), serving(1))).containsExactly("3", "1");
-}
+    void a_route_that_needs_a_replaced_target_does_not_bring_it_back_for_the_others() {
+        apply(
+                ":failback false :default-target [\"10.0.0.1:80\" {:ip \"10.0.0.3\" :port 80 :backup true}] :source-routes [{:source \"10.9.0.0/16\" :target \"10.0.0.1:80\"}]");
+        happen("-1");
+        happen("+1");
+        assertThat(List.of(serving(0), serving(1))).containsExactly("3", "1");
+    }
 
-@Test
+    @Test
     void a_target_with_weight_0_gets_nothing_even_if_all_others_have_failed() {
         apply(":default-target [{:ip \"10.0.0.1\" :port 80 :weight 1} {:ip \"10.0.0.2\" :port 80 :weight 0}]");
         happen("-1");

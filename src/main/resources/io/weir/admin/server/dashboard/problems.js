@@ -23,6 +23,11 @@ const OUTAGES = {
   state_not_stored: 'Drains would not outlive a restart',
   access_log_loss: 'The access log loses lines',
   reload_failed: 'The last reload failed',
+  config_differs: 'Nodes serve different things',
+  config_unsaved: 'Changes are not in the file',
+  revision_refused: 'This node runs an earlier revision',
+  revision_fork: 'A split has left a change aside',
+  revision_unconfirmed: 'A revision waits for its confirmation',
 };
 
 function* ofNode(seen) {

@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.admin.routes;
+
+import io.weir.admin.ManagedNode;
+import io.weir.admin.Refusal;
+import io.weir.model.Desired;
+import io.weir.model.Destination;
+import io.weir.model.Group;
+import io.weir.model.Proxy;
+import io.weir.model.Target;
+import io.weir.model.TargetOptions;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
+
+/** Changes of one target of a proxy's default group. Each is a revision, made from the newest one. */
+record OneTargetRoutes(ManagedNode node) {
+
+    private static final String PATH = "proxies/{name}/targets/{target}";
+    private static final int MAX_WEIGHT = 65_535;
+
+    List<Route> routes() {
+        return Stream.of(
+                        weighted(Route.post(PATH, "Add a target, as a revision"))
+                                .by(request -> change(request, this::added)),
+                        weighted(Route.put(PATH, "Give a target another weight, as a revision"))
+                                .by(request -> change(request, OneTargetRoutes::reweighted)),
+                        Route.delete(PATH, "Remove a target, as a revision")
+                                .by(request -> change(request, OneTargetRoutes::removed)))
+                .map(route -> route.with("name", "of the proxy")
+                        .with("target", "as in the file, or its :name")
+                        .answers(Shape.of(RevisionRoutes.RevisionResultView.class)))
+                .toList();
+    }
+
+    private static Route weighted(Route route) {
+        return route.query(
+                "weight",
+                "0 to " + MAX_WEIGHT + "; a new target without it gets that of the others",
+                Shape.of(int.class));
+    }
+
+    private Answer change(Request request, BiFunction<Request, Proxy, List<Target>> targets) {
+        String name = request.path("name");
+        return RevisionRoutes.answer(RevisionRoutes.of(node).change(before -> {
+            Proxy proxy = before.proxies().stream()
+                    .filter(one -> one.name().equals(name))
+                    .findFirst()
+                    .orElseThrow(() -> ProxyRoutes.unknown(name));
+            List<Target> young = targets.apply(request, proxy);
+            if (young.isEmpty() || young.size() > Group.MAX_TARGETS) {
+                throw Refusal.invalid(
+                        "",
+                        "a proxy has 1 to " + Group.MAX_TARGETS + " targets, and '" + name + "' would have "
+                                + young.size());
+            }
+            Map<Destination, TargetOptions> options =
+                    new HashMap<>(proxy.defaultGroup().options());
+            options.keySet().retainAll(young.stream().map(Target::destination).toList());
+            Proxy changed = proxy.withDefaultGroup(new Group(young, options));
+            return new Desired(
+                    before.proxies().stream()
+                            .map(one -> one.name().equals(name) ? changed : one)
+                            .toList(),
+                    before.settings());
+        }));
+    }
+
+    private List<Target> added(Request request, Proxy proxy) {
+        List<Target> others = proxy.defaultGroup().targets();
+        Target target = node.config()
+                .group(List.of(request.path("target")), ProxyRoutes.settings(node), proxy)
+                .targets()
+                .getFirst();
+        if (others.stream().anyMatch(other -> other.destination().equals(target.destination()))) {
+            throw new Refusal(
+                    409,
+                    "duplicate-name",
+                    "proxy '" + proxy.name() + "' has " + target.destination().text() + " already");
+        }
+        int weight = weight(request)
+                .or(() -> Optional.of(others.getFirst().weight())
+                        .filter(first -> others.stream().allMatch(other -> other.weight() == first)))
+                .orElseThrow(() -> Refusal.invalid(
+                        "?weight",
+                        "the targets of '" + proxy.name() + "' have different weights: name one for the new target"));
+        return Stream.concat(others.stream(), Stream.of(new Target(target.destination(), weight, target.healthCheck())))
+                .toList();
+    }
+
+    private static List<Target> reweighted(Request request, Proxy proxy) {
+        Target named = named(request, proxy);
+        Target young = new Target(
+                named.destination(),
+                weight(request).orElseThrow(() -> Refusal.invalid("?weight", "is missing")),
+                named.healthCheck());
+        return proxy.defaultGroup().targets().stream()
+                .map(target -> target.equals(named) ? young : target)
+                .toList();
+    }
+
+    private static List<Target> removed(Request request, Proxy proxy) {
+        Target named = named(request, proxy);
+        return proxy.defaultGroup().targets().stream()
+                .filter(target -> !target.equals(named))
+                .toList();
+    }
+
+    private static Optional<Integer> weight(Request request) {
+        return request.wholeQuery("weight", 0, MAX_WEIGHT);
+    }
+
+    private static Target named(Request request, Proxy proxy) {
+        String text = request.path("target");
+        Group group = proxy.defaultGroup();
+        return group.targets().stream()
+                .filter(target -> target.destination().text().equalsIgnoreCase(text)
+                        || group.options(target).name().equals(Optional.of(text)))
+                .findFirst()
+                .orElseThrow(() -> new Refusal(
+                        404,
+                        "unknown-target",
+                        "the :default-target of '" + proxy.name() + "' has no " + text
+                                + ": write it as 'weir status' does"));
+    }
+}

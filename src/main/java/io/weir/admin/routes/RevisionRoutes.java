@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.admin.routes;
+
+import io.weir.admin.ManagedNode;
+import io.weir.admin.Refusal;
+import io.weir.admin.routes.ConfigRoutes.ChangeView;
+import io.weir.model.AdminApi;
+import io.weir.model.Change;
+import io.weir.model.MappedList;
+import io.weir.revision.Agreement;
+import io.weir.revision.History;
+import io.weir.revision.Revision;
+import io.weir.revision.Revision.Header;
+import io.weir.revision.Revisions;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** The revisions, and the differences between nodes. */
+record RevisionRoutes(ManagedNode node) {
+
+    private static final String DRY_RUN = "dry-run";
+    private static final int LONGEST_CONFIRM_SEC = 86_400;
+
+    /** @param state {@code running}, {@code refused}, {@code earlier}, or after a split {@code lost} and then {@code aside} */
+    record RevisionView(
+            int number, String id, String parent, String author, String node, long timeMs, String note, String state) {}
+
+    /** @param confirmSec until the newest takes itself back */
+    record HistoryView(List<RevisionView> revisions, Optional<Long> confirmSec) {}
+
+    record RevisionTextView(String id, String text) {}
+
+    record RevisionResultView(
+            boolean success,
+            String message,
+            String parent,
+            boolean changed,
+            List<ChangeView> changes,
+            List<String> effects) {}
+
+    /**
+     * @param peers from this node to each peer that tells what it serves
+     * @param unknown the other living peers, which are of earlier versions
+     * @param unsaved from what runs to this node's file
+     */
+    record DifferencesView(Map<String, List<ChangeView>> peers, List<String> unknown, List<ChangeView> unsaved) {}
+
+    record InvitationView(String command) {}
+
+    List<Route> routes() {
+        return List.of(
+                Route.get("revisions", "The revisions, the newest first")
+                        .answers(Shape.of(HistoryView.class))
+                        .by(_ -> history()),
+                Route.get("revisions/{revision}", "The text of a revision")
+                        .needs(Route.Access.CLIENTS)
+                        .with("revision", "its number or id, or current")
+                        .answers(Shape.of(RevisionTextView.class))
+                        .by(this::text),
+                changing("revisions", "Have all living nodes check a text, and apply it on all or on none")
+                        .takes(Shape.config("RevisionRequest"))
+                        .by(this::apply),
+                changing("revisions/rollback", "Bring the text of an earlier revision back, as a new one")
+                        .query(
+                                "to",
+                                "its number or id; without it, the last one with another text",
+                                Shape.of(String.class))
+                        .by(request -> {
+                            request.admitReload();
+                            return answer(of(node).rollback(request.query("to"), request.flag(DRY_RUN)));
+                        }),
+                Route.post(
+                                "revisions/confirm",
+                                "Keep a revision that would take itself back, and end the alarm after a split")
+                        .answers(Shape.of(RevisionResultView.class))
+                        .by(_ -> answer(of(node).confirm())),
+                Route.get("cluster/diff", "Where peers serve something else than this node, and what its file lacks")
+                        .answers(Shape.of(DifferencesView.class))
+                        .by(this::differences),
+                Route.post("cluster/invite", "Let one new node fetch the keyring within ten minutes")
+                        .answers(Shape.of(InvitationView.class))
+                        .by(_ -> invite()));
+    }
+
+    private static Route changing(String path, String summary) {
+        return Route.post(path, summary)
+                .query(DRY_RUN, "only say what it would do", Shape.of(boolean.class))
+                .answers(Shape.of(RevisionResultView.class));
+    }
+
+    static Revisions of(ManagedNode node) {
+        return node.configurations()
+                .revisions()
+                .orElseThrow(
+                        () -> new Refusal(
+                                409,
+                                "no-revisions",
+                                "this node has no revisions: change its file and run 'weir reload', or write :revisions true under :settings and restart it"));
+    }
+
+    static Answer answer(Revisions.Result result) {
+        return Answer.ok(new RevisionResultView(
+                        true,
+                        result.message(),
+                        result.parent(),
+                        result.isNew(),
+                        views(result.changes()),
+                        result.effects()))
+                .about(result.message());
+    }
+
+    private static List<ChangeView> views(List<Change> changes) {
+        return MappedList.of(changes, ChangeView::of);
+    }
+
+    private Answer history() {
+        Agreement.View view = of(node).view();
+        History history = view.history();
+        Map<String, String> states = new HashMap<>();
+        history.chain().forEach(header -> states.put(header.id(), "earlier"));
+        history.lost().forEach(header -> states.put(header.id(), "lost"));
+        view.refusal().ifPresent(refusal -> states.put(refusal.id(), "refused"));
+        states.put(view.running(), "running");
+        return Answer.ok(new HistoryView(
+                history.newestFirst().stream()
+                        .map(header -> view(header, states.getOrDefault(header.id(), "aside")))
+                        .toList(),
+                of(node).secondsLeft()));
+    }
+
+    private static RevisionView view(Header header, String state) {
+        Revision.Origin origin = header.origin();
+        return new RevisionView(
+                header.number(),
+                header.id(),
+                header.parent(),
+                origin.author(),
+                origin.node(),
+                origin.time(),
+                origin.note(),
+                state);
+    }
+
+    private Answer text(Request request) {
+        Revision revision =
+                of(node).read(Optional.of(request.path("revision")).filter(name -> !name.equals("current")));
+        return Answer.ok(new RevisionTextView(revision.id(), revision.text()));
+    }
+
+    private Answer apply(Request request) {
+        Fields fields = request.fields();
+        Revisions.Draft draft = new Revisions.Draft(
+                fields.text("name", "write what errors and the history call it").orElse("the text"),
+                fields.requiredText("text", "write a configuration in EDN"),
+                fields.text("parent", "write the number or id of a revision"),
+                fields.whole("confirm-sec", 1, LONGEST_CONFIRM_SEC).orElse(0L).intValue());
+        fields.close();
+        request.admitReload();
+        return answer(of(node).apply(draft, request.flag(DRY_RUN)));
+    }
+
+    private Answer differences(Request request) {
+        request.admitRows();
+        Map<String, List<ChangeView>> peers = new TreeMap<>();
+        List<String> unknown = new ArrayList<>();
+        node.configurations()
+                .toPeers()
+                .forEach((name, changes) ->
+                        changes.ifPresentOrElse(known -> peers.put(name, views(known)), () -> unknown.add(name)));
+        return Answer.ok(new DifferencesView(
+                peers, unknown, views(node.configurations().toFile().orElse(List.of()))));
+    }
+
+    /** Without a key, every user of the host could read the keyring in this way. */
+    private Answer invite() {
+        AdminApi api = ProxyRoutes.settings(node).control().adminApi();
+        if (api.apiKey().isEmpty() && api.apiKeyFile().isEmpty()) {
+            throw new Refusal(
+                    409,
+                    "not-now",
+                    "an invitation gives the cluster's key away: write an :api-key-file under :admin-api first");
+        }
+        return Answer.ok(
+                new InvitationView("weir setup " + node.configurations().invite()));
+    }
+}

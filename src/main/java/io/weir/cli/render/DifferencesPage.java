@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cli.render;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.cli.ControlCharacters;
+import io.weir.model.Plural;
+import java.io.PrintWriter;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Where a node's configuration differs from those of its peers and from its file. */
+public record DifferencesPage(JsonNode answer) {
+
+    /** One line for each peer or file that differs. */
+    public List<String> summary() {
+        return differences().keySet().stream()
+                .map(other -> other + " differs from what this node serves: 'weir cluster diff' says where")
+                .toList();
+    }
+
+    public void print(PrintWriter out) {
+        differences().forEach((other, changes) -> {
+            out.println("from what this node serves to " + other + ":");
+            ChangesPage.changes(changes)
+                    .forEach(change -> out.println("  " + ControlCharacters.replaceInLines(change.detailedLine())));
+        });
+        answer.path("unknown")
+                .forEach(peer -> out.println(
+                        peer.asText() + " does not tell what it serves: it is busy, or of an earlier version"));
+        if (differences().isEmpty()) {
+            out.println("no difference; compared with "
+                    + Plural.of(answer.path("peers").size(), "peer"));
+        }
+    }
+
+    private Map<String, JsonNode> differences() {
+        Map<String, JsonNode> all = new LinkedHashMap<>();
+        answer.path("peers").forEachEntry(all::put);
+        all.put("its own file", answer.path("unsaved"));
+        all.values().removeIf(JsonNode::isEmpty);
+        return all;
+    }
+}

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cluster;
+
+import io.weir.cluster.link.Callee;
+import io.weir.cluster.link.Identity;
+import io.weir.cluster.link.LinkKind;
+import io.weir.cluster.link.Links;
+import io.weir.model.NodeId;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+
+/** The links over which nodes compare and share their configurations. Nodes of earlier versions have none. */
+public final class ConfigLinks {
+
+    private final Membership membership;
+    private final Links links;
+    private final Map<NodeId, Boolean> able = new ConcurrentHashMap<>();
+    private volatile BiConsumer<NodeId, byte[]> receiver = (_, _) -> {};
+
+    ConfigLinks(Membership membership, Links links) {
+        this.membership = membership;
+        this.links = links;
+    }
+
+    void met(Identity peer) {
+        able.put(peer.node(), peer.takesConfigLinks());
+    }
+
+    void frame(NodeId peer, byte[] frame) {
+        receiver.accept(peer, frame);
+    }
+
+    /** @param consumer throws IllegalArgumentException for a malformed frame */
+    public void onFrame(BiConsumer<NodeId, byte[]> consumer) {
+        receiver = consumer;
+    }
+
+    /** The living peers, without those that are known to be of an earlier version. */
+    public Set<NodeId> peers() {
+        Set<NodeId> peers = new TreeSet<>(membership.present());
+        peers.removeIf(peer -> peer.equals(membership.self()) || !able.getOrDefault(peer, true));
+        return peers;
+    }
+
+    /** Never blocks. Returns false if the frame is dropped. */
+    public boolean send(NodeId peer, byte[] frame) {
+        return able.getOrDefault(peer, false)
+                && frame.length <= LinkKind.CONFIG.frameBytes()
+                && membership
+                        .addressOf(peer)
+                        .map(there -> links.send(Callee.node(peer, there), LinkKind.CONFIG, frame))
+                        .orElse(false);
+    }
+
+    /** See {@link Invitations#offer}. */
+    public String invite(byte[] welcome) {
+        return links.invitations().offer(welcome);
+    }
+}

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config;
+
+import io.weir.config.keys.SettingsKeys;
+import io.weir.model.Proxy;
+import io.weir.model.Settings;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** A {@link ConfigTree} as a person would write it: without the keys that have their default. */
+final class ShortTree {
+
+    private static final int EQUAL_WEIGHT = 100;
+    private static final Map<String, Object> PROXY = ConfigTree.of(ConfigParts.proxy(
+            Map.of("name", "p", "listen", Map.of("port", 1), "default-target", "192.0.2.1:1"), Settings.DEFAULT));
+    private static final Map<String, Object> SETTINGS = SettingsKeys.STRUCTURE.write(Settings.DEFAULT);
+    private static final Map<String, Object> WITHIN_PROXY = Map.of(
+            "session-persistence",
+            false,
+            "dns-refresh-seconds",
+            30,
+            "protocols",
+            map(PROXY.get("listen")).getOrDefault("protocols", ""));
+
+    private ShortTree() {}
+
+    static Map<String, Object> of(Proxy proxy) {
+        Map<String, Object> tree = ConfigTree.of(proxy);
+        Map<String, Object> defaults = new HashMap<>(PROXY);
+        defaults.keySet().removeAll(List.of("name", "listen", "default-target"));
+        return map(shortened(without(tree, defaults)));
+    }
+
+    /** @param keys which of them to take */
+    static Map<String, Object> of(Settings settings, Predicate<String> keys) {
+        Map<String, Object> tree = without(SettingsKeys.STRUCTURE.write(settings), SETTINGS);
+        tree.keySet().removeIf(keys.negate());
+        tree.replaceAll(
+                (key, value) -> value instanceof Map<?, ?> ? without(map(value), map(SETTINGS.get(key))) : value);
+        return tree;
+    }
+
+    private static Object shortened(Object value) {
+        if (value instanceof List<?> list) {
+            boolean isEqual =
+                    list.stream().allMatch(item -> Objects.equals(map(item).get("weight"), EQUAL_WEIGHT));
+            return list.stream()
+                    .map(item -> shortened(isEqual ? without(map(item), Map.of("weight", EQUAL_WEIGHT)) : item))
+                    .toList();
+        }
+        if (value instanceof Map<?, ?>) {
+            Map<String, Object> tree = without(map(value), WITHIN_PROXY);
+            tree.replaceAll((key, below) -> key.equals("headers") ? below : shortened(below));
+            return tree;
+        }
+        return value;
+    }
+
+    /** Numbers of different types are alike if they are written alike. */
+    static Map<String, Object> without(Map<String, Object> tree, Map<String, Object> defaults) {
+        Map<String, Object> rest = new LinkedHashMap<>(tree);
+        rest.entrySet()
+                .removeIf(entry -> defaults.containsKey(entry.getKey())
+                        && (entry.getValue().equals(defaults.get(entry.getKey()))
+                                || entry.getValue() instanceof Number
+                                        && entry.getValue()
+                                                .toString()
+                                                .equals(String.valueOf(defaults.get(entry.getKey())))));
+        return rest;
+    }
+
+    /** Empty for what is no map. */
+    @SuppressWarnings("unchecked") // the keys of a tree are strings
+    static Map<String, Object> map(@Nullable Object value) {
+        return value instanceof Map<?, ?> ? (Map<String, Object>) value : Map.of();
+    }
+}

@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config;
+
+import io.weir.config.edn.Span;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Changes the text of a configuration where its tree has changed. No comment is lost: one within a value that goes stays in its place. */
+final class TextPatch {
+
+    private static final Set<String> NAMED_LISTS =
+            Set.of("proxies", "default-target", "targets", "source-routes", "sni-routes");
+
+    private record Edit(int start, int end, String text) {}
+
+    private final String text;
+    private final List<Edit> edits = new ArrayList<>();
+
+    TextPatch(String text) {
+        this.text = text;
+    }
+
+    /** @param before the tree of the text, with the items of each list in the text's order */
+    static String apply(String text, Map<String, Object> before, Map<String, Object> after) {
+        TextPatch patch = new TextPatch(text);
+        patch.change(Span.of(text), "", before, after);
+        return patch.result();
+    }
+
+    /** Writes a whole tree, below all comments of the former text. */
+    static String rewrite(String text, Map<String, Object> tree) {
+        return Span.comments(text).stream().map(comment -> comment + "\n").collect(Collectors.joining())
+                + ConfigText.indented(written(tree), 0) + "\n";
+    }
+
+    String result() {
+        StringBuilder result = new StringBuilder();
+        int copied = 0;
+        for (Edit edit :
+                edits.stream().sorted(Comparator.comparing(Edit::start)).toList()) {
+            result.append(text, copied, Math.max(copied, edit.start())).append(edit.text());
+            copied = Math.max(copied, edit.end());
+        }
+        return result.append(text, copied, text.length()).toString();
+    }
+
+    private void change(Span span, String key, @Nullable Object before, Object after) {
+        if (after.equals(before)) {
+            return;
+        }
+        if (span.isMap() && after instanceof Map<?, ?> && !key.equals("headers")) {
+            changeMap(span, ShortTree.map(before), ShortTree.map(after));
+        } else if (NAMED_LISTS.contains(key) && after instanceof List<?> later) {
+            changeList(span, before instanceof List<?> earlier ? earlier : List.of(), later);
+        } else {
+            replace(span, after);
+        }
+    }
+
+    private void changeMap(Span span, Map<String, Object> before, Map<String, Object> after) {
+        Stream.concat(before.keySet().stream(), after.keySet().stream())
+                .distinct()
+                .forEach(key -> {
+                    Optional<Integer> place =
+                            span.find(key).or(() -> key.equals("targets") ? span.find("target") : Optional.empty());
+                    Object value = after.get(key);
+                    if (place.isPresent() && value != null) {
+                        change(span.items().get(place.get() + 1), key, before.get(key), value);
+                    } else if (place.isPresent()) {
+                        remove(
+                                span.items().get(place.get()),
+                                span.items().get(place.get() + 1).end());
+                    } else if (value != null && !value.equals(before.get(key))) {
+                        String head = ":" + key + " ";
+                        append(span, head + ConfigText.indented(written(value), span.column() + 1 + head.length()));
+                    }
+                });
+    }
+
+    private void changeList(Span span, List<?> before, List<?> after) {
+        List<Span> items = span.isVector() ? span.items() : List.of(span);
+        // All targets of a group have a weight, or none.
+        boolean hasWeights = items.stream().anyMatch(item -> item.find("weight").isPresent());
+        Map<String, Object> young = new LinkedHashMap<>();
+        after.forEach(item -> young.put(name(item), hasWeights ? weighted(item) : item));
+        List<String> old = before.stream().map(TextPatch::name).toList();
+        List<String> kept = old.stream().filter(young::containsKey).toList();
+        if (old.size() != items.size()
+                || !List.copyOf(young.keySet()).subList(0, kept.size()).equals(kept)
+                || !span.isVector() && (young.size() > 1 || kept.isEmpty())) {
+            replace(span, after);
+            return;
+        }
+        for (int i = 0; i < items.size(); i++) {
+            Object item = young.remove(old.get(i));
+            if (item == null) {
+                remove(items.get(i), items.get(i).end());
+            } else {
+                change(items.get(i), "", hasWeights ? weighted(before.get(i)) : before.get(i), item);
+            }
+        }
+        young.values().forEach(item -> append(span, ConfigText.indented(written(item), span.column() + 1)));
+    }
+
+    private static String name(Object item) {
+        Map<String, Object> tree = ShortTree.map(item);
+        return tree.containsKey("listen") ? String.valueOf(tree.get("name")) : Changes.name(tree);
+    }
+
+    private static Object weighted(Object target) {
+        Map<String, Object> tree = new LinkedHashMap<>(ShortTree.map(target));
+        tree.putIfAbsent("weight", 100);
+        return tree;
+    }
+
+    private void replace(Span span, Object value) {
+        edits.add(new Edit(
+                span.start(),
+                span.end(),
+                comments(span, span.end()) + ConfigText.indented(written(value), span.column())));
+    }
+
+    private void remove(Span first, int end) {
+        int next = end;
+        while (Character.isWhitespace(text.charAt(next))) {
+            next++;
+        }
+        int previous = first.start();
+        while (Character.isWhitespace(text.charAt(previous - 1))) {
+            previous--;
+        }
+        String comments = comments(first, end);
+        boolean followsComment = text.substring(text.lastIndexOf('\n', previous - 1) + 1, previous)
+                .contains(";");
+        boolean isLast = "]}".indexOf(text.charAt(next)) >= 0;
+        edits.add(new Edit(isLast && !followsComment && comments.isEmpty() ? previous : first.start(), next, comments));
+    }
+
+    /** Removes an entry of a map with the lines of comment above it. */
+    void cut(Span map, int key) {
+        int previous = key == 0 ? map.start() + 1 : map.items().get(key - 1).end();
+        String gap = text.substring(previous, map.items().get(key).start());
+        String ofPrevious = gap.lines()
+                .findFirst()
+                .filter(line -> key > 0 && line.contains(";"))
+                .map(line -> line + "\n")
+                .orElse("");
+        edits.add(new Edit(previous, map.items().get(key + 1).end(), ofPrevious));
+    }
+
+    private void append(Span span, String item) {
+        int bracket = span.end() - 1;
+        int last = span.items().isEmpty()
+                ? span.start() + 1
+                : span.items().getLast().end();
+        boolean isTall = text.substring(span.start(), bracket).contains("\n")
+                || item.contains("\n")
+                || span.column() + bracket - span.start() + item.length() > 120;
+        boolean isApart =
+                (span.items().isEmpty() || text.substring(last, bracket).contains("\n"))
+                        && edits.stream().noneMatch(edit -> edit.start() == bracket);
+        edits.add(new Edit(
+                bracket, bracket, (isApart ? "" : isTall ? "\n" + " ".repeat(span.column() + 1) : " ") + item));
+    }
+
+    private String comments(Span first, int end) {
+        return Span.comments(text.substring(first.start(), end)).stream()
+                .map(comment -> comment + "\n" + " ".repeat(first.column()))
+                .collect(Collectors.joining());
+    }
+
+    /** A target that has only an address and a port is a string, and a list of clients has no checksum. */
+    static Object written(Object value) {
+        if (value instanceof List<?> list) {
+            return list.stream().map(TextPatch::written).toList();
+        }
+        Map<String, Object> tree = new LinkedHashMap<>(ShortTree.map(value));
+        if (tree.keySet().equals(Set.of("ip", "port"))) {
+            return Changes.name(tree);
+        }
+        tree.remove("checksum");
+        tree.replaceAll((key, below) -> key.equals("headers") ? below : written(below));
+        return value instanceof Map<?, ?> ? tree : value;
+    }
+}

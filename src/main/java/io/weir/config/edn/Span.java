@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.edn;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+
+/**
+ * Where a value stands in the text of a valid document, for changes that leave all other characters alone.
+ *
+ * @param items of a vector; of a map, its keys and values in turn
+ */
+public record Span(String document, int start, int end, List<Span> items) {
+
+    private static final Pattern BLANKS = Pattern.compile("(?:[\\s,]++|;[^\\r\\n]*+)*+");
+    private static final Pattern ATOM =
+            Pattern.compile("\"(?:[^\"\\\\]++|\\\\.)*+\"|\\\\?.[^\\s,;\"\\[\\]{}()]*+", Pattern.DOTALL);
+    private static final Pattern COMMENT = Pattern.compile("\"(?:[^\"\\\\]++|\\\\.)*+\"|(;[^\\r\\n]*+)");
+
+    public static Span of(String document) {
+        return read(document, skip(document, 0));
+    }
+
+    private static Span read(String document, int start) {
+        List<Span> items = new ArrayList<>();
+        int opened = start + (document.startsWith("#{", start) ? 1 : 0);
+        if ("[{(".indexOf(document.charAt(opened)) < 0) {
+            return new Span(document, start, behind(ATOM, document, start), items);
+        }
+        int at = skip(document, opened + 1);
+        for (; "]})".indexOf(document.charAt(at)) < 0; at = skip(document, items.getLast().end)) {
+            items.add(read(document, at));
+        }
+        return new Span(document, start, at + 1, items);
+    }
+
+    /** Passes blanks, comments and discarded values. */
+    private static int skip(String document, int from) {
+        int at = behind(BLANKS, document, from);
+        return document.startsWith("#_", at) ? skip(document, read(document, skip(document, at + 2)).end) : at;
+    }
+
+    private static int behind(Pattern pattern, String document, int from) {
+        Matcher matcher = pattern.matcher(document).region(from, document.length());
+        return matcher.lookingAt() ? matcher.end() : from;
+    }
+
+    public boolean isMap() {
+        return document.charAt(start) == '{';
+    }
+
+    public boolean isVector() {
+        return document.charAt(start) == '[';
+    }
+
+    /** The position of a map's key among its items. */
+    public Optional<Integer> find(String key) {
+        return IntStream.iterate(0, i -> isMap() && i < items.size(), i -> i + 2)
+                .filter(i ->
+                        document.substring(items.get(i).start, items.get(i).end).equals(":" + key))
+                .boxed()
+                .findFirst();
+    }
+
+    public Optional<Span> value(String key) {
+        return find(key).map(i -> items.get(i + 1));
+    }
+
+    public int column() {
+        return start - 1 - document.lastIndexOf('\n', start - 1);
+    }
+
+    /** The comments in a part of a text that begins outside a string. */
+    public static List<String> comments(String part) {
+        return COMMENT.matcher(part)
+                .results()
+                .map(found -> found.group(1))
+                .filter(Objects::nonNull)
+                .toList();
+    }
+}

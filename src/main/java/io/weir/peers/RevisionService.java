@@ -1,0 +1,312 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.peers;
+
+import io.weir.config.Changes;
+import io.weir.config.SharedText;
+import io.weir.engine.RefusedException;
+import io.weir.engine.RefusedException.Reason;
+import io.weir.model.Change;
+import io.weir.model.Desired;
+import io.weir.model.NodeId;
+import io.weir.model.Plural;
+import io.weir.probe.NameResolver.Result;
+import io.weir.revision.Agreement;
+import io.weir.revision.Author;
+import io.weir.revision.ConfigFrame;
+import io.weir.revision.Effects;
+import io.weir.revision.History;
+import io.weir.revision.Replica;
+import io.weir.revision.Revision;
+import io.weir.revision.Revision.Header;
+import io.weir.revision.Revision.Origin;
+import io.weir.revision.Revisions;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Turns what operators and programs ask for into revisions, and gives the {@link Agreement} its thread and its clock. */
+public final class RevisionService implements Revisions, AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RevisionService.class);
+    private static final long STEP_MS = 100;
+
+    private final RevisionRunner runner;
+    private final Agreement agreement;
+    private final Replica replica;
+    private final String self;
+    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
+            Thread.ofPlatform().name("weir-revisions").daemon().factory());
+
+    /** This node's callers take turns, so that they do not refuse each other. */
+    private final ReentrantLock turn = new ReentrantLock(true);
+
+    private volatile Agreement.View view;
+
+    /** @param self what people call this node */
+    RevisionService(StoredRevisions start, RevisionRunner runner, Agreement.Peers peers, String self) {
+        this.runner = runner;
+        this.self = self;
+        this.replica = new Replica(
+                start.files(),
+                runner,
+                start.revision().map(Revision::id).orElse(""),
+                now(),
+                System.currentTimeMillis());
+        this.agreement = new Agreement(replica, peers);
+        this.view = agreement.view();
+        var _ = thread.scheduleWithFixedDelay(
+                () -> act(() -> agreement.step(now())), 0, STEP_MS, TimeUnit.MILLISECONDS);
+    }
+
+    private static long now() {
+        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+    }
+
+    void received(NodeId from, ConfigFrame frame) {
+        try {
+            thread.execute(() -> act(() -> agreement.received(from, frame, now())));
+        } catch (RejectedExecutionException closed) {
+            LOG.debug("a frame of {} came after the stop", from);
+        }
+    }
+
+    private synchronized void act(Runnable work) {
+        try {
+            work.run();
+            view = agreement.view();
+        } catch (RuntimeException failed) {
+            LOG.error("a step of the revisions has failed, and is tried again", failed);
+        }
+    }
+
+    @Override
+    public Agreement.View view() {
+        return view;
+    }
+
+    @Override
+    public Optional<Long> secondsLeft() {
+        return view.deadline().map(end -> Math.ceilDiv(Math.max(0, end - now()), 1000));
+    }
+
+    @Override
+    public synchronized Revision read(Optional<String> name) {
+        return view.history()
+                .called(name.orElse(view.running()))
+                .flatMap(header -> replica.read(header.id()))
+                .orElseThrow(() -> refused("there is no revision " + name.orElse("yet") + ": see 'weir history'"));
+    }
+
+    @Override
+    public Result apply(Draft draft, boolean isTrial) {
+        return propose(isTrial, () -> {
+            requireConfirmed();
+            History history = view.history();
+            if (draft.parent()
+                    .filter(parent -> !parent.isEmpty() || history.head().isPresent())
+                    .filter(parent -> history.called(parent).isEmpty()
+                            || !history.called(parent).equals(history.head()))
+                    .isPresent()) {
+                throw refused(draft.name() + " was made from an earlier revision than "
+                        + history.head().map(Header::number).orElse(0)
+                        + ": see 'weir history', and make the change again");
+            }
+            if (draft.confirmSeconds() > 0 && history.head().isEmpty()) {
+                throw refused("the first revision has nothing to go back to: leave --confirm out");
+            }
+            Desired desired = runner.read(draft.text(), draft.name());
+            return new Wish(SharedText.of(draft.text()), desired, draft.name(), draft.confirmSeconds(), false);
+        });
+    }
+
+    @Override
+    public Result rollback(Optional<String> name, boolean isTrial) {
+        return propose(isTrial, () -> {
+            List<Header> chain = view.history().chain();
+            Revision earlier = read(name.or(() -> Optional.of(chain.stream()
+                    .filter(header -> !header.content().equals(chain.getFirst().content()))
+                    .findFirst()
+                    .orElseThrow(() -> refused("there is no earlier revision to go back to"))
+                    .id())));
+            String called = "revision " + earlier.header().number();
+            return new Wish(earlier.text(), runner.read(earlier.text(), called), "back to " + called, 0, true);
+        });
+    }
+
+    @Override
+    public Result confirm() {
+        return propose(false, () -> {
+            if (view.deadline().isEmpty() && view.history().lost().isEmpty()) {
+                throw refused("nothing waits for a confirmation"
+                        + view.history()
+                                .head()
+                                .filter(Header::isByTimer)
+                                .map(head -> " any more: " + head.origin().note() + " in time")
+                                .orElse(""));
+            }
+            Revision head = read(view.history().head().map(Header::id));
+            return new Wish(
+                    head.text(), runner.present(), "revision " + head.header().number() + " is confirmed", 0, true);
+        });
+    }
+
+    @Override
+    public Result change(UnaryOperator<Desired> change) {
+        return propose(false, () -> {
+            requireConfirmed();
+            if (!view.running().equals(view.history().head().map(Header::id).orElse(""))) {
+                throw refused(
+                        "this node does not run the newest revision: make the change on another one, or see 'weir status'");
+            }
+            Desired before = runner.present();
+            Desired after = change.apply(before);
+            String text = SharedText.changed(
+                    runner.running().map(Revision::text).orElse("{:proxies []}\n"),
+                    before,
+                    after,
+                    patched -> runner.read(patched, ""));
+            List<Change> changes = Changes.between(before, after);
+            String note = changes.size() == 1 ? changes.getFirst().line() : Plural.of(changes.size(), "change");
+            return new Wish(text, after, note, 0, false);
+        });
+    }
+
+    private void requireConfirmed() {
+        secondsLeft().ifPresent(seconds -> {
+            throw refused("revision " + view.history().head().orElseThrow().number() + " takes itself back in "
+                    + seconds + " s: run 'weir confirm' or 'weir rollback' first");
+        });
+    }
+
+    /** @param settles whether its author has looked at the history */
+    private record Wish(String text, Desired desired, String note, int confirmSeconds, boolean settles) {}
+
+    private Result propose(boolean isTrial, Supplier<Wish> making) {
+        turn.lock();
+        try {
+            Desired before;
+            Wish wish;
+            CompletableFuture<Agreement.Outcome> outcome;
+            synchronized (this) {
+                before = runner.present();
+                wish = making.get();
+                Revision revision = revision(wish);
+                boolean isNews = wish.settles()
+                        && (view.deadline().isPresent()
+                                || !view.history().lost().isEmpty());
+                if (!isNews
+                        && view.history()
+                                .head()
+                                .filter(head ->
+                                        head.content().equals(revision.header().content()))
+                                .isPresent()) {
+                    return new Result("nothing has changed", revision.header().parent(), List.of(), List.of(), false);
+                }
+                outcome = agreement.propose(revision, isTrial, now());
+                view = agreement.view();
+            }
+            return result(await(outcome), before, wish, isTrial);
+        } finally {
+            turn.unlock();
+        }
+    }
+
+    private Revision revision(Wish wish) {
+        History history = view.history();
+        return Revision.of(
+                history.head(),
+                new Origin(Author.present(), self, System.currentTimeMillis(), wish.note()),
+                wish.confirmSeconds(),
+                history.lost().stream()
+                        .filter(_ -> wish.settles())
+                        .map(Header::id)
+                        .toList(),
+                wish.text());
+    }
+
+    private Agreement.Outcome await(CompletableFuture<Agreement.Outcome> outcome) {
+        try {
+            Agreement.Outcome done = outcome.get(1, TimeUnit.MINUTES);
+            act(() -> {}); // the view must have it before the caller goes on
+            return done;
+        } catch (ExecutionException failed) {
+            throw failed.getCause() instanceof RefusedException refused ? refused : new IllegalStateException(failed);
+        } catch (TimeoutException | InterruptedException stopped) {
+            throw new RefusedException(
+                    Reason.CLOSED, "the node has stopped before the change was on all nodes: see 'weir history'");
+        }
+    }
+
+    private Result result(Agreement.Outcome outcome, Desired before, Wish wish, boolean isTrial) {
+        Header revision = outcome.revision();
+        if (!outcome.failures().isEmpty()
+                && !wish.settles()
+                && !revision.parent().isEmpty()) {
+            Author.as("(" + self + ")", () -> rollback(Optional.of(revision.parent()), false));
+            throw refused("revision " + revision.number() + " is taken back, because it has failed on "
+                    + String.join("; ", outcome.failures()));
+        }
+        String nodes = Plural.of(
+                outcome.nodes() - outcome.silent().size() - outcome.failures().size(), "node");
+        String message = isTrial
+                ? nodes + " can run it"
+                : "revision " + revision.number() + " is in force on " + nodes
+                        + outcome.silent().stream()
+                                .map(peer -> "; " + peer + " has not answered")
+                                .collect(Collectors.joining())
+                        + outcome.failures().stream()
+                                .map(failure -> "; it has failed on " + failure)
+                                .collect(Collectors.joining())
+                        + (revision.confirmSeconds() > 0
+                                ? "; it takes itself back in " + revision.confirmSeconds()
+                                        + " s unless 'weir confirm' follows"
+                                : "");
+        return new Result(
+                message,
+                revision.parent(),
+                Changes.between(before, wish.desired()),
+                Effects.between(before, wish.desired(), outcome.stranded()),
+                true);
+    }
+
+    /** The node's own settings with the revision that it runs. */
+    public synchronized Desired completed(Desired own) {
+        return runner.completed(own);
+    }
+
+    /** Takes only the node's own settings from a configuration. */
+    public synchronized void replaceOwn(Desired own) {
+        runner.runWith(own);
+    }
+
+    /** Why this node leaves the VIPs to others. */
+    public Optional<String> yields() {
+        Agreement.View seen = view;
+        return seen.history().head().isEmpty()
+                ? Optional.of("this node has no revision yet: it waits for a peer, or for 'weir apply'")
+                : seen.refusal()
+                        .filter(_ -> seen.hasFitPeer())
+                        .map(refusal -> "a peer runs what this node cannot, " + refusal.text());
+    }
+
+    private static RefusedException refused(String why) {
+        return new RefusedException(Reason.NOT_NOW, why);
+    }
+
+    @Override
+    public void close() {
+        thread.close();
+    }
+}

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.reload;
+
+import io.weir.config.SharedText;
+import io.weir.model.Desired;
+import io.weir.model.Settings;
+import io.weir.peers.RevisionService;
+import io.weir.reload.ConfigSource.Wanted;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+
+/** Completes the file of a node with revisions, from which a reload takes only the node's own settings. */
+public final class OwnFile implements UnaryOperator<Wanted> {
+
+    private final RevisionService revisions;
+    private final Consumer<Desired> installer;
+    private volatile Desired known;
+
+    /** @param known the file at the start */
+    public OwnFile(RevisionService revisions, Consumer<Desired> installer, Desired known) {
+        this.revisions = revisions;
+        this.installer = installer;
+        this.known = known;
+    }
+
+    /** @throws io.weir.config.ConfigException if somebody has changed the shared part of the file, which would do nothing */
+    @Override
+    public Wanted apply(Wanted read) {
+        Desired file = read.desired();
+        if (!file.settings().revisions()) {
+            return read; // which is refused, because that needs a restart
+        }
+        Desired whole = revisions.completed(file);
+        if (Stream.of(known, whole, new Desired(List.of(), Settings.DEFAULT))
+                .noneMatch(other -> SharedText.isSame(file, other))) {
+            throw read.file()
+                    .wrong(Map.of(
+                            "proxies",
+                            "with :revisions true, a reload changes no proxy and no common setting: run 'weir apply "
+                                    + read.file().path().orElseThrow() + "' for them, or take them out of this file"));
+        }
+        known = file;
+        return new Wanted(read.file(), whole, Optional.of(installer));
+    }
+}

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.revision;
+
+import io.weir.revision.Revision.Header;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The revisions that a node has. All that follows from them is a function of the set, so nodes with the same set agree. */
+public record History(Map<String, Header> all) {
+
+    public static final History EMPTY = new History(Map.of());
+
+    /** So many numbers are kept. */
+    static final int KEPT = 200;
+
+    /** The side of a split with more revisions wins. Of equal numbers, a person's wins over a timer's, and then the earlier one. */
+    private static final Comparator<Header> PRECEDENCE = Comparator.comparing(Header::number)
+            .thenComparing(header -> !header.isByTimer())
+            .thenComparing(header -> -header.origin().time())
+            .thenComparing(Header::id);
+
+    public History {
+        all = Map.copyOf(all);
+    }
+
+    History with(Header header) {
+        Map<String, Header> more = new HashMap<>(all);
+        more.put(header.id(), header);
+        return new History(more);
+    }
+
+    History without(Header header) {
+        Map<String, Header> fewer = new HashMap<>(all);
+        fewer.remove(header.id());
+        return new History(fewer);
+    }
+
+    public Optional<Header> get(String id) {
+        return Optional.ofNullable(all.get(id));
+    }
+
+    /** The revision that all nodes are to run. */
+    public Optional<Header> head() {
+        return all.values().stream().max(PRECEDENCE);
+    }
+
+    /** The head and its ancestors, the newest first. */
+    public List<Header> chain() {
+        return Stream.iterate(head(), Optional::isPresent, header -> header.flatMap(child -> get(child.parent())))
+                .map(Optional::orElseThrow)
+                .toList();
+    }
+
+    public List<Header> newestFirst() {
+        return all.values().stream().sorted(PRECEDENCE.reversed()).toList();
+    }
+
+    /** Changes that a split has left aside, and that nobody has looked at. One whose text the winning side has too is no loss. */
+    public List<Header> lost() {
+        List<Header> chain = chain();
+        if (chain.size() == all.size()) {
+            return List.of();
+        }
+        Set<String> settled = all.values().stream()
+                .flatMap(header -> header.settles().stream())
+                .collect(Collectors.toSet());
+        return newestFirst().stream()
+                .filter(header -> !header.isByTimer() && !settled.contains(header.id()))
+                .filter(header -> chain.stream()
+                        .noneMatch(won ->
+                                won.number() >= header.number() && won.content().equals(header.content())))
+                .filter(header -> header.number() >= chain.getLast().number() || isLeaf(header))
+                .toList();
+    }
+
+    private boolean isLeaf(Header header) {
+        return all.values().stream().noneMatch(other -> other.parent().equals(header.id()));
+    }
+
+    /** Revisions up to this number are forgotten, but none while it is lost. */
+    int floor() {
+        return lost().stream()
+                .mapToInt(header -> header.number() - 1)
+                .reduce(head().map(Header::number).orElse(0) - KEPT, Math::min);
+    }
+
+    /** What operators call a revision: its number, or its id if it was left aside. */
+    public Optional<Header> called(String name) {
+        return get(name)
+                .or(() -> chain().stream()
+                        .filter(header -> name.equals(String.valueOf(header.number())))
+                        .findFirst());
+    }
+}

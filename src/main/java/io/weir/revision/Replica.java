@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.revision;
+
+import io.weir.revision.Revision.Header;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A node's own part in the revisions: it stores them, runs the newest that it can, and takes back one that nobody confirms. */
+public final class Replica {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
+
+    /** The cause of a refusal may pass, as a missing interface or a host name without an address. */
+    private static final long RETRY_MS = 10_000;
+
+    /** A revision that this node cannot run or store. */
+    public record Refusal(String id, String why) {
+        public String text() {
+            return "revision " + Revision.numberOf(id) + ": " + why;
+        }
+    }
+
+    private final RevisionStore store;
+    private final Runner runner;
+    private final Map<String, Long> deadlines = new HashMap<>();
+    private History history;
+    private String running;
+    private String checked = "";
+    private Optional<String> fallback;
+    private Optional<Refusal> unrun = Optional.empty();
+    private Optional<Refusal> unstored = Optional.empty();
+    private long retryAt;
+
+    /** @param running the id of the revision that the node has started with; empty text without one */
+    public Replica(RevisionStore store, Runner runner, String running, long now, long wall) {
+        this.store = store;
+        this.runner = runner;
+        this.running = running;
+        this.history = store.history();
+        this.fallback = store.fallback();
+        store.list()
+                .forEach((header, storedAt) ->
+                        deadlines.put(header.id(), now + RevisionStore.millisLeft(header, storedAt, wall)));
+    }
+
+    History history() {
+        return history;
+    }
+
+    String running() {
+        return running;
+    }
+
+    Optional<Refusal> refusal() {
+        return unstored.filter(refusal -> history.get(refusal.id()).isEmpty()).or(() -> unrun);
+    }
+
+    /** When the head takes itself back. */
+    Optional<Long> deadline() {
+        return history.head().filter(head -> head.confirmSeconds() > 0).map(head -> deadlines.get(head.id()));
+    }
+
+    /** Checks a proposal, and unless it is a trial makes room for it. */
+    ConfigFrame.Verdict examine(Revision revision, boolean isTrial) {
+        ConfigFrame.Verdict verdict = runner.check(revision, isTrial);
+        try {
+            if (verdict.refusal().isEmpty() && !isTrial) {
+                store.stage(revision);
+                checked = revision.id();
+            }
+            return verdict;
+        } catch (IOException full) {
+            return new ConfigFrame.Verdict(revision.id(), cannotStore(full), Map.of());
+        }
+    }
+
+    /** @return why it was not stored */
+    Optional<String> add(Revision revision, long now) {
+        if (history.get(revision.id()).isPresent()) {
+            return Optional.empty();
+        }
+        try {
+            store.add(revision);
+        } catch (IOException full) {
+            return Optional.of(cannotStore(full));
+        }
+        unstored = Optional.empty();
+        history = history.with(revision.header());
+        deadlines.put(revision.id(), now + 1000L * revision.header().confirmSeconds());
+        return Optional.empty();
+    }
+
+    void noteUnstored(String id, String why) {
+        unstored = Optional.of(new Refusal(id, why));
+    }
+
+    private static String cannotStore(IOException failed) {
+        return "it cannot be stored (" + failed.getMessage() + ")";
+    }
+
+    public Optional<Revision> read(String id) {
+        try {
+            Optional<Header> header = history.get(id);
+            return header.isPresent() ? Optional.of(store.read(header.get())) : Optional.empty();
+        } catch (IOException damaged) {
+            LOG.warn("revision {} cannot be read: {}", id, damaged.getMessage());
+            return Optional.empty();
+        }
+    }
+
+    /** Runs the head, or else the newest revision before it that this node can run. */
+    void follow(long now) {
+        List<Header> wanted = wanted(now);
+        boolean isRefused = !wanted.isEmpty()
+                && unrun.filter(refusal -> refusal.id().equals(wanted.getFirst().id()))
+                        .isPresent();
+        if (wanted.isEmpty() || isRefused && now < retryAt) {
+            return;
+        }
+        unrun = attempt(wanted.getFirst())
+                .map(why -> new Refusal(wanted.getFirst().id(), why));
+        retryAt = now + RETRY_MS;
+        if (unrun.isPresent() && !isRefused) {
+            var _ = wanted.stream().skip(1).anyMatch(earlier -> attempt(earlier).isEmpty());
+        }
+        tidy();
+    }
+
+    /** A full disk does not keep a change from being taken back. */
+    private List<Header> wanted(long now) {
+        if (deadline().filter(end -> now >= end).isPresent()) {
+            Header head = history.head().orElseThrow();
+            if (read(head.parent())
+                    .flatMap(earlier -> add(Revision.takingBack(head, earlier.text()), now))
+                    .isPresent()) {
+                return history.chain().stream().skip(1).toList();
+            }
+        }
+        return history.chain();
+    }
+
+    private Optional<String> attempt(Header header) {
+        if (header.id().equals(running)) {
+            return Optional.empty();
+        }
+        Optional<Revision> revision = read(header.id());
+        Optional<String> refusal = revision.isEmpty()
+                ? Optional.of("its file is damaged: restart weir to fetch it again")
+                : revision.filter(_ -> !header.id().equals(checked))
+                        .map(unchecked -> runner.check(unchecked, false).refusal())
+                        .filter(why -> !why.isEmpty())
+                        .or(() -> runner.run(revision.get()));
+        checked = "";
+        running = refusal.isEmpty() ? header.id() : running;
+        return refusal;
+    }
+
+    private void tidy() {
+        try {
+            Optional<String> instead = unrun.map(_ -> running);
+            if (!instead.equals(fallback)) {
+                store.fallback(instead);
+                fallback = instead;
+            }
+            int floor = history.floor();
+            for (Header old : history.newestFirst().reversed()) {
+                if (old.number() <= floor && !old.id().equals(running)) {
+                    store.remove(old);
+                    history = history.without(old);
+                    deadlines.remove(old.id());
+                }
+            }
+        } catch (IOException full) {
+            LOG.debug("the revisions are tidied later", full);
+        }
+    }
+}

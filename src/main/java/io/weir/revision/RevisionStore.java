@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.revision;
+
+import io.weir.revision.Revision.Header;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Port: where a node keeps its revisions. Each is stored whole or not at all. */
+public interface RevisionStore {
+
+    /** Each with the time at which it was stored here, in milliseconds since 1970. */
+    Map<Header, Long> list();
+
+    Revision read(Header header) throws IOException;
+
+    /** Makes sure of room for a revision that may be added next. */
+    void stage(Revision revision) throws IOException;
+
+    void add(Revision revision) throws IOException;
+
+    void remove(Header header) throws IOException;
+
+    /** The id of the revision that the node runs because it cannot run the newest. */
+    Optional<String> fallback();
+
+    void fallback(Optional<String> id) throws IOException;
+
+    default History history() {
+        return new History(list().keySet().stream().collect(Collectors.toMap(Header::id, header -> header)));
+    }
+
+    /** The revisions that a node may start with, the best first. */
+    default List<Header> candidates(long wall) {
+        History history = history();
+        Map<Header, Long> times = list();
+        return Stream.concat(
+                        fallback().flatMap(history::get).stream(),
+                        history.chain().stream()
+                                .filter(header -> header.confirmSeconds() == 0
+                                        || !history.head().equals(Optional.of(header))
+                                        || millisLeft(header, times.getOrDefault(header, wall), wall) > 0))
+                .toList();
+    }
+
+    /** Until a revision takes itself back. A clock that has jumped back gives it its whole time again, but no more. */
+    static long millisLeft(Header header, long storedAt, long wall) {
+        long whole = 1000L * header.confirmSeconds();
+        return Math.clamp(storedAt + whole - wall, 0, whole);
+    }
+}

@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.revision;
+
+import io.weir.revision.ConfigFrame.Verdict;
+import java.util.Optional;
+
+/** Port: the node that runs revisions. */
+public interface Runner {
+
+    /** Whether it could run one. Only a trial needs {@link Verdict#stranded}. */
+    Verdict check(Revision revision, boolean isTrial);
+
+    /** @return why the node goes on with what it had */
+    Optional<String> run(Revision revision);
+}

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.admin;
+
+import io.weir.model.Change;
+import io.weir.model.Desired;
+import io.weir.revision.Agreement;
+import io.weir.revision.Author;
+import io.weir.revision.History;
+import io.weir.revision.Revision;
+import io.weir.revision.Revisions;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+
+/** One revision and one peer that differs. It keeps what a change has made, and applies nothing. */
+public final class CannedConfigurations implements Configurations, Revisions {
+
+    private static final Revision FIRST = Revision.of(
+            Optional.empty(), new Revision.Origin("root", "lb-1", 1, "a file"), 0, List.of(), "{:proxies []}");
+    private static final List<Change> CHANGES =
+            List.of(new Change("proxies[web].listen.port", Optional.of("80"), Optional.of("81"), false));
+    private static final Result RESULT = new Result(
+            "revision 2 is in force on 2 nodes", FIRST.id(), CHANGES, List.of("web: listens elsewhere"), true);
+
+    private final Supplier<Desired> present;
+    public volatile Desired changed;
+    public volatile String author;
+    public volatile boolean differs;
+
+    CannedConfigurations(Supplier<Desired> present) {
+        this.present = present;
+    }
+
+    @Override
+    public Optional<Revisions> revisions() {
+        return Optional.of(this);
+    }
+
+    @Override
+    public Map<String, Optional<List<Change>>> toPeers() {
+        return Map.of("lb-2", Optional.of(differs ? CHANGES : List.of()), "lb-3", Optional.empty());
+    }
+
+    @Override
+    public Optional<List<Change>> toFile() {
+        return Optional.empty();
+    }
+
+    @Override
+    public String invite() {
+        return "--join 10.0.0.251 --token 00";
+    }
+
+    @Override
+    public Agreement.View view() {
+        return new Agreement.View(
+                new History(Map.of(FIRST.id(), FIRST.header())),
+                FIRST.id(),
+                Optional.empty(),
+                Optional.empty(),
+                Set.of(),
+                Optional.empty(),
+                false);
+    }
+
+    @Override
+    public Optional<Long> secondsLeft() {
+        return Optional.empty();
+    }
+
+    @Override
+    public Revision read(Optional<String> name) {
+        return FIRST;
+    }
+
+    @Override
+    public Result apply(Draft draft, boolean isTrial) {
+        return RESULT;
+    }
+
+    @Override
+    public Result rollback(Optional<String> name, boolean isTrial) {
+        return RESULT;
+    }
+
+    @Override
+    public Result confirm() {
+        return RESULT;
+    }
+
+    @Override
+    public Result change(UnaryOperator<Desired> change) {
+        author = Author.present();
+        changed = change.apply(present.get());
+        return RESULT;
+    }
+}

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.model.Desired;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class SharedTextTest {
+
+    private static final String FILE = """
+            ;; The shop.
+            {:proxies
+             [{:name "web" ; since spring
+               :listen {:port 80}
+               :default-target ["10.0.0.1:80" ; old
+                                "10.0.0.2:80"]}
+              ;; Mail follows.
+              {:name "mail" :listen {:port 25} :default-target {:ip "10.0.0.9" :port 25}}]
+             :settings {:revisions true
+                        :udp-timeout-sec 40 ; for games
+                        :admin-api {:enabled true :api-key "0123456789abcdef0123"}}}
+            """;
+
+    private final Desired before = ConfigFile.parse(FILE, "weir.edn");
+    private final String shared = SharedText.of(FILE);
+
+    private Desired read(String text) {
+        return SharedText.read(text, "new.edn", before.settings(), Optional.of(Path.of("/etc/weir")))
+                .desired();
+    }
+
+    @Test
+    void a_revision_has_the_comments_and_nothing_of_the_node() {
+        assertThat(shared)
+                .contains(";; The shop.", "; old", ":udp-timeout-sec 40 ; for games")
+                .doesNotContain("api-key", ":revisions");
+        assertThat(read(shared)).isEqualTo(before);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            "10.0.0.2:80"              | "10.0.0.2:80" "10.0.0.3:80"
+            "10.0.0.2:80"              | "10.0.0.4:80"
+            "10.0.0.2:80"              | ''
+            :port 25}}                 | :port 26}}
+            :listen {:port 25}         | :listen {:port 25} :retries 2
+            :listen {:port 25}         | :listen {:port 25} :source-routes [{:source "192.0.2.0/24" :target "10.0.0.8:25"}]
+            {:ip "10.0.0.9" :port 25}  | [{:ip "10.0.0.9" :port 25 :weight 3} {:ip "10.0.0.8" :port 25 :weight 1}]
+            :port 25}}]                | :port 25}} {:name "dns" :listen {:port 53} :default-target "10.0.0.7:53"}]
+            :udp-timeout-sec 40        | :udp-timeout-sec 50
+            """)
+    void a_change_is_made_in_place(String old, String young) {
+        String wanted = shared.replace(old, young);
+        Desired after = read(wanted);
+
+        String text = SharedText.changed(shared, before, after, this::read);
+
+        assertThat(read(text)).isEqualTo(after).isNotEqualTo(before);
+        assertThat(text)
+                .startsWith(";; The shop.\n")
+                .contains(
+                        "{:name \"web\" ; since spring", "; old", ";; Mail follows.\n  {:name \"mail\"", "; for games");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            :udp-timeout-sec 40 | :commands {"x" ["/bin/true"]}             | is each node's own
+            :udp-timeout-sec 40 | :admin-api {:enabled false}               | is each node's own
+            :udp-timeout-sec 40 | :pin-path "/sys/fs/bpf/other"             | is each node's own
+            :listen {:port 80}  | :listen {:port 80} :deny {:file "/etc/x"} | only files in the directory
+            """)
+    void a_revision_cannot_reach_what_is_the_nodes_own(String old, String young, String why) {
+        assertThatThrownBy(() -> read(shared.replace(old, young)))
+                .isInstanceOf(ConfigException.class)
+                .hasMessageContainingAll("new.edn:", why);
+    }
+}

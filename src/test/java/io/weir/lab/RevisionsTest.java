@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.testing.BuiltProgram;
+import io.weir.testing.LabTest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+
+/** Two nodes with revisions in full NAT on one switch. Clients ask each node by its own address. */
+@LabTest
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class RevisionsTest {
+
+    private static final String PROXIES = """
+            :proxies [{:name "web" :listen {:port 80} :mode :full-nat
+                       :default-target ["192.0.2.21:80"]} ; the first server
+                      ]""";
+
+    private static final Program[] NODES = new Program[3];
+    private static final Host[] HOSTS = new Host[3];
+    private static Lab lab;
+    private static Host client;
+
+    @BeforeAll
+    static void start() throws IOException {
+        lab = new Lab();
+        Host fabric = lab.host("switch");
+        fabric.run("ip link add fabric type bridge && ip link set fabric up");
+        client = plug(fabric, "client", 10);
+        Backend.start(plug(fabric, "web1", 21), "web1", 80);
+        Backend.start(plug(fabric, "web2", 22), "web2", 80);
+        for (String secret : List.of("keyring", "api-key")) {
+            Files.setPosixFilePermissions(
+                    lab.write(secret, "0123456789abcdef".repeat(4)), PosixFilePermissions.fromString("rw-------"));
+        }
+        for (int node = 1; node <= 2; node++) {
+            HOSTS[node] = plug(fabric, "lb" + node, node);
+            begin(node, node == 1 ? PROXIES : "", true);
+        }
+        NODES[1].await(line -> line.contains(" ready: "));
+        NODES[2].await(line -> line.contains(" revision 1 by "));
+        NODES[2].await(line -> line.contains(" ready: "));
+    }
+
+    @AfterAll
+    static void stop() {
+        lab.close();
+    }
+
+    @Test
+    @Order(1)
+    void one_command_changes_both_and_connections_go_on() throws IOException {
+        try (Conversation old = Conversation.tcp(client, "192.0.2.2", 80)) {
+            assertThat(old.seen().server()).isEqualTo("web1");
+            assertThat(weir(2, "target", "add", "web", "192.0.2.22:80"))
+                    .contains("web: 50 % of new connections go elsewhere", "revision 2 is in force on 2 nodes");
+            String text = weir(1, "history", "current");
+            assertThat(text).contains("; the first server").doesNotContain(":cluster");
+            String file =
+                    lab.write("new.edn", text.replace("\"192.0.2.21:80\"", "")).toString();
+
+            assertThat(weir(1, "apply", file, "--yes"))
+                    .contains("1 connection stays on a removed target", "revision 3 is in force on 2 nodes");
+
+            assertThat(servers()).containsOnly("web2");
+            assertThat(old.seen().server()).isEqualTo("web1");
+            assertThat(weir(2, "apply", file, "--yes")).contains("was made from an earlier revision than 3");
+        }
+    }
+
+    @Test
+    @Order(2)
+    void what_one_node_cannot_run_is_on_none() throws IOException {
+        assertThat(apply(PROXIES.replace(":mode", ":health-check {:type :command :command \"of-1\"} :mode"), ""))
+                .contains("nothing has changed, because lb-2 refuses it", "of-1");
+        assertThat(api(1, "revisions", "")).doesNotContain("\"number\":4");
+        assertThat(servers()).containsOnly("web2");
+    }
+
+    @Test
+    @Order(3)
+    void an_invitation_brings_the_keys_once() throws IOException {
+        String token = api(1, "cluster/invite", "{}").replaceAll(".*--token (\\w+).*", "$1");
+        String[] join = {
+            "setup",
+            "--join",
+            "192.0.2.1",
+            "--token",
+            token,
+            "--etc",
+            lab.file("etc").toString(),
+            "--yes"
+        };
+
+        assertThat(run(client, join)).contains("wrote ");
+
+        assertThat(lab.file("etc/weir/keyring")).hasSameTextualContentAs(lab.file("keyring"));
+        assertThat(lab.file("etc/weir/weir.edn"))
+                .content()
+                .contains(":revisions true")
+                .doesNotContain("lb-1", ":proxies");
+        assertThat(run(client, join)).contains("does not take the token");
+    }
+
+    @Test
+    @Order(4)
+    void the_master_gets_a_new_VIP_and_the_backup_loses_it() {
+        assertThat(apply(
+                        PROXIES.replace("21:80", "22:80")
+                                .replace(
+                                        ":port 80", ":port 80 :addresses [\"192.0.2.1\" \"192.0.2.2\" \"192.0.2.81\"]"),
+                        ""))
+                .contains("in force on 2 nodes");
+        String follow = "bash " + Path.of("cluster-config/weir-vips").toAbsolutePath() + " " + lab.pins("lb2")
+                + " 192.0.2.80; ip -brief address";
+        try {
+            HOSTS[2].run("ip address add 192.0.2.80/32 dev eth0");
+            Await.until("it follows the first VIP", () -> HOSTS[2].run(follow).contains("192.0.2.81/32"));
+            assertThat(HOSTS[2].run("ip address del 192.0.2.80/32 dev eth0; " + follow))
+                    .contains("192.0.2.2/24")
+                    .doesNotContain("/32");
+        } finally {
+            HOSTS[2].run("rm -f /run/weir-vips."
+                    + lab.pins("lb2").toString().substring(1).replace("/", "%2f"));
+        }
+    }
+
+    @Test
+    @Order(5)
+    void a_change_takes_itself_back_although_its_node_has_died_and_that_blocks_no_other() throws IOException {
+        assertThat(apply(PROXIES, ", \"confirm-sec\": 2")).contains("it takes itself back in 2 s");
+        NODES[1].kill();
+        assertThat(ask(2)).isEqualTo("web1");
+        NODES[2].await(line -> line.contains("revision 5 was not confirmed"));
+        assertThat(ask(2)).isEqualTo("web2");
+
+        assertThat(weir(2, "rollback", "1")).contains("revision 7 is in force on 1 node");
+        begin(1, PROXIES, true).await(line -> line.contains("revision 7 by "));
+        assertThat(servers()).containsOnly("web1");
+    }
+
+    @Test
+    @Order(6)
+    void a_node_without_revisions_that_differs_is_named_and_so_are_its_unsaved_changes() {
+        NODES[1].await(line -> line.contains(" ready: "));
+        NODES[1].stop();
+        begin(1, PROXIES, false).await(line -> line.contains(" ready: "));
+        api(1, "proxies", "{\"name\": \"mail\", \"listen\": {\"port\": 25}, \"default-target\": \"192.0.2.21:25\"}");
+
+        NODES[1].await(line -> line.contains("outage config_unsaved"));
+        NODES[2].await(line -> line.contains("outage config_differs"));
+        assertThat(weir(1, "cluster", "diff")).containsPattern("to lb-2:\n.*mail.*\n.*to its own file:\n.*mail");
+    }
+
+    private static Host plug(Host fabric, String role, int number) {
+        Host host = lab.host(role);
+        lab.link(fabric, role, host, "eth0");
+        fabric.run("ip link set " + role + " master fabric");
+        host.address("eth0", "192.0.2." + number + "/24");
+        return host;
+    }
+
+    private static Program begin(int node, String proxies, boolean revisions) {
+        Weir weir = new Weir(HOSTS[node], "lb" + node);
+        weir.write("""
+                {%s
+                 :settings {:pin-path "%s" :xdp-mode :tc :max-connections 2000 :revisions %s :vrrp-notify-fifo "%s"
+                            :admin-api {:enabled true :api-key-file "%s"} :commands {"of-%d" ["/bin/true"]}
+                            :cluster {:enabled true :node-id "lb-%<d" :bind-address :auto :seeds ["192.0.2.1:7946" "192.0.2.2:7946"]
+                                      :keyring-file "%s"}}}
+                """.formatted(
+                        proxies,
+                        weir.pins(),
+                        revisions,
+                        lab.file("vrrp" + node),
+                        lab.file("api-key"),
+                        node,
+                        lab.file("keyring")));
+        NODES[node] = weir.start(
+                List.of("env", "STATE_DIRECTORY=" + lab.file("state" + node)),
+                "run",
+                "-c",
+                lab.file("lb" + node + ".edn").toString());
+        return NODES[node];
+    }
+
+    private static String weir(int node, String... words) {
+        return run(
+                HOSTS[node],
+                Stream.concat(
+                                Stream.of(words),
+                                Stream.of("--key-file", lab.file("api-key").toString()))
+                        .toArray(String[]::new));
+    }
+
+    private static String run(Host host, String... words) {
+        Program.End end =
+                host.start(BuiltProgram.words(words).toArray(String[]::new)).end();
+        return String.join("\n", end.output()) + String.join("\n", end.errors());
+    }
+
+    private static String apply(String proxies, String more) {
+        return api(
+                1,
+                "revisions",
+                "{\"text\": " + new com.fasterxml.jackson.databind.node.TextNode("{" + proxies + "}") + more + "}");
+    }
+
+    private static String api(int node, String path, String body) {
+        return HOSTS[node]
+                .run("curl -sS -H 'X-API-Key: " + "0123456789abcdef".repeat(4) + "' http://127.0.0.1:8081/api/v1/"
+                        + path + (body.isEmpty() ? "" : " -H 'Content-Type: application/json' -d '" + body + "'"))
+                .strip();
+    }
+
+    private static List<String> servers() throws IOException {
+        return List.of(ask(1), ask(2));
+    }
+
+    private static String ask(int node) throws IOException {
+        try (Conversation conversation = Conversation.tcp(client, "192.0.2." + node, 80)) {
+            return conversation.seen().server();
+        }
+    }
+}

@@ -1,0 +1,332 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.model.NodeId;
+import io.weir.revision.Agreement;
+import io.weir.revision.ConfigFrame;
+import io.weir.revision.History;
+import io.weir.revision.Replica;
+import io.weir.revision.Revision;
+import io.weir.revision.Revision.Header;
+import io.weir.revision.RevisionStore;
+import io.weir.revision.Runner;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Nodes that agree on revisions through kills between any two steps, splits, full disks and clocks that jump. */
+class RevisionSimulationTest {
+
+    private static final Revision FIRST =
+            Revision.of(Optional.empty(), new Revision.Origin("root", "n0", 0, ""), 0, List.of(), "first");
+
+    private static final class Killed extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+    }
+
+    /** What outlives a process. */
+    private static final class Disk {
+        final Map<Header, Long> times = new HashMap<>(Map.of(FIRST.header(), 0L));
+        final Map<String, Revision> files = new HashMap<>(Map.of(FIRST.id(), FIRST));
+        Optional<String> fallback = Optional.empty();
+        boolean isFull;
+    }
+
+    private static final class Run {
+        final World world;
+        final Map<NodeId, Disk> disks = new TreeMap<>();
+        final Set<String> acknowledged = new HashSet<>();
+        final Set<String> refused = new HashSet<>();
+        double killChance;
+        int kills;
+
+        Run(int seed, int nodes) {
+            world = new World(new Random(seed), 100);
+            for (int i = 0; i < nodes; i++) {
+                NodeId id = new NodeId("n" + i);
+                disks.put(id, new Disk());
+                world.add(id, host -> new Node(this, host, disks.get(id)));
+            }
+            world.run(2_000);
+        }
+
+        Node node(int number) {
+            return (Node) world.process(new NodeId("n" + number)).orElseThrow();
+        }
+
+        Stream<Node> nodes() {
+            return world.running().stream().map(id -> (Node) world.process(id).orElseThrow());
+        }
+    }
+
+    /** A node cannot run a text that has its name. */
+    private static final class Node implements Process, Agreement.Peers, RevisionStore, Runner {
+        private final Run run;
+        private final Host host;
+        private final Disk disk;
+        private final Set<NodeId> living = new TreeSet<>();
+        private final Set<String> checked = new HashSet<>();
+        private final Agreement agreement;
+        private boolean isKilled;
+        private String text;
+
+        Node(Run run, Host host, Disk disk) {
+            this.run = run;
+            this.host = host;
+            this.disk = disk;
+            Revision start = candidates(host.wall()).stream()
+                    .map(this::read)
+                    .filter(this::fits)
+                    .findFirst()
+                    .orElseThrow();
+            this.text = start.text();
+            this.agreement = new Agreement(new Replica(this, this, start.id(), host.now(), host.wall()), this);
+        }
+
+        private boolean fits(Revision revision) {
+            return !revision.text().contains(host.id().name());
+        }
+
+        private void mayDie() {
+            if (host.random().nextDouble() < run.killChance) {
+                throw new Killed();
+            }
+        }
+
+        private void act(Runnable work) {
+            try {
+                if (!isKilled) {
+                    work.run();
+                }
+            } catch (Killed killed) {
+                isKilled = true;
+                run.kills++;
+                run.world.in(0, () -> run.world.restart(host.id()));
+            }
+        }
+
+        void propose(String young, int confirmSeconds) {
+            Revision revision = Revision.of(
+                    agreement.view().history().head(),
+                    new Revision.Origin("root", host.id().name(), host.wall(), ""),
+                    confirmSeconds,
+                    List.of(),
+                    young);
+            act(() -> agreement
+                    .propose(revision, false, host.now())
+                    .whenComplete((_, failed) -> (failed == null ? run.acknowledged : run.refused).add(revision.id())));
+        }
+
+        @Override
+        public void tick() {
+            act(() -> agreement.step(host.now()));
+        }
+
+        @Override
+        public void up(NodeId peer) {
+            living.add(peer);
+        }
+
+        @Override
+        public void dead(NodeId peer, Set<NodeId> survivors) {
+            living.remove(peer);
+        }
+
+        @Override
+        public void received(NodeId from, Lane lane, byte[] frame) {
+            act(() -> agreement.received(from, ConfigFrame.read(frame).orElseThrow(), host.now()));
+        }
+
+        @Override
+        public Set<NodeId> living() {
+            return living;
+        }
+
+        @Override
+        public boolean send(NodeId peer, ConfigFrame frame) {
+            mayDie();
+            return host.offer(peer, Lane.FACTS, frame.bytes());
+        }
+
+        @Override
+        public String nameOf(NodeId peer) {
+            return peer.name();
+        }
+
+        @Override
+        public boolean isSelfOut() {
+            return false;
+        }
+
+        @Override
+        public Map<Header, Long> list() {
+            return disk.times;
+        }
+
+        @Override
+        public Revision read(Header header) {
+            return disk.files.get(header.id());
+        }
+
+        @Override
+        public void stage(Revision revision) throws IOException {
+            mayDie();
+            if (disk.isFull) {
+                throw new IOException("No space left on device");
+            }
+        }
+
+        @Override
+        public void add(Revision revision) throws IOException {
+            stage(revision);
+            disk.files.put(revision.id(), revision);
+            disk.times.put(revision.header(), host.wall());
+            mayDie();
+        }
+
+        @Override
+        public void remove(Header header) {
+            disk.times.remove(header);
+            disk.files.remove(header.id());
+        }
+
+        @Override
+        public Optional<String> fallback() {
+            return disk.fallback;
+        }
+
+        @Override
+        public void fallback(Optional<String> id) {
+            disk.fallback = id;
+        }
+
+        @Override
+        public ConfigFrame.Verdict check(Revision revision, boolean isTrial) {
+            if (fits(revision)) {
+                checked.add(revision.id());
+            }
+            return new ConfigFrame.Verdict(revision.id(), fits(revision) ? "" : "it does not fit", Map.of());
+        }
+
+        @Override
+        public Optional<String> run(Revision revision) {
+            assertThat(checked).as("no node runs what it has not checked").contains(revision.id());
+            text = revision.text();
+            mayDie();
+            return Optional.empty();
+        }
+    }
+
+    @Test
+    void nodes_end_with_the_same_history_which_has_each_acknowledged_revision_and_no_refused_one() {
+        int[] seen = new int[4];
+        for (int seed = 0; seed < 150; seed++) {
+            Run run = new Run(seed, 2 + seed % 3);
+            World world = run.world;
+            Random random = world.random();
+            run.killChance = 0.005;
+            Chaos.unleash(world, 8, 30_000);
+            for (int i = 0; i < 20; i++) {
+                String text = "text " + i + (i % 7 == 0 ? " n1" : "");
+                world.in(
+                        random.nextInt(30_000),
+                        () -> run.nodes()
+                                .skip(random.nextInt(2))
+                                .findFirst()
+                                .ifPresent(node -> node.propose(text, random.nextInt(4) == 0 ? 3 : 0)));
+            }
+            run.disks
+                    .values()
+                    .forEach(disk -> world.in(random.nextInt(60_000), () -> disk.isFull = world.time() < 30_000));
+            world.run(30_000);
+            run.killChance = 0;
+            run.disks.values().forEach(disk -> disk.isFull = false);
+            world.quiet(25_000);
+
+            History history = run.node(0).history();
+            String where = "seed " + seed;
+            assertThat(history.all().keySet())
+                    .as(where)
+                    .containsAll(run.acknowledged)
+                    .noneMatch(run.refused::contains);
+            assertThat(history.head().orElseThrow().confirmSeconds()).as(where).isZero();
+            run.nodes().forEach(node -> {
+                assertThat(node.history()).as(where).isEqualTo(history);
+                Revision newest = history.chain().stream()
+                        .map(node::read)
+                        .filter(node::fits)
+                        .findFirst()
+                        .orElseThrow();
+                assertThat(node.text).as(where).isEqualTo(newest.text());
+                assertThat(node.agreement.view().refusal().isPresent())
+                        .as(where)
+                        .isEqualTo(!node.fits(node.read(history.head().orElseThrow())));
+            });
+            seen[0] += run.acknowledged.size();
+            seen[1] += run.refused.size();
+            seen[2] += run.kills;
+            seen[3] += history.lost().size();
+        }
+        assertThat(IntStream.of(seen).boxed())
+                .as("acknowledged, refused, kills, lost in a split")
+                .allMatch(count -> count > 20);
+    }
+
+    @Test
+    void all_go_back_by_their_own_timers_when_the_proposer_has_died() {
+        Run run = new Run(1, 3);
+        run.node(0).propose("bad", 10);
+        run.world.run(1_000);
+        run.world.kill(new NodeId("n0"));
+        run.world.restart(new NodeId("n1"));
+        run.world.run(8_000);
+        assertThat(run.nodes()).extracting(node -> node.text).containsExactly("bad", "bad");
+        run.world.run(2_000);
+        assertThat(run.nodes()).extracting(node -> node.text).containsExactly("first", "first");
+        run.world.restart(new NodeId("n0"));
+        assertThat(run.node(0).text).isEqualTo("first");
+    }
+
+    @Test
+    void after_a_split_the_longer_side_wins_and_the_other_is_named() {
+        Run run = new Run(2, 2);
+        run.world.partition(Set.of(new NodeId("n0")));
+        run.world.run(4_000);
+        run.node(0).propose("left", 0);
+        run.node(1).propose("right", 0);
+        run.node(1).propose("right again", 0);
+        run.world.quiet(5_000);
+        assertThat(run.nodes()).hasSize(2).allSatisfy(node -> {
+            assertThat(node.text).isEqualTo("right again");
+            assertThat(node.history().lost())
+                    .extracting(header -> node.read(header).text())
+                    .containsExactly("left");
+        });
+    }
+
+    @Test
+    void only_the_newest_revisions_are_kept() {
+        Run run = new Run(3, 2);
+        for (int i = 2; i <= 210; i++) {
+            run.node(i % 2).propose("text " + i, 0);
+            run.world.run(500);
+        }
+        assertThat(run.nodes()).hasSize(2).allSatisfy(node -> {
+            assertThat(node.text).isEqualTo("text 210");
+            assertThat(node.history().chain()).hasSize(200);
+            assertThat(node.history().lost()).isEmpty();
+        });
+    }
+}
