@@ -4,6 +4,7 @@
 
 serves_second() { echo "$(client http://192.0.2.81/) $(client 'http://[2001:db8::81]/')" | grep -x 'web-1 web-2'; }
 served_only_by() { for _ in 1 2 3 4 5 6; do [[ $(client http://192.0.2.80/) == "$1" ]] || return; done; }
+third_serves() { served_only_by web-2 && ip netns exec "$PREFIX-web-2" ss -Htan src 10.0.0.3:80 | grep -q .; }
 is_refused() { ! TIME=1 client http://192.0.2.80/ >/dev/null; }
 
 # An invitation must give the second host the files that it has got by its options and a copy of the keyring.
@@ -26,10 +27,11 @@ edit() {
 }
 
 change_on() {
-    in_machine web-2 ip address add 10.0.0.3/24 dev eth0
+    in_machine web-2 ip address add 10.0.0.3/24 dev eth1
     in_machine "$1" weir target add web 10.0.0.3:80
     in_machine "$1" weir target weight web 10.0.0.1:80 0
     served_only_by web-2 || fail "a target without weight gets connections"
+    await "the third server gets connections" third_serves
 
     edit "$1" 's|{:name "web"$|& :source-routes [{:source "192.0.2.9/32" :target "10.0.0.1:80"}]|'
     served_only_by web-1 || fail "the tenant does not reach its server"
@@ -47,6 +49,8 @@ change_on() {
     await "it is back" both_ready
     in_machine "$1" weir history
     await "both serve the same" in_machine "$1" weir cluster diff
-    in_machine lb-1 weir doctor >/dev/null && in_machine lb-2 weir doctor >/dev/null || fail "weir doctor finds a problem after the changes"
+    for lb in lb-1 lb-2; do
+        in_machine "$lb" weir doctor >"$SHARED/doctor.log" || fail "after the changes, on $lb: $(<"$SHARED/doctor.log")"
+    done
     say "a third server, a weight, a tenant, a second service and a bad change, all made on $1"
 }

@@ -29,7 +29,7 @@ debian_root() {
     cp /etc/resolv.conf "$root/etc/resolv.conf"
     # What the package and the trials need, so that machines need no way out.
     chroot "$root" sh -ec 'DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends \
-        libbpf1 zlib1g keepalived nginx-light curl; systemctl disable -q keepalived nginx; apt-get clean' >/dev/null
+        libbpf1 zlib1g iputils-arping keepalived nginx-light curl; systemctl disable -q keepalived nginx; apt-get clean' >/dev/null
     touch "$root/.complete"
 }
 

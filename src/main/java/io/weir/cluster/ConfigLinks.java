@@ -55,7 +55,7 @@ public final class ConfigLinks {
                         .orElse(false);
     }
 
-    /** See {@link Invitations#offer}. */
+    /** See {@link io.weir.cluster.link.Invitations#offer}. */
     public String invite(byte[] welcome) {
         return links.invitations().offer(welcome);
     }

@@ -116,7 +116,10 @@ public final class SharedText {
     }
 
     private static Edn completed(Edn.Table document, Settings own) {
-        if (!(document.find(SETTINGS).orElse(new Edn.Table(List.of(), 0)) instanceof Edn.Table written)) {
+        if (!(document.find(SETTINGS)
+                        .filter(value -> !(value instanceof Edn.Nil))
+                        .orElse(new Edn.Table(List.of(), 0))
+                instanceof Edn.Table written)) {
             return document;
         }
         String ownText = ConfigText.line(
@@ -124,7 +127,7 @@ public final class SharedText {
         List<Edn.Entry> settings = new ArrayList<>(written.entries());
         settings.addAll(((Edn.Table) EdnReader.read(ownText, Heap.MAX_VALUES)).entries());
         List<Edn.Entry> entries = new ArrayList<>(document.entries());
-        entries.removeIf(entry -> entry.value() == written);
+        document.find(SETTINGS).ifPresent(value -> entries.removeIf(entry -> entry.value() == value));
         entries.add(new Edn.Entry(new Edn.Word(SETTINGS, written.line()), new Edn.Table(settings, written.line())));
         return new Edn.Table(entries, document.line());
     }
@@ -176,7 +179,7 @@ public final class SharedText {
         return tree;
     }
 
-    /** A node's file for another node of its cluster. It names no host, and with revisions it leaves the shared part to them. */
+    /** A node's file for another node of its cluster. It names no host, and leaves the shared part to the revisions. */
     public static String forPeer(String file, Settings settings, Cluster.Seed self, Path keyring) {
         Map<String, Object> before = ShortTree.of(settings, "cluster"::equals);
         Map<String, Object> cluster = new LinkedHashMap<>(ShortTree.map(before.get("cluster")));
@@ -190,6 +193,6 @@ public final class SharedText {
                         .map(Object::toString)
                         .toList());
         String text = TextPatch.apply(file, Map.of(SETTINGS, before), Map.of(SETTINGS, Map.of("cluster", cluster)));
-        return settings.revisions() ? own(text) : text;
+        return own(text);
     }
 }

@@ -153,7 +153,10 @@ final class TextPatch {
                 .filter(line -> key > 0 && line.contains(";"))
                 .map(line -> line + "\n")
                 .orElse("");
-        edits.add(new Edit(previous, map.items().get(key + 1).end(), ofPrevious));
+        int end = map.items().get(key + 1).end();
+        boolean wouldJoin =
+                ofPrevious.isEmpty() && !Character.isWhitespace(text.charAt(end)) && text.charAt(end) != '}';
+        edits.add(new Edit(previous, end, wouldJoin ? " " : ofPrevious));
     }
 
     private void append(Span span, String item) {

@@ -144,11 +144,16 @@ public final class VipChecks {
         return findings.isEmpty() ? List.of(good("keepalived runs, and " + file.path() + " has all VIPs")) : findings;
     }
 
+    private boolean isOnLink(IpAddress vip) {
+        return addresses.stream()
+                .anyMatch(held -> held.hasNeighbours() && held.network().contains(vip));
+    }
+
     /** What does not agree between the configuration, keepalived's file, its roles and the host's addresses. */
     List<Finding> compare(KeepalivedFile file, Map<String, VipRole> roles) {
         List<Finding> findings = new ArrayList<>();
         vips().forEach((vip, proxy) -> {
-            if (!file.instances().containsKey(vip) && !file.followsWeir()) {
+            if (!file.instances().containsKey(vip) && !(file.followsWeir() && isOnLink(vip))) {
                 findings.add(missing(vip, proxy, file));
             }
         });

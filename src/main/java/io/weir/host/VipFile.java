@@ -5,6 +5,7 @@ import io.weir.engine.Snapshot;
 import io.weir.files.OwnFiles;
 import io.weir.model.Desired;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -32,6 +33,7 @@ public final class VipFile implements AutoCloseable {
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name("weir-vips").daemon().factory());
     private Optional<List<String>> written = Optional.empty();
+    private boolean hasFailed;
 
     /** @param nodes the own addresses of the cluster's nodes, which must not move */
     public VipFile(Path pinPath, Supplier<Snapshot> snapshots, Supplier<Set<String>> nodes) {
@@ -50,18 +52,23 @@ public final class VipFile implements AutoCloseable {
 
     private void update() {
         try {
-            Optional<List<String>> lines = snapshots
+            List<String> lines = snapshots
                     .get()
                     .desired()
                     .filter(desired ->
                             desired.settings().control().vrrpNotifyFifo().isPresent())
-                    .map(desired -> lines(desired, HostAddresses.read(), nodes.get()));
-            if (lines.isPresent() && !lines.equals(written)) {
-                OwnFiles.replace(file, lines.get(), OwnFiles.FOR_ALL);
-                written = lines;
+                    .map(desired -> lines(desired, HostAddresses.read(), nodes.get()))
+                    .orElse(List.of());
+            if (Files.exists(file) ? !written.equals(Optional.of(lines)) : !lines.isEmpty()) {
+                OwnFiles.replace(file, lines, OwnFiles.FOR_ALL);
+                written = Optional.of(lines);
             }
+            hasFailed = false;
         } catch (IOException | RuntimeException failed) {
-            LOG.debug("{} is written later", file, failed);
+            if (!hasFailed) {
+                LOG.warn("new VIPs do not reach keepalived until {} can be written: {}", file, failed.toString());
+            }
+            hasFailed = true;
         }
     }
 

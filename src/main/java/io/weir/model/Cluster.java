@@ -155,7 +155,7 @@ public record Cluster(
         }
     }
 
-    /** A note of the seeds, see {@link AnnotatedList}. */
+    /** This record is released and cannot gain a component, so the seeds carry this: see {@link AnnotatedList}. */
     private enum Binding {
         AS_WRITTEN,
         AUTO

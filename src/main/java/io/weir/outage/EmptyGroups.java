@@ -4,6 +4,7 @@ import io.weir.engine.HealthStatus;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.Snapshot.TargetStatus;
+import io.weir.model.IpAddress;
 import io.weir.model.Outage;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.LocalFault;
@@ -20,13 +21,20 @@ public final class EmptyGroups {
 
     public static List<Outage> find(Snapshot snapshot) {
         return snapshot.proxies().stream()
-                .filter(proxy -> proxy.groups().anyMatch(EmptyGroups::hasNoneLeft))
+                .filter(proxy -> proxy.groups().anyMatch(group -> hasNoneLeft(proxy, group)))
                 .map(proxy -> outage(proxy, snapshot.conditions().health()))
                 .toList();
     }
 
-    private static boolean hasNoneLeft(List<TargetStatus> group) {
+    /** A host name may bring targets of a family for which the proxy has no clients. */
+    private static boolean hasNoneLeft(ProxyStatus proxy, List<TargetStatus> group) {
+        List<IpAddress> vips = proxy.proxy().listen().addresses();
         return group.stream()
+                .filter(target -> vips.isEmpty()
+                        || target.endpoint().stream()
+                                .allMatch(endpoint -> vips.stream()
+                                        .anyMatch(vip -> vip.family()
+                                                == endpoint.address().family())))
                 .map(TargetStatus::reason)
                 .anyMatch(reason ->
                         reason instanceof Reason.AllFailed || (reason instanceof Reason.Excluded out && out.isLast()));
@@ -41,7 +49,7 @@ public final class EmptyGroups {
                         groups.put(name + " from " + route.route().source().text(), route.targets()));
         proxy.sniRoutes()
                 .forEach(route -> groups.put(name + " for " + route.route().hostname(), route.targets()));
-        groups.values().removeIf(group -> !hasNoneLeft(group));
+        groups.values().removeIf(group -> !hasNoneLeft(proxy, group));
         Map.Entry<String, List<TargetStatus>> first =
                 groups.entrySet().iterator().next();
         String where =

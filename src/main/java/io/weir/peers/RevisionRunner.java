@@ -78,7 +78,7 @@ final class RevisionRunner implements Runner {
     }
 
     @Override
-    public Verdict check(Revision revision, boolean isTrial) {
+    public Verdict check(Revision revision, boolean isDryRun) {
         try {
             Desired before = present();
             Desired desired = StoredRevisions.read(revision, before.settings(), lists);
@@ -90,7 +90,7 @@ final class RevisionRunner implements Runner {
                     .map(host -> "no address is known for " + host + ": correct the name, or tell a DNS server of it")
                     .or(() -> TrialPlan.shortage(engine.trial(desired)));
             checked = Optional.of(new Checked(revision.id(), before.settings(), desired));
-            return new Verdict(revision.id(), refusal.orElse(""), isTrial ? stranded(desired) : Map.of());
+            return new Verdict(revision.id(), refusal.orElse(""), isDryRun ? stranded(desired) : Map.of());
         } catch (RuntimeException refused) {
             return new Verdict(revision.id(), firstLine(refused), Map.of());
         }

@@ -42,6 +42,9 @@ public final class RevisionService implements Revisions, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RevisionService.class);
     private static final long STEP_MS = 100;
 
+    /** The author of a rollback after a change has failed on a node. */
+    private static final String AUTOMATIC = "(weir)";
+
     private final RevisionRunner runner;
     private final Agreement agreement;
     private final Replica replica;
@@ -50,7 +53,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
             Thread.ofPlatform().name("weir-revisions").daemon().factory());
 
     /** This node's callers take turns, so that they do not refuse each other. */
-    private final ReentrantLock turn = new ReentrantLock(true);
+    private final ReentrantLock proposalLock = new ReentrantLock(true);
 
     private volatile Agreement.View view;
 
@@ -103,15 +106,17 @@ public final class RevisionService implements Revisions, AutoCloseable {
 
     @Override
     public synchronized Revision read(Optional<String> name) {
-        return view.history()
+        Header header = view.history()
                 .called(name.orElse(view.running()))
-                .flatMap(header -> replica.read(header.id()))
                 .orElseThrow(() -> refused("there is no revision " + name.orElse("yet") + ": see 'weir history'"));
+        return replica.read(header.id())
+                .orElseThrow(() -> refused(
+                        "the file of revision " + header.number() + " is damaged: restart weir to fetch it again"));
     }
 
     @Override
-    public Result apply(Draft draft, boolean isTrial) {
-        return propose(isTrial, () -> {
+    public Result apply(Draft draft, boolean isDryRun) {
+        return propose(isDryRun, () -> {
             requireConfirmed();
             History history = view.history();
             if (draft.parent()
@@ -123,26 +128,54 @@ public final class RevisionService implements Revisions, AutoCloseable {
                         + history.head().map(Header::number).orElse(0)
                         + ": see 'weir history', and make the change again");
             }
-            if (draft.confirmSeconds() > 0 && history.head().isEmpty()) {
-                throw refused("the first revision has nothing to go back to: leave --confirm out");
+            if (draft.confirmSeconds() > 0) {
+                // The way back must be readable.
+                read(Optional.of(history.head()
+                        .orElseThrow(() -> refused("the first revision has nothing to go back to: leave --confirm out"))
+                        .id()));
             }
             Desired desired = runner.read(draft.text(), draft.name());
-            return new Wish(SharedText.of(draft.text()), desired, draft.name(), draft.confirmSeconds(), false);
+            return new Request(
+                    SharedText.of(draft.text()),
+                    desired,
+                    draft.name() + ": " + summary(desired),
+                    draft.confirmSeconds(),
+                    Purpose.CHANGE);
         });
     }
 
     @Override
-    public Result rollback(Optional<String> name, boolean isTrial) {
-        return propose(isTrial, () -> {
-            List<Header> chain = view.history().chain();
-            Revision earlier = read(name.or(() -> Optional.of(chain.stream()
-                    .filter(header -> !header.content().equals(chain.getFirst().content()))
-                    .findFirst()
-                    .orElseThrow(() -> refused("there is no earlier revision to go back to"))
-                    .id())));
+    public Result rollback(Optional<String> name, boolean isDryRun) {
+        return propose(isDryRun, () -> {
+            Revision earlier = read(name.or(() -> Optional.of(previous().id())));
             String called = "revision " + earlier.header().number();
-            return new Wish(earlier.text(), runner.read(earlier.text(), called), "back to " + called, 0, true);
+            return new Request(
+                    earlier.text(),
+                    runner.read(earlier.text(), called),
+                    "back to " + called,
+                    0,
+                    view.history().lost().contains(earlier.header()) ? Purpose.SETTLEMENT : Purpose.ROLLBACK);
         });
+    }
+
+    /** An operator who comes a second after the timer must not get the bad change again. */
+    private Header previous() {
+        List<Header> chain = view.history().chain();
+        if (!chain.isEmpty()
+                && (chain.getFirst().isByTimer()
+                        || chain.getFirst().origin().author().equals(AUTOMATIC))) {
+            throw refused(
+                    "the last change has been taken back already: to go further, name a revision of 'weir history'");
+        }
+        return chain.stream()
+                .filter(header -> !header.content().equals(chain.getFirst().content()))
+                .findFirst()
+                .orElseThrow(() -> refused("there is no earlier revision to go back to"));
+    }
+
+    private String summary(Desired next) {
+        List<Change> changes = Changes.between(runner.present(), next);
+        return changes.size() == 1 ? changes.getFirst().line() : Plural.of(changes.size(), "change");
     }
 
     @Override
@@ -157,8 +190,12 @@ public final class RevisionService implements Revisions, AutoCloseable {
                                 .orElse(""));
             }
             Revision head = read(view.history().head().map(Header::id));
-            return new Wish(
-                    head.text(), runner.present(), "revision " + head.header().number() + " is confirmed", 0, true);
+            return new Request(
+                    head.text(),
+                    runner.present(),
+                    "revision " + head.header().number() + " is confirmed",
+                    0,
+                    Purpose.SETTLEMENT);
         });
     }
 
@@ -177,9 +214,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
                     before,
                     after,
                     patched -> runner.read(patched, ""));
-            List<Change> changes = Changes.between(before, after);
-            String note = changes.size() == 1 ? changes.getFirst().line() : Plural.of(changes.size(), "change");
-            return new Wish(text, after, note, 0, false);
+            return new Request(text, after, summary(after), 0, Purpose.CHANGE);
         });
     }
 
@@ -190,23 +225,26 @@ public final class RevisionService implements Revisions, AutoCloseable {
         });
     }
 
-    /** @param settles whether its author has looked at the history */
-    private record Wish(String text, Desired desired, String note, int confirmSeconds, boolean settles) {}
+    private enum Purpose {
+        CHANGE,
+        ROLLBACK,
+        /** Its author has looked at what a split has left aside. */
+        SETTLEMENT
+    }
 
-    private Result propose(boolean isTrial, Supplier<Wish> making) {
-        turn.lock();
+    private record Request(String text, Desired desired, String note, int confirmSeconds, Purpose purpose) {}
+
+    private Result propose(boolean isDryRun, Supplier<Request> making) {
+        proposalLock.lock();
         try {
             Desired before;
-            Wish wish;
+            Request request;
             CompletableFuture<Agreement.Outcome> outcome;
             synchronized (this) {
                 before = runner.present();
-                wish = making.get();
-                Revision revision = revision(wish);
-                boolean isNews = wish.settles()
-                        && (view.deadline().isPresent()
-                                || !view.history().lost().isEmpty());
-                if (!isNews
+                request = making.get();
+                Revision revision = revision(request);
+                if (request.purpose() != Purpose.SETTLEMENT
                         && view.history()
                                 .head()
                                 .filter(head ->
@@ -214,26 +252,26 @@ public final class RevisionService implements Revisions, AutoCloseable {
                                 .isPresent()) {
                     return new Result("nothing has changed", revision.header().parent(), List.of(), List.of(), false);
                 }
-                outcome = agreement.propose(revision, isTrial, now());
+                outcome = agreement.propose(revision, isDryRun, now());
                 view = agreement.view();
             }
-            return result(await(outcome), before, wish, isTrial);
+            return result(await(outcome), before, request, isDryRun);
         } finally {
-            turn.unlock();
+            proposalLock.unlock();
         }
     }
 
-    private Revision revision(Wish wish) {
+    private Revision revision(Request request) {
         History history = view.history();
         return Revision.of(
                 history.head(),
-                new Origin(Author.present(), self, System.currentTimeMillis(), wish.note()),
-                wish.confirmSeconds(),
+                new Origin(Author.present(), self, System.currentTimeMillis(), request.note()),
+                request.confirmSeconds(),
                 history.lost().stream()
-                        .filter(_ -> wish.settles())
+                        .filter(_ -> request.purpose() == Purpose.SETTLEMENT)
                         .map(Header::id)
                         .toList(),
-                wish.text());
+                request.text());
     }
 
     private Agreement.Outcome await(CompletableFuture<Agreement.Outcome> outcome) {
@@ -249,18 +287,18 @@ public final class RevisionService implements Revisions, AutoCloseable {
         }
     }
 
-    private Result result(Agreement.Outcome outcome, Desired before, Wish wish, boolean isTrial) {
+    private Result result(Agreement.Outcome outcome, Desired before, Request request, boolean isDryRun) {
         Header revision = outcome.revision();
         if (!outcome.failures().isEmpty()
-                && !wish.settles()
+                && request.purpose() == Purpose.CHANGE
                 && !revision.parent().isEmpty()) {
-            Author.as("(" + self + ")", () -> rollback(Optional.of(revision.parent()), false));
+            Author.as(AUTOMATIC, () -> rollback(Optional.of(revision.parent()), false));
             throw refused("revision " + revision.number() + " is taken back, because it has failed on "
                     + String.join("; ", outcome.failures()));
         }
         String nodes = Plural.of(
                 outcome.nodes() - outcome.silent().size() - outcome.failures().size(), "node");
-        String message = isTrial
+        String message = isDryRun
                 ? nodes + " can run it"
                 : "revision " + revision.number() + " is in force on " + nodes
                         + outcome.silent().stream()
@@ -273,11 +311,14 @@ public final class RevisionService implements Revisions, AutoCloseable {
                                 ? "; it takes itself back in " + revision.confirmSeconds()
                                         + " s unless 'weir confirm' follows"
                                 : "");
+        if (!outcome.failures().isEmpty()) {
+            throw refused(message);
+        }
         return new Result(
                 message,
                 revision.parent(),
-                Changes.between(before, wish.desired()),
-                Effects.between(before, wish.desired(), outcome.stranded()),
+                Changes.between(before, request.desired()),
+                Effects.between(before, request.desired(), outcome.stranded()),
                 true);
     }
 

@@ -56,6 +56,11 @@ public record StoredRevisions(RevisionFiles files, Optional<Path> lists, Optiona
             if (!refusals.isEmpty()) {
                 throw refusals.getFirst();
             }
+            if (!files.unreadable().isEmpty()) {
+                throw new IllegalStateException(
+                        "the revisions in " + directory
+                                + " are damaged, or of a later version: upgrade weir, or move that directory away to begin with the node's file and its peers");
+            }
             Optional<Revision> first =
                     Optional.of(own).filter(_ -> !own.proxies().isEmpty()).map(_ -> first(own, file));
             return new StoredRevisions(

@@ -38,12 +38,11 @@ public final class OwnFile implements UnaryOperator<Wanted> {
         if (Stream.of(known, whole, new Desired(List.of(), Settings.DEFAULT))
                 .noneMatch(other -> SharedText.isSame(file, other))) {
             throw read.file()
-                    .wrong(Map.of(
-                            "proxies",
-                            "with :revisions true, a reload changes no proxy and no common setting: run 'weir apply "
-                                    + read.file().path().orElseThrow() + "' for them, or take them out of this file"));
+                    .wrong(
+                            Map.of(
+                                    "proxies",
+                                    "with :revisions true, a reload changes no proxy and no common setting: make that change with 'weir edit', and undo it in this file"));
         }
-        known = file;
-        return new Wanted(read.file(), whole, Optional.of(installer));
+        return new Wanted(read.file(), whole, Optional.of(installer.andThen(_ -> known = file)));
     }
 }

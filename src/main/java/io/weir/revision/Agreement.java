@@ -28,10 +28,10 @@ import java.util.stream.Stream;
 public final class Agreement {
 
     private static final long STATUS_EVERY_MS = 1000;
-    private static final long FETCH_PATIENCE_MS = 3000;
+    private static final long FETCH_TIMEOUT_MS = 3000;
 
     /** For a peer that lives and does not answer. A dead one is given up much earlier. */
-    private static final long PATIENCE_MS = 30_000;
+    private static final long TIMEOUT_MS = 30_000;
 
     /** Port: the other nodes. */
     public interface Peers {
@@ -74,7 +74,7 @@ public final class Agreement {
 
     private static final class Proposal {
         private final ConfigFrame.Check check;
-        private final Verdict own;
+        private final Verdict localVerdict;
         private final long deadline;
         private final Map<NodeId, Verdict> verdicts = new TreeMap<>();
         private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
@@ -82,7 +82,7 @@ public final class Agreement {
 
         Proposal(ConfigFrame.Check check, Verdict own, long deadline) {
             this.check = check;
-            this.own = own;
+            this.localVerdict = own;
             this.deadline = deadline;
         }
     }
@@ -106,18 +106,18 @@ public final class Agreement {
     }
 
     /** The future fails with a {@link RefusedException} if no node has changed. */
-    public CompletableFuture<Outcome> propose(Revision revision, boolean isTrial, long now) {
+    public CompletableFuture<Outcome> propose(Revision revision, boolean isDryRun, long now) {
         step(now);
-        ConfigFrame.Check check = new ConfigFrame.Check(revision, isTrial);
+        ConfigFrame.Check check = new ConfigFrame.Check(revision, isDryRun);
         Verdict own = proposal.isPresent() ? busy(revision) : examine(check);
         if (!own.refusal().isEmpty()) {
             return CompletableFuture.failedFuture(refused(own.refusal()));
         }
-        Proposal young = new Proposal(check, own, now + PATIENCE_MS);
-        proposal = Optional.of(young);
+        Proposal next = new Proposal(check, own, now + TIMEOUT_MS);
+        proposal = Optional.of(next);
         living.forEach(peer -> peers.send(peer, check));
         step(now);
-        return young.outcome;
+        return next.outcome;
     }
 
     private Verdict examine(ConfigFrame.Check check) {
@@ -125,14 +125,16 @@ public final class Agreement {
         Optional<Header> head = replica.history().head();
         if (!head.map(Header::id).orElse("").equals(revision.header().parent())) {
             return new Verdict(
-                    revision.id(),
-                    "revision " + head.map(Header::number).orElse(0)
-                            + " has come meanwhile: see 'weir history', and make the change again",
-                    Map.of());
+                    revision.id(), overtakenBy(head.map(Header::number).orElse(0)), Map.of());
         }
         boolean isTaken = promise.isPresent()
-                || proposal.filter(own -> !own.check.isTrial() && !own.isStored).isPresent();
-        return isTaken && !check.isTrial() ? busy(revision) : replica.examine(revision, check.isTrial());
+                || proposal.filter(own -> !own.check.isDryRun() && !own.isStored)
+                        .isPresent();
+        return isTaken && !check.isDryRun() ? busy(revision) : replica.examine(revision, check.isDryRun());
+    }
+
+    private static String overtakenBy(int number) {
+        return "revision " + number + " has come meanwhile: see 'weir history', and make the change again";
     }
 
     private static Verdict busy(Revision revision) {
@@ -149,9 +151,13 @@ public final class Agreement {
                 proposal.filter(own -> own.check.revision().id().equals(verdict.id()))
                         .ifPresent(own -> own.verdicts.put(from, verdict));
             case ConfigFrame.Want(List<String> ids) -> {
-                var _ = ids.stream()
-                        .flatMap(id -> replica.read(id).stream())
-                        .allMatch(revision -> peers.send(from, new ConfigFrame.Copy(revision)));
+                for (String id : ids) {
+                    if (replica.read(id)
+                            .filter(revision -> !peers.send(from, new ConfigFrame.Copy(revision)))
+                            .isPresent()) {
+                        break; // the link is full, and the peer asks again
+                    }
+                }
             }
             case ConfigFrame.Copy(Revision revision) -> take(revision, now);
             case ConfigFrame.Serves _, ConfigFrame.Show _, ConfigFrame.Served _ -> {}
@@ -166,11 +172,11 @@ public final class Agreement {
             peers.send(from, new Verdict(revision.id(), "", Map.of()));
             return;
         }
-        promise = promise.filter(given -> !given.to().equals(from) || check.isTrial());
+        promise = promise.filter(given -> !given.to().equals(from) || check.isDryRun());
         String parent = revision.header().parent();
         if (parent.isEmpty() || replica.history().get(parent).isPresent()) {
             Verdict verdict = examine(check);
-            if (verdict.refusal().isEmpty() && !check.isTrial()) {
+            if (verdict.refusal().isEmpty() && !check.isDryRun()) {
                 promise = Optional.of(new Promise(from, revision));
             }
             peers.send(from, verdict);
@@ -193,7 +199,7 @@ public final class Agreement {
         if (!missing.isEmpty() && !isFetching(now)) {
             fetching.clear();
             fetching.addAll(missing);
-            fetchingUntil = now + FETCH_PATIENCE_MS;
+            fetchingUntil = now + FETCH_TIMEOUT_MS;
             peers.send(from, new ConfigFrame.Want(missing));
         }
     }
@@ -201,9 +207,9 @@ public final class Agreement {
     /** The oldest first, so that no gap looks like a fork. */
     private List<String> missing(Status status) {
         History history = replica.history();
-        int floor = Math.max(0, history.floor());
+        int floor = history.floor();
         return status.held().stream()
-                .filter(id -> Revision.numberOf(id) > floor && history.get(id).isEmpty())
+                .filter(id -> history.get(id).isEmpty() && Revision.numberOf(id) > floor)
                 .sorted(Comparator.comparing(Revision::numberOf).thenComparing(id -> id))
                 .toList();
     }
@@ -215,7 +221,7 @@ public final class Agreement {
     private void take(Revision revision, long now) {
         replica.add(revision, now).ifPresent(why -> replica.noteUnstored(revision.id(), why));
         fetching.remove(revision.id());
-        fetchingUntil = now + FETCH_PATIENCE_MS;
+        fetchingUntil = now + FETCH_TIMEOUT_MS;
         promise = promise.filter(given -> !given.revision().equals(revision));
     }
 
@@ -249,15 +255,16 @@ public final class Agreement {
                 .or(() -> replica.history()
                         .head()
                         .filter(head -> !head.id().equals(revision.header().parent()))
-                        .map(head -> "revision " + head.number()
-                                + " has come meanwhile: see 'weir history', and make the change again"))
+                        .map(head -> overtakenBy(head.number())))
                 .or(() -> Optional.of(String.join(", ", silent) + " lives and does not answer: see its log, or stop it")
-                        .filter(_ -> !silent.isEmpty() && now >= own.deadline))
-                .or(() -> silent.isEmpty() && !own.check.isTrial() ? replica.add(revision, now) : Optional.empty());
+                        .filter(_ -> !silent.isEmpty() && now >= own.deadline));
+        if (refusal.isEmpty() && silent.isEmpty() && !own.check.isDryRun()) {
+            refusal = replica.add(revision, now); // this decides
+        }
         if (refusal.isPresent()) {
             proposal = Optional.empty();
             own.outcome.completeExceptionally(refused(refusal.get()));
-        } else if (silent.isEmpty() && own.check.isTrial()) {
+        } else if (silent.isEmpty() && own.check.isDryRun()) {
             finish(own, List.of(), List.of());
         } else if (silent.isEmpty()) {
             own.isStored = true;
@@ -288,7 +295,7 @@ public final class Agreement {
     }
 
     private void finish(Proposal own, List<String> failures, List<String> silent) {
-        Map<String, Long> stranded = new TreeMap<>(own.own.stranded());
+        Map<String, Long> stranded = new TreeMap<>(own.localVerdict.stranded());
         own.verdicts
                 .values()
                 .forEach(verdict ->

@@ -36,11 +36,11 @@ public sealed interface ConfigFrame {
         }
     }
 
-    /** @param isTrial whether it is only checked, and will not be added */
-    record Check(Revision revision, boolean isTrial) implements ConfigFrame {
+    /** @param isDryRun whether it is only checked, and will not be added */
+    record Check(Revision revision, boolean isDryRun) implements ConfigFrame {
         @Override
         public List<String> texts() {
-            return List.of("check", revision.stored(), String.valueOf(isTrial));
+            return List.of("check", revision.stored(), String.valueOf(isDryRun));
         }
     }
 

@@ -3,7 +3,9 @@ package io.weir.revision;
 
 import io.weir.model.Desired;
 import io.weir.model.Destination;
+import io.weir.model.Endpoint;
 import io.weir.model.Group;
+import io.weir.model.Listen;
 import io.weir.model.OnUnhealthy;
 import io.weir.model.Plural;
 import io.weir.model.Proxy;
@@ -62,6 +64,7 @@ public final class Effects {
                 .distinct()
                 .forEach(clients -> {
                     long percent = moved(
+                            young.listen(),
                             before.getOrDefault(clients, old.defaultGroup()),
                             after.getOrDefault(clients, young.defaultGroup()));
                     if (percent > 0) {
@@ -79,17 +82,22 @@ public final class Effects {
         return groups;
     }
 
-    private static long moved(Group before, Group after) {
-        Map<Destination, Double> shares = shares(after);
+    private static long moved(Listen listen, Group before, Group after) {
+        Map<Destination, Double> shares = shares(listen, after);
         return Math.round(100
-                * shares(before).entrySet().stream()
+                * shares(listen, before).entrySet().stream()
                         .mapToDouble(old -> Math.max(0, old.getValue() - shares.getOrDefault(old.getKey(), 0.0)))
                         .sum());
     }
 
-    private static Map<Destination, Double> shares(Group group) {
+    private static Map<Destination, Double> shares(Listen listen, Group group) {
         List<Target> serving = group.targets().stream()
                 .filter(target -> !group.options(target).backup())
+                .filter(target -> listen.addresses().isEmpty()
+                        || !(target.destination() instanceof Destination.Fixed(Endpoint endpoint))
+                        || listen.addresses().stream()
+                                .anyMatch(vip ->
+                                        vip.family() == endpoint.address().family()))
                 .toList();
         double sum = Math.max(1, serving.stream().mapToInt(Target::weight).sum());
         return serving.stream()

@@ -70,12 +70,15 @@ public record History(Map<String, Header> all) {
         Set<String> settled = all.values().stream()
                 .flatMap(header -> header.settles().stream())
                 .collect(Collectors.toSet());
-        return newestFirst().stream()
-                .filter(header -> !header.isByTimer() && !settled.contains(header.id()))
+        Set<String> onChain = chain.stream().map(Header::id).collect(Collectors.toSet());
+        return all.values().stream()
+                .filter(header ->
+                        !onChain.contains(header.id()) && !header.isByTimer() && !settled.contains(header.id()))
                 .filter(header -> chain.stream()
                         .noneMatch(won ->
                                 won.number() >= header.number() && won.content().equals(header.content())))
                 .filter(header -> header.number() >= chain.getLast().number() || isLeaf(header))
+                .sorted(PRECEDENCE.reversed())
                 .toList();
     }
 
@@ -85,9 +88,10 @@ public record History(Map<String, Header> all) {
 
     /** Revisions up to this number are forgotten, but none while it is lost. */
     int floor() {
-        return lost().stream()
-                .mapToInt(header -> header.number() - 1)
-                .reduce(head().map(Header::number).orElse(0) - KEPT, Math::min);
+        int floor = head().map(Header::number).orElse(0) - KEPT;
+        return floor <= 0
+                ? 0
+                : lost().stream().mapToInt(header -> header.number() - 1).reduce(floor, Math::min);
     }
 
     /** What operators call a revision: its number, or its id if it was left aside. */

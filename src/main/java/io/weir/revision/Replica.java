@@ -32,8 +32,8 @@ public final class Replica {
     private String running;
     private String checked = "";
     private Optional<String> fallback;
-    private Optional<Refusal> unrun = Optional.empty();
-    private Optional<Refusal> unstored = Optional.empty();
+    private Optional<Refusal> runFailure = Optional.empty();
+    private Optional<Refusal> storeFailure = Optional.empty();
     private long retryAt;
 
     /** @param running the id of the revision that the node has started with; empty text without one */
@@ -43,6 +43,9 @@ public final class Replica {
         this.running = running;
         this.history = store.history();
         this.fallback = store.fallback();
+        store.unreadable().stream()
+                .filter(id -> Revision.numberOf(id) > Revision.numberOf(running))
+                .forEach(id -> noteUnstored(id, "its file is damaged, or of a later version"));
         store.list()
                 .forEach((header, storedAt) ->
                         deadlines.put(header.id(), now + RevisionStore.millisLeft(header, storedAt, wall)));
@@ -57,7 +60,9 @@ public final class Replica {
     }
 
     Optional<Refusal> refusal() {
-        return unstored.filter(refusal -> history.get(refusal.id()).isEmpty()).or(() -> unrun);
+        return storeFailure
+                .filter(refusal -> history.get(refusal.id()).isEmpty())
+                .or(() -> runFailure);
     }
 
     /** When the head takes itself back. */
@@ -65,11 +70,11 @@ public final class Replica {
         return history.head().filter(head -> head.confirmSeconds() > 0).map(head -> deadlines.get(head.id()));
     }
 
-    /** Checks a proposal, and unless it is a trial makes room for it. */
-    ConfigFrame.Verdict examine(Revision revision, boolean isTrial) {
-        ConfigFrame.Verdict verdict = runner.check(revision, isTrial);
+    /** Checks a proposal, and unless it is a dry run makes room for it. */
+    ConfigFrame.Verdict examine(Revision revision, boolean isDryRun) {
+        ConfigFrame.Verdict verdict = runner.check(revision, isDryRun);
         try {
-            if (verdict.refusal().isEmpty() && !isTrial) {
+            if (verdict.refusal().isEmpty() && !isDryRun) {
                 store.stage(revision);
                 checked = revision.id();
             }
@@ -89,14 +94,14 @@ public final class Replica {
         } catch (IOException full) {
             return Optional.of(cannotStore(full));
         }
-        unstored = Optional.empty();
+        storeFailure = Optional.empty();
         history = history.with(revision.header());
         deadlines.put(revision.id(), now + 1000L * revision.header().confirmSeconds());
         return Optional.empty();
     }
 
     void noteUnstored(String id, String why) {
-        unstored = Optional.of(new Refusal(id, why));
+        storeFailure = Optional.of(new Refusal(id, why));
     }
 
     private static String cannotStore(IOException failed) {
@@ -117,31 +122,38 @@ public final class Replica {
     void follow(long now) {
         List<Header> wanted = wanted(now);
         boolean isRefused = !wanted.isEmpty()
-                && unrun.filter(refusal -> refusal.id().equals(wanted.getFirst().id()))
+                && runFailure
+                        .filter(refusal -> refusal.id().equals(wanted.getFirst().id()))
                         .isPresent();
         if (wanted.isEmpty() || isRefused && now < retryAt) {
             return;
         }
-        unrun = attempt(wanted.getFirst())
+        runFailure = attempt(wanted.getFirst())
                 .map(why -> new Refusal(wanted.getFirst().id(), why));
         retryAt = now + RETRY_MS;
-        if (unrun.isPresent() && !isRefused) {
-            var _ = wanted.stream().skip(1).anyMatch(earlier -> attempt(earlier).isEmpty());
+        if (runFailure.isPresent() && !isRefused) {
+            for (Header earlier : wanted.subList(1, wanted.size())) {
+                if (attempt(earlier).isEmpty()) {
+                    break;
+                }
+            }
         }
         tidy();
     }
 
-    /** A full disk does not keep a change from being taken back. */
+    /** A full disk or a damaged file does not keep a change from being taken back. */
     private List<Header> wanted(long now) {
-        if (deadline().filter(end -> now >= end).isPresent()) {
+        if (isOverdue(now) && (runFailure.isEmpty() || now >= retryAt)) {
             Header head = history.head().orElseThrow();
-            if (read(head.parent())
-                    .flatMap(earlier -> add(Revision.takingBack(head, earlier.text()), now))
-                    .isPresent()) {
-                return history.chain().stream().skip(1).toList();
-            }
+            read(head.parent())
+                    .map(earlier -> Revision.takingBack(head, earlier.text()))
+                    .ifPresent(back -> add(back, now).ifPresent(why -> noteUnstored(back.id(), why)));
         }
-        return history.chain();
+        return history.chain().stream().skip(isOverdue(now) ? 1 : 0).toList();
+    }
+
+    private boolean isOverdue(long now) {
+        return deadline().filter(end -> now >= end).isPresent();
     }
 
     private Optional<String> attempt(Header header) {
@@ -162,13 +174,13 @@ public final class Replica {
 
     private void tidy() {
         try {
-            Optional<String> instead = unrun.map(_ -> running);
+            Optional<String> instead = runFailure.map(_ -> running);
             if (!instead.equals(fallback)) {
                 store.fallback(instead);
                 fallback = instead;
             }
             int floor = history.floor();
-            for (Header old : history.newestFirst().reversed()) {
+            for (Header old : history.all().values()) {
                 if (old.number() <= floor && !old.id().equals(running)) {
                     store.remove(old);
                     history = history.without(old);

@@ -42,7 +42,7 @@ public record Revision(Header header, String stored) {
             String id, String parent, String content, Origin origin, int confirmSeconds, List<String> settles) {
 
         public int number() {
-            return numberOf(id);
+            return Integer.parseInt(id, 0, id.indexOf('-'), 10);
         }
 
         public boolean isByTimer() {
@@ -103,7 +103,7 @@ public record Revision(Header header, String stored) {
                 Stream.of(field.apply("settles").split(" "))
                         .filter(Revision::isId)
                         .toList());
-        if (header.number() != numberOf(header.parent()) + 1) {
+        if (numberOf(header.id()) != numberOf(header.parent()) + 1) {
             throw new IllegalArgumentException("its number does not follow that of its parent");
         }
         return new Revision(header, stored);

@@ -9,7 +9,9 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -26,6 +28,7 @@ public final class RevisionFiles implements RevisionStore {
 
     private final Path directory;
     private final Map<Header, Long> listed = new HashMap<>();
+    private final List<String> unreadable = new ArrayList<>();
     private String staged = "";
 
     /** @throws IOException if the directory is there, and cannot be read */
@@ -46,8 +49,14 @@ public final class RevisionFiles implements RevisionStore {
                     read(id).header(),
                     Files.getLastModifiedTime(directory.resolve(id)).toMillis());
         } catch (IOException unusable) {
+            unreadable.add(id);
             LOG.warn("a revision is left out until a peer sends it again: {}", unusable.getMessage());
         }
+    }
+
+    @Override
+    public List<String> unreadable() {
+        return List.copyOf(unreadable);
     }
 
     @Override

@@ -15,6 +15,11 @@ public interface RevisionStore {
     /** Each with the time at which it was stored here, in milliseconds since 1970. */
     Map<Header, Long> list();
 
+    /** The ids of those that were found and left out. */
+    default List<String> unreadable() {
+        return List.of();
+    }
+
     Revision read(Header header) throws IOException;
 
     /** Makes sure of room for a revision that may be added next. */

@@ -19,7 +19,7 @@ public interface Revisions {
 
     /**
      * @param parent the id of the revision that it is compared with
-     * @param effects what it does to traffic; only a trial counts connections
+     * @param effects what it does to traffic; only a dry run counts connections
      * @param isNew false if the text is that of the present revision
      */
     record Result(String message, String parent, List<Change> changes, List<String> effects, boolean isNew) {}
@@ -32,11 +32,11 @@ public interface Revisions {
     /** @param name a number or an id; empty for the one that this node runs */
     Revision read(Optional<String> name);
 
-    /** @param isTrial only has all nodes check it */
-    Result apply(Draft draft, boolean isTrial);
+    /** @param isDryRun only has all nodes check it */
+    Result apply(Draft draft, boolean isDryRun);
 
     /** @param name of the revision whose text comes back; empty for the last one with another text */
-    Result rollback(Optional<String> name, boolean isTrial);
+    Result rollback(Optional<String> name, boolean isDryRun);
 
     /** Keeps a revision that would take itself back, and ends the alarm about a fork. */
     Result confirm();

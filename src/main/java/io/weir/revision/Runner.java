@@ -7,8 +7,8 @@ import java.util.Optional;
 /** Port: the node that runs revisions. */
 public interface Runner {
 
-    /** Whether it could run one. Only a trial needs {@link Verdict#stranded}. */
-    Verdict check(Revision revision, boolean isTrial);
+    /** Whether it could run one. Only a dry run needs {@link Verdict#stranded}. */
+    Verdict check(Revision revision, boolean isDryRun);
 
     /** @return why the node goes on with what it had */
     Optional<String> run(Revision revision);

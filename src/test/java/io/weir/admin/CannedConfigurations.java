@@ -77,12 +77,12 @@ public final class CannedConfigurations implements Configurations, Revisions {
     }
 
     @Override
-    public Result apply(Draft draft, boolean isTrial) {
+    public Result apply(Draft draft, boolean isDryRun) {
         return RESULT;
     }
 
     @Override
-    public Result rollback(Optional<String> name, boolean isTrial) {
+    public Result rollback(Optional<String> name, boolean isDryRun) {
         return RESULT;
     }
 

@@ -36,6 +36,12 @@ class SharedTextTest {
     }
 
     @Test
+    void what_stood_around_an_own_setting_stays_apart() {
+        assertThat(SharedText.of("{:proxies [] :settings {:udp-timeout-sec 9 :pin-path \"/x\":syn-timeout-sec 7}}"))
+                .contains("{:udp-timeout-sec 9 :syn-timeout-sec 7}");
+    }
+
+    @Test
     void a_revision_has_the_comments_and_nothing_of_the_node() {
         assertThat(shared)
                 .contains(";; The shop.", "; old", ":udp-timeout-sec 40 ; for games")

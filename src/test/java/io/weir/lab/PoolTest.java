@@ -169,7 +169,9 @@ class PoolTest {
 
         assertThat(Stream.of(8007, 8020, 8029, 8007).map(PoolTest::ask)).containsOnly("web1");
         assertThat(reason("control", 1)).contains("keeps its stored clients");
-        assertThat(verb("persistence")).anyMatch(line -> line.matches("ftp +192.0.2.10/32 +10.80.1.2:8007 .*"));
+        // The port is that of the latest connection, and those within one tick of the kernel's clock count as equally
+        // late.
+        assertThat(verb("persistence")).anyMatch(line -> line.matches("ftp +192.0.2.10/32 +10.80.1.2:80(07|20|29) .*"));
 
         assertThat(console.delete("persistence?server=10.80.1.2")
                         .path("cleared")

@@ -146,6 +146,7 @@ class RevisionsTest {
         NODES[2].await(line -> line.contains("revision 5 was not confirmed"));
         assertThat(ask(2)).isEqualTo("web2");
 
+        assertThat(api(2, "revisions/rollback", "{}")).contains("has been taken back already");
         assertThat(weir(2, "rollback", "1")).contains("revision 7 is in force on 1 node");
         begin(1, PROXIES, true).await(line -> line.contains("revision 7 by "));
         assertThat(servers()).containsOnly("web1");
@@ -161,6 +162,9 @@ class RevisionsTest {
 
         NODES[1].await(line -> line.contains("outage config_unsaved"));
         NODES[2].await(line -> line.contains("outage config_differs"));
+        Await.until("the status says so", () -> api(2, "status", "").contains("lb-1 serves something else"));
+        assertThat(HOSTS[2].run("curl -sS http://127.0.0.1:9090/metrics"))
+                .contains("lb_outages{kind=\"config_differs\"} 1");
         assertThat(weir(1, "cluster", "diff")).containsPattern("to lb-2:\n.*mail.*\n.*to its own file:\n.*mail");
     }
 
@@ -177,7 +181,7 @@ class RevisionsTest {
         weir.write("""
                 {%s
                  :settings {:pin-path "%s" :xdp-mode :tc :max-connections 2000 :revisions %s :vrrp-notify-fifo "%s"
-                            :admin-api {:enabled true :api-key-file "%s"} :commands {"of-%d" ["/bin/true"]}
+                            :admin-api {:enabled true :api-key-file "%s"} :commands {"of-%d" ["/bin/true"]} :metrics {:enabled true}
                             :cluster {:enabled true :node-id "lb-%<d" :bind-address :auto :seeds ["192.0.2.1:7946" "192.0.2.2:7946"]
                                       :keyring-file "%s"}}}
                 """.formatted(

@@ -61,6 +61,7 @@ class RevisionFilesTest {
                 List.of(second.stored().replace("[1]}", ""), second.stored().replace("revision 1", "revision 2"))) {
             Files.writeString(directory.resolve(second.id()), stored);
             assertThat(new RevisionFiles(directory).history().head()).contains(first.header());
+            assertThat(new RevisionFiles(directory).unreadable()).containsExactly(second.id());
             assertThat(directory.resolve(second.id())).hasContent(stored);
         }
     }

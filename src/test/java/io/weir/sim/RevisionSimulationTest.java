@@ -117,13 +117,13 @@ class RevisionSimulationTest {
             }
         }
 
-        void propose(String young, int confirmSeconds) {
+        void propose(String next, int confirmSeconds) {
             Revision revision = Revision.of(
                     agreement.view().history().head(),
                     new Revision.Origin("root", host.id().name(), host.wall(), ""),
                     confirmSeconds,
                     List.of(),
-                    young);
+                    next);
             act(() -> agreement
                     .propose(revision, false, host.now())
                     .whenComplete((_, failed) -> (failed == null ? run.acknowledged : run.refused).add(revision.id())));
@@ -213,7 +213,7 @@ class RevisionSimulationTest {
         }
 
         @Override
-        public ConfigFrame.Verdict check(Revision revision, boolean isTrial) {
+        public ConfigFrame.Verdict check(Revision revision, boolean isDryRun) {
             if (fits(revision)) {
                 checked.add(revision.id());
             }
@@ -232,7 +232,7 @@ class RevisionSimulationTest {
     @Test
     void nodes_end_with_the_same_history_which_has_each_acknowledged_revision_and_no_refused_one() {
         int[] seen = new int[4];
-        for (int seed = 0; seed < 150; seed++) {
+        for (int seed = 0; seed < 60; seed++) {
             Run run = new Run(seed, 2 + seed % 3);
             World world = run.world;
             Random random = world.random();

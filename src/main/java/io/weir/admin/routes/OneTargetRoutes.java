@@ -50,17 +50,17 @@ record OneTargetRoutes(ManagedNode node) {
                     .filter(one -> one.name().equals(name))
                     .findFirst()
                     .orElseThrow(() -> ProxyRoutes.unknown(name));
-            List<Target> young = targets.apply(request, proxy);
-            if (young.isEmpty() || young.size() > Group.MAX_TARGETS) {
+            List<Target> next = targets.apply(request, proxy);
+            if (next.isEmpty() || next.size() > Group.MAX_TARGETS) {
                 throw Refusal.invalid(
                         "",
                         "a proxy has 1 to " + Group.MAX_TARGETS + " targets, and '" + name + "' would have "
-                                + young.size());
+                                + next.size());
             }
             Map<Destination, TargetOptions> options =
                     new HashMap<>(proxy.defaultGroup().options());
-            options.keySet().retainAll(young.stream().map(Target::destination).toList());
-            Proxy changed = proxy.withDefaultGroup(new Group(young, options));
+            options.keySet().retainAll(next.stream().map(Target::destination).toList());
+            Proxy changed = proxy.withDefaultGroup(new Group(next, options));
             return new Desired(
                     before.proxies().stream()
                             .map(one -> one.name().equals(name) ? changed : one)
@@ -72,7 +72,7 @@ record OneTargetRoutes(ManagedNode node) {
     private List<Target> added(Request request, Proxy proxy) {
         List<Target> others = proxy.defaultGroup().targets();
         Target target = node.config()
-                .group(List.of(request.path("target")), ProxyRoutes.settings(node), proxy)
+                .group(request.path("target"), ProxyRoutes.settings(node), proxy)
                 .targets()
                 .getFirst();
         if (others.stream().anyMatch(other -> other.destination().equals(target.destination()))) {
@@ -85,7 +85,7 @@ record OneTargetRoutes(ManagedNode node) {
                 .or(() -> Optional.of(others.getFirst().weight())
                         .filter(first -> others.stream().allMatch(other -> other.weight() == first)))
                 .orElseThrow(() -> Refusal.invalid(
-                        "?weight",
+                        "",
                         "the targets of '" + proxy.name() + "' have different weights: name one for the new target"));
         return Stream.concat(others.stream(), Stream.of(new Target(target.destination(), weight, target.healthCheck())))
                 .toList();
@@ -93,12 +93,12 @@ record OneTargetRoutes(ManagedNode node) {
 
     private static List<Target> reweighted(Request request, Proxy proxy) {
         Target named = named(request, proxy);
-        Target young = new Target(
+        Target next = new Target(
                 named.destination(),
                 weight(request).orElseThrow(() -> Refusal.invalid("?weight", "is missing")),
                 named.healthCheck());
         return proxy.defaultGroup().targets().stream()
-                .map(target -> target.equals(named) ? young : target)
+                .map(target -> target.equals(named) ? next : target)
                 .toList();
     }
 
@@ -124,6 +124,6 @@ record OneTargetRoutes(ManagedNode node) {
                         404,
                         "unknown-target",
                         "the :default-target of '" + proxy.name() + "' has no " + text
-                                + ": write it as 'weir status' does"));
+                                + ": write it as 'weir history current' does"));
     }
 }

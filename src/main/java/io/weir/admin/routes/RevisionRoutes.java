@@ -177,6 +177,7 @@ record RevisionRoutes(ManagedNode node) {
 
     /** Without a key, every user of the host could read the keyring in this way. */
     private Answer invite() {
+        of(node);
         AdminApi api = ProxyRoutes.settings(node).control().adminApi();
         if (api.apiKey().isEmpty() && api.apiKeyFile().isEmpty()) {
             throw new Refusal(

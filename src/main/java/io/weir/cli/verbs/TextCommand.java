@@ -19,7 +19,7 @@ abstract class TextCommand extends RevisingCommand {
     /** The last line of a text from a node, so that a change is refused if another one has come between. */
     private static final String MARK = ";; made from weir revision ";
 
-    private static final Pattern MARKED = Pattern.compile("^" + MARK + "(\\S+) *(\\R|\\z)", Pattern.MULTILINE);
+    private static final Pattern MARKED = Pattern.compile("^\\h*" + MARK + "(\\S+)\\h*(\\R|\\z)", Pattern.MULTILINE);
 
     private final CommandServices services;
 

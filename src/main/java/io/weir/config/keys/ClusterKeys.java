@@ -55,10 +55,7 @@ public final class ClusterKeys {
                         gossip(atStart.part(Cluster::gossip)),
                         detection(atStart.part(Cluster::detection)),
                         sync(keys.part(Cluster::sync)),
-                        // The first keyring, and the removal of the last one, split a running cluster into nodes with
-                        // and
-                        // without
-                        // encryption.
+                        // A first keyring, or none any more, would split a running cluster.
                         keys.restart(Restart.OF_FIRST_AND_LAST)
                                 .key("keyring-file", "file of the keys that encrypt the traffic")
                                 .maybe(Kind.path(), "none", Cluster::keyringFile),

@@ -21,7 +21,8 @@ class ClusterCommandTest extends NodeCommandFixture {
         assertThat(run("cluster", "sync")).isEqualTo(ExitCode.FAILED);
         assertThat(err.toString()).startsWith("weir: this node is in no cluster: write :cluster {:enabled true}");
         assertThat(run("cluster", "stauts")).isEqualTo(ExitCode.USAGE);
-        assertThat(err.toString()).isEqualTo("weir: 'weir cluster' takes status, nodes or sync, not 'stauts'\n");
+        assertThat(err.toString())
+                .isEqualTo("weir: 'weir cluster' takes status, nodes, sync, diff or invite, not 'stauts'\n");
     }
 
     @Test

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.admin.routes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.admin.Rig;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class OneTargetRoutesTest {
+
+    private static final String TARGETS = "/api/v1/proxies/web/targets/";
+    private final Rig rig = new Rig();
+
+    @AfterEach
+    void stop() {
+        rig.close();
+    }
+
+    private List<String> targets() {
+        return rig.configurations.changed.proxies().getFirst().defaultGroup().targets().stream()
+                .map(target -> target.destination().text() + "=" + target.weight())
+                .toList();
+    }
+
+    @Test
+    void one_target_changes_and_the_caller_is_the_author() {
+        rig.post(TARGETS + "10.0.0.7:80?weight=3", "");
+        assertThat(targets()).hasSize(3).endsWith("10.0.0.7:80=3");
+        rig.put(TARGETS + "10.0.0.1:8080?weight=0", "");
+        assertThat(targets()).hasSize(2).startsWith("10.0.0.1:8080=0");
+        rig.delete(TARGETS + "10.0.0.1:8080");
+        assertThat(targets()).singleElement().asString().startsWith("10.0.0.2:8080");
+        assertThat(rig.configurations.author).isEqualTo("the admin API from 127.0.0.1");
+    }
+
+    @Test
+    void a_duplicate_an_unknown_or_a_malformed_target_changes_nothing() {
+        assertThat(rig.post(TARGETS + "10.0.0.1:8080?weight=1", "").statusCode())
+                .isEqualTo(409);
+        assertThat(rig.delete(TARGETS + "10.0.0.9:80").statusCode()).isEqualTo(404);
+        assertThat(rig.post(TARGETS + "10.0.0.9:99999?weight=1", "").statusCode())
+                .isEqualTo(422);
+        assertThat(rig.put(TARGETS + "10.0.0.1:8080", "").statusCode()).isEqualTo(422);
+        assertThat(rig.configurations.changed).isNull();
+    }
+}
