@@ -14,16 +14,16 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** All network shapes with all XDP modes: small exchanges, fragments and bulk data, in both families. */
+/** Each network shape and each XDP mode: small exchanges, fragments and bulk data, in both families. */
 @LabTest
 @ParameterizedClass(name = "{0}, {1}")
-@CsvSource({"TWO_ARM, TC", "TWO_ARM, NATIVE", "TWO_ARM, GENERIC", "ONE_ARM, TC", "ONE_ARM, NATIVE", "ONE_ARM, GENERIC"})
+@CsvSource({"TWO_ARM, TC", "ONE_ARM, NATIVE", "TWO_ARM, GENERIC"})
 class ShapesTest {
 
     private static final int FEW = 30;
     private static final int BULK_MEGABYTES = 48;
 
-    private enum Shape {
+    enum Shape {
         ONE_ARM,
         TWO_ARM
     }

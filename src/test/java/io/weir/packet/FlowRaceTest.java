@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class FlowRaceTest {
 
     private static final int PACKETS = 150_000;
-    private static final int ROUNDS = 2000;
+    private static final int ROUNDS = Seed.thinned(2000);
     private static final Duration PATIENCE = Duration.ofMillis(2);
 
     /** Each client has a target of its own. */

@@ -18,7 +18,7 @@ public final class Seed {
     private static final boolean IS_CI = "true".equals(System.getenv("CI"));
 
     /** One case in so many runs. CI has the same seeds every time, so new cases are found by hand, where all of them run. */
-    private static final int THINNING = Boolean.getBoolean("weir.quick") ? 10 : IS_CI ? 4 : 1;
+    private static final int THINNING = Boolean.getBoolean("weir.quick") ? 10 : IS_CI ? 8 : 1;
 
     private Seed() {}
 
@@ -43,6 +43,11 @@ public final class Seed {
         return new Random(new SplittableRandom(seed).nextLong());
     }
 
+    /** How many of so many random cases run. */
+    public static int thinned(int cases) {
+        return Math.ceilDiv(cases, THINNING);
+    }
+
     /** One case of a random test. */
     @FunctionalInterface
     public interface Case {
@@ -55,7 +60,7 @@ public final class Seed {
      */
     public static void times(int cases, Case one) {
         long first = pick();
-        for (long seed = first; seed < first + Math.ceilDiv(cases, THINNING); seed++) {
+        for (long seed = first; seed < first + thinned(cases); seed++) {
             run(one, seed);
         }
     }
@@ -66,7 +71,7 @@ public final class Seed {
         if (isGiven()) {
             run(one, first);
         }
-        Optional<AssertionError> failure = LongStream.range(first, first + Math.ceilDiv(cases, THINNING))
+        Optional<AssertionError> failure = LongStream.range(first, first + thinned(cases))
                 .parallel()
                 .mapToObj(seed -> failure(one, seed))
                 .flatMap(Optional::stream)

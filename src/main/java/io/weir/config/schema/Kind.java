@@ -167,7 +167,7 @@ public interface Kind<T> extends Reader<T> {
                         ? Optional.of(Optional.empty())
                         : kind.read(value).map(Optional::of),
                 found -> found.map(kind::write).orElse(auto),
-                () -> Map.of("oneOf", List.of(JsonSchema.type("string", "enum", List.of(auto.name())), kind.schema())));
+                () -> Map.of("anyOf", List.of(JsonSchema.type("string", "enum", List.of(auto.name())), kind.schema())));
     }
 
     /** nil or a value. nil is read as empty. */
