@@ -4,7 +4,6 @@
 
 serves_second() { echo "$(client http://192.0.2.81/) $(client 'http://[2001:db8::81]/')" | grep -x 'web-1 web-2'; }
 served_only_by() { for _ in 1 2 3 4 5 6; do [[ $(client http://192.0.2.80/) == "$1" ]] || return; done; }
-third_serves() { served_only_by web-2 && ip netns exec "$PREFIX-web-2" ss -Htan src 10.0.0.3:80 | grep -q .; }
 is_refused() { ! TIME=1 client http://192.0.2.80/ >/dev/null; }
 
 # An invitation must give the second host the files that it has got by its options and a copy of the keyring.
@@ -30,8 +29,8 @@ change_on() {
     in_machine web-2 ip address add 10.0.0.3/24 dev eth1
     in_machine "$1" weir target add web 10.0.0.3:80
     in_machine "$1" weir target weight web 10.0.0.1:80 0
-    served_only_by web-2 || fail "a target without weight gets connections"
-    await "the third server gets connections" third_serves
+    in_machine "$1" weir target weight web 10.0.0.2:80 0
+    served_only_by web-2 || fail "the third server, which alone has a weight, does not get all connections"
 
     edit "$1" 's|{:name "web"$|& :source-routes [{:source "192.0.2.9/32" :target "10.0.0.1:80"}]|'
     served_only_by web-1 || fail "the tenant does not reach its server"
