@@ -41,9 +41,7 @@ public interface CommandServices {
     }
 
     /** The text of a configuration file, whatever it says. */
-    default String text(Path file) {
-        throw new UnsupportedOperationException();
-    }
+    String text(Path file);
 
     /** Reads and validates a configuration file. */
     Configuration load(Path file);
@@ -59,9 +57,7 @@ public interface CommandServices {
     }
 
     /** Calls a node with the token of its invitation. Returns the cluster's keyring, a zero character, and a configuration file. */
-    default String join(String node, String token) {
-        throw new UnsupportedOperationException();
-    }
+    String join(String node, String token);
 
     /** Where the node of a configuration file is, although {@link #load} refuses the file. Empty if nothing is known. */
     Optional<NodeLocation> locateDespiteErrors(Path file);

@@ -1,6 +1,7 @@
 package io.weir.cli;
 
 import io.weir.config.Changes;
+import io.weir.config.ConfigFile;
 import io.weir.config.ConfigParts;
 import io.weir.model.Change;
 import io.weir.model.Cidr;
@@ -222,5 +223,15 @@ public final class FakeCommandServices implements CommandServices {
     @Override
     public List<Finding> examine(Path config) {
         return findings;
+    }
+
+    @Override
+    public String text(Path file) {
+        return ConfigFile.text(file);
+    }
+
+    @Override
+    public String join(String node, String token) {
+        throw new CommandFailure(ExitCode.FAILED, "cannot reach " + node);
     }
 }
