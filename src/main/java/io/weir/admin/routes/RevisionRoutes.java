@@ -177,7 +177,7 @@ record RevisionRoutes(ManagedNode node) {
 
     /** Without a key, every user of the host could read the keyring in this way. */
     private Answer invite() {
-        of(node);
+        of(node); // refuses without revisions, where the key of the API must not yield those of the cluster
         AdminApi api = ProxyRoutes.settings(node).control().adminApi();
         if (api.apiKey().isEmpty() && api.apiKeyFile().isEmpty()) {
             throw new Refusal(
