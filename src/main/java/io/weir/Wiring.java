@@ -102,6 +102,19 @@ final class Wiring implements CommandServices {
         return warnedOfNames(read);
     }
 
+    @Override
+    public Map<Integer, String> errors(String text) {
+        try {
+            return TrialPlan.shortage(ConfigFile.read(text, "").runnable())
+                    .map(why -> Map.of(0, why))
+                    .orElse(Map.of());
+        } catch (ConfigException wrong) {
+            Map<Integer, String> errors = new LinkedHashMap<>();
+            wrong.errors().forEach(error -> errors.putIfAbsent(error.line(), error.message()));
+            return errors;
+        }
+    }
+
     /** As {@link #check}, but a shortage of room is only a refusal, so that the doctor goes on. */
     Configuration loadForDoctor(Path file) {
         Configuration own = load(file);

@@ -165,12 +165,13 @@ class ArchitectureTest {
             Map.entry("bgp", List.of("model", "policy", "engine", "libbpf", "host")),
             Map.entry("outage", List.of("model", "policy", "engine", "stats", "host", "files")),
             Map.entry("setup", List.of("model")),
+            Map.entry("importer", List.of("model")),
             Map.entry("cli", List.of("model", "setup")),
             Map.entry("cli.client", List.of("model", "cli")),
             Map.entry("cli.render", List.of("model", "cli", "cli.client")),
-            Map.entry("cli.setup", List.of("model", "files", "libbpf", "setup", "cli")),
+            Map.entry("cli.setup", List.of("model", "files", "libbpf", "setup", "importer", "cli")),
             Map.entry("cli.demo", List.of("files")),
-            Map.entry("cli.verbs", List.of("model", "setup", "cli", "cli.*")),
+            Map.entry("cli.verbs", List.of("model", "setup", "importer", "cli", "cli.*")),
             Map.entry(
                     "host",
                     List.of(

@@ -51,6 +51,9 @@ public interface CommandServices {
         return load(file);
     }
 
+    /** The errors that {@link #check} finds in the text of a configuration, by their lines. Line 0 stands for the whole. */
+    Map<Integer, String> errors(String text);
+
     /** What the node of a file serves. With revisions, that is stored elsewhere. */
     default Desired served(Desired own, Path file) {
         return own;

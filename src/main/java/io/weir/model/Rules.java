@@ -56,11 +56,16 @@ public final class Rules {
             listenAsBefore =
                     known.get(i).filter(last -> last.listen().equals(listen)).isPresent();
         }
+        List<String> named = listenAsBefore
+                ? List.of()
+                : Stream.concat(Stream.of("*"), proxies.stream().flatMap(proxy -> proxy.listen().interfaces().stream()))
+                        .distinct()
+                        .toList();
         for (int i = 0; i < proxies.size(); i++) {
             Proxy proxy = proxies.get(i);
             rules.name(i, proxy.name());
             if (!listenAsBefore) {
-                rules.listeners(i, proxy.listen(), proxies);
+                rules.listeners(i, proxy.listen(), named);
             }
             if (known.get(i).isEmpty() || known.get(i).get() != proxy) {
                 rules.parts(i, proxy, known.get(i).filter(last -> hasSameClients(last, proxy)));
@@ -110,9 +115,9 @@ public final class Rules {
      * Reports a listener conflict once for each pair of proxies. A listener on one port may be within the range of another one, and
      * goes before it.
      */
-    private void listeners(int proxy, Listen listen, List<Proxy> all) {
+    private void listeners(int proxy, Listen listen, List<String> named) {
         Set<Integer> told = new HashSet<>();
-        for (Listener listener : listenersOf(listen, all)) {
+        for (Listener listener : listenersOf(listen, named)) {
             Integer first =
                     listener.ports().isOnePort() ? listeners.putIfAbsent(listener, proxy) : ranged(proxy, listener);
             if (first != null && first != proxy && told.add(first)) {
@@ -130,11 +135,8 @@ public final class Rules {
     }
 
     /** A listener that names neither an address nor an interface may be on any interface that another one names. */
-    private static List<Listener> listenersOf(Listen listen, List<Proxy> all) {
-        Stream<String> interfaces = listen.interfaces().isEmpty()
-                ? Stream.concat(Stream.of("*"), all.stream().flatMap(other -> other.listen().interfaces().stream()))
-                        .distinct()
-                : listen.interfaces().stream();
+    private static List<Listener> listenersOf(Listen listen, List<String> named) {
+        Stream<String> interfaces = (listen.interfaces().isEmpty() ? named : listen.interfaces()).stream();
         List<Place> places = listen.address().isPresent()
                 ? listen.addresses().stream().<Place>map(Place.Vip::new).toList()
                 : interfaces.<Place>map(Place.Interface::new).toList();

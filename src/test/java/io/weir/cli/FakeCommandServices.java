@@ -53,6 +53,11 @@ public final class FakeCommandServices implements CommandServices {
         return Optional.ofNullable(environment.get(name));
     }
 
+    @Override
+    public Map<Integer, String> errors(String text) {
+        return Map.of();
+    }
+
     /** The answer to every question; empty: there is no terminal. */
     public Optional<String> answer = Optional.empty();
 

@@ -58,15 +58,35 @@ public final class SetupFiles {
         this(etc, configuration, setup, Optional.of(keys), SERVICE_GROUP);
     }
 
+    /** Of a host on which Weir takes the place of another balancer. */
+    SetupFiles(Path etc, String configuration, Optional<String> keepalived, boolean hasPeer) {
+        this(etc, configuration, keepalived, hasPeer, Optional.empty(), SERVICE_GROUP);
+    }
+
     private SetupFiles(
             Path etc, String configuration, Optional<Setup> setup, Optional<String> keys, String serviceGroup) {
-        drafts.add(new Draft(etc.resolve("weir/weir.edn"), configuration));
-        setup.flatMap(Setup::keepalived)
-                .ifPresent(text -> drafts.add(new Draft(etc.resolve("keepalived/keepalived.conf"), text)));
+        this(
+                etc,
+                configuration,
+                setup.flatMap(Setup::keepalived),
+                setup.flatMap(Setup::peer).isPresent(),
+                keys,
+                serviceGroup);
         setup.flatMap(Setup::bird).ifPresent(text -> drafts.add(new Draft(etc.resolve("bird/bird.conf"), text)));
+    }
+
+    private SetupFiles(
+            Path etc,
+            String configuration,
+            Optional<String> keepalived,
+            boolean hasPeer,
+            Optional<String> keys,
+            String serviceGroup) {
+        drafts.add(new Draft(etc.resolve("weir/weir.edn"), configuration));
+        keepalived.ifPresent(text -> drafts.add(new Draft(etc.resolve("keepalived/keepalived.conf"), text)));
         this.keyring = etc.resolve("weir/keyring");
         this.keys = keys;
-        boolean isKeptOrMade = keys.isEmpty() && setup.flatMap(Setup::peer).isPresent();
+        boolean isKeptOrMade = keys.isEmpty() && hasPeer;
         this.needsKey = keys.isPresent() || (isKeptOrMade && !Files.exists(keyring));
         this.isWithheld = isKeptOrMade && isWithheld(keyring, serviceGroup);
     }

@@ -18,6 +18,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.nio.file.attribute.UserPrincipalNotFoundException;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 
 /** This host, for {@code weir setup}: its network as the kernel knows it, and its files. */
 public final class SetupHost implements Network {
@@ -92,15 +93,26 @@ public final class SetupHost implements Network {
 
     /** Copies a file as it is, with its owner and permissions: it may hold a password. No earlier copy is lost. */
     private static void keep(Path file) throws IOException {
-        for (int number = 1; ; number++) {
-            Path copy = copyOf(file, number);
-            if (Files.exists(copy) && Files.mismatch(file, copy) == -1) {
-                return;
-            }
-            if (!Files.exists(copy, LinkOption.NOFOLLOW_LINKS)) {
-                Files.copy(file, copy, StandardCopyOption.COPY_ATTRIBUTES);
-                return;
-            }
+        Path copy = placeOfCopy(file);
+        if (!Files.exists(copy)) {
+            Files.copy(file, copy, StandardCopyOption.COPY_ATTRIBUTES);
+        }
+    }
+
+    /** Where a file is kept when it is replaced: in a copy that is like it, or under the first free name. */
+    static Path placeOfCopy(Path file) {
+        return IntStream.iterate(1, number -> number + 1)
+                .mapToObj(number -> copyOf(file, number))
+                .filter(copy -> !Files.exists(copy, LinkOption.NOFOLLOW_LINKS) || isAlike(file, copy))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private static boolean isAlike(Path file, Path copy) {
+        try {
+            return Files.mismatch(file, copy) == -1;
+        } catch (IOException unreadable) {
+            return false;
         }
     }
 

@@ -88,6 +88,7 @@ public final class Cli {
         Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
         commands.put("run", () -> new RunCommand(services));
         commands.put("setup", () -> new SetupCommand(services));
+        commands.put("import", () -> new ImportCommand(services));
         commands.put("backend", () -> new BackendCommand(services));
         commands.put("check", () -> new CheckCommand(services));
         commands.put("doctor", () -> new DoctorCommand(services));

@@ -5,6 +5,8 @@ import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.cli.setup.SetupFiles;
 import io.weir.cli.setup.SetupQuestions;
+import io.weir.cli.setup.Switchover;
+import io.weir.importer.Import;
 import io.weir.model.Mode;
 import io.weir.setup.Setup;
 import io.weir.setup.Wish.Part;
@@ -37,7 +39,8 @@ import picocli.CommandLine.Spec;
             "  weir setup --vip 192.0.2.80 --target 10.0.0.1:8080 --target 10.0.0.2:8080",
             "  weir setup --mode full-nat --vip 10.0.0.80 --target 10.0.0.1:8080 --peer 10.0.0.252",
             "  weir setup --vip 192.0.2.80 --target 10.0.0.1:8080 --peer 10.0.0.252 --gateway 10.0.0.254",
-            "  weir setup --mode dsr --vip 192.0.2.80 --target 10.0.0.1 --bgp 10.0.0.254 --peer 10.0.0.252"
+            "  weir setup --mode dsr --vip 192.0.2.80 --target 10.0.0.1 --bgp 10.0.0.254 --peer 10.0.0.252",
+            "  weir setup --from /etc/keepalived/keepalived.conf --peer 10.0.0.252"
         })
 final class SetupCommand implements Callable<Integer> {
 
@@ -115,6 +118,12 @@ final class SetupCommand implements Callable<Integer> {
     @Option(names = "--token", paramLabel = "TOKEN", description = "Of that invitation")
     private @Nullable String token;
 
+    @Option(
+            names = "--from",
+            paramLabel = "FILE",
+            description = "Take the services from this file of keepalived, HAProxy or nginx, as 'weir import' does")
+    private @Nullable Path from;
+
     @Mixin
     private final BgpOptions bgp = new BgpOptions();
 
@@ -142,6 +151,9 @@ final class SetupCommand implements Callable<Integer> {
         PrintWriter out = spec.commandLine().getOut();
         if (join != null || token != null) {
             return join(out);
+        }
+        if (from != null) {
+            return switchOver(from, out);
         }
         Setup setup = setup(out);
         return write(new SetupFiles(etc, setup), nextSteps(setup, true), out);
@@ -185,10 +197,37 @@ final class SetupCommand implements Callable<Integer> {
         return ExitCode.DONE;
     }
 
+    private int switchOver(Path file, PrintWriter out) {
+        if (hasOptionsBesides("from|peer") || peers.size() > 1) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    "--from takes the services from its file, and of a pair one --peer: leave the other options out");
+        }
+        Import imported = Switchover.read(services, file, Optional.empty());
+        imported.remarks().forEach(out::println);
+        out.flush();
+        if (imported.breaks()) {
+            throw new CommandFailure(
+                    ExitCode.FAILED,
+                    "nothing was written, because something would break: take those lines out of a copy of " + file
+                            + ", or correct by hand what 'weir import' prints");
+        }
+        Switchover switchover = new Switchover(
+                imported,
+                etc,
+                SetupQuestions.addresses("--peer", peers).stream().findFirst());
+        SetupFiles files = switchover.files();
+        files.requireValid(services);
+        return write(files, switchover.steps(), out);
+    }
+
+    private boolean hasOptionsBesides(String names) {
+        return spec.commandLine().getParseResult().matchedOptions().stream()
+                .anyMatch(option -> !option.longestName().matches("--(" + names + "|etc|yes|dry-run|verbose)"));
+    }
+
     private int join(PrintWriter out) {
-        boolean hasOthers = spec.commandLine().getParseResult().matchedOptions().stream()
-                .anyMatch(option -> !option.longestName().matches("--(join|token|interface|etc|yes|dry-run|verbose)"));
-        if (join == null || token == null || hasOthers) {
+        if (join == null || token == null || hasOptionsBesides("join|token|interface")) {
             throw new CommandFailure(
                     ExitCode.USAGE,
                     "--join needs --token, and takes all else but --interface from the cluster: 'weir cluster invite' on one of its nodes prints the command");

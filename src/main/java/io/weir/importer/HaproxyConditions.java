@@ -1,0 +1,212 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.importer;
+
+import io.weir.model.Cidr;
+import io.weir.model.PortRange;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** HAProxy's ACLs and the conditions made of them, as far as they ask for the client, the listener or the server name of TLS. */
+final class HaproxyConditions {
+
+    private static final Pattern SERVER_NAME = Pattern.compile("req[._]ssl_sni(,lower)?");
+    private static final Pattern HAS_HELLO = Pattern.compile("req[._]ssl_hello_type (eq )?1|req[._]ssl_ver gt 0");
+
+    final Distinctions distinctions = new Distinctions();
+
+    private final Draft draft;
+    /** An ACL is understood only when a rule uses it, because one that no rule uses loses nothing. */
+    private final Map<String, List<Directive>> declared = new HashMap<>();
+
+    private final Map<Directive, Predicate<Connection>> understood = new HashMap<>();
+
+    HaproxyConditions(Draft draft) {
+        this.draft = draft;
+    }
+
+    void declare(Directive acl) {
+        acl.word(2);
+        declared.computeIfAbsent(acl.word(1), _ -> new ArrayList<>()).add(acl);
+    }
+
+    /** The condition that begins with {@code if} or {@code unless} at a word of a rule. A rule that ends before always holds. */
+    Predicate<Connection> of(Directive rule, int start) {
+        if (start >= rule.words.size()) {
+            return _ -> true;
+        }
+        if (!rule.word(start).matches("if|unless")) {
+            throw rule.refusal("'if' or 'unless' is expected in place of '" + rule.word(start) + "'");
+        }
+        rule.word(start + 1);
+        List<List<Predicate<Connection>>> alternatives = new ArrayList<>(List.of(new ArrayList<>()));
+        boolean isNegated = false;
+        for (int i = start + 1; i < rule.words.size(); i++) {
+            String word = rule.word(i).replaceFirst("^!+", "");
+            isNegated ^= (rule.word(i).length() - word.length()) % 2 == 1;
+            if (word.equals("||") || word.equalsIgnoreCase("or")) {
+                alternatives.add(new ArrayList<>());
+            } else if (!word.isEmpty()) {
+                int length = word.equals("{") ? rule.from(i).indexOf("}") : 0;
+                if (length < 0 || length == 1) {
+                    throw rule.refusal("a '{' has no test and '}' after it; both braces stand between blanks");
+                }
+                Predicate<Connection> term =
+                        length == 0 ? named(rule, word) : test(rule, rule.words.subList(i + 1, i + length));
+                alternatives.getLast().add(isNegated ? term.negate() : term);
+                isNegated = false;
+                i += length;
+            }
+        }
+        Predicate<Connection> condition = any(alternatives.stream()
+                .map(terms ->
+                        any(terms.stream().map(Predicate::negate).toList()).negate())
+                .toList());
+        return rule.word(start).equals("if") ? condition : condition.negate();
+    }
+
+    private static Predicate<Connection> any(List<Predicate<Connection>> terms) {
+        return terms.size() == 1
+                ? terms.getFirst()
+                : connection -> terms.stream().anyMatch(term -> term.test(connection));
+    }
+
+    private Predicate<Connection> named(Directive rule, String name) {
+        List<Directive> lines = declared.get(name);
+        if (lines != null) {
+            return any(lines.stream()
+                    .map(acl -> understood.computeIfAbsent(acl, _ -> test(acl, acl.from(2))))
+                    .toList());
+        }
+        return switch (name) {
+            case "TRUE", "WAIT_END" -> _ -> true;
+            case "FALSE" -> _ -> false;
+            case "LOCALHOST" -> test(rule, List.of("src", "127.0.0.0/8", "::1"));
+            default ->
+                throw name.matches("HTTP.*|METH_.*|RDP_COOKIE|REQ_CONTENT")
+                        ? cannotAsk(rule, name)
+                        : rule.refusal("there is no ACL '" + name + "' above");
+        };
+    }
+
+    private static Unsupported cannotAsk(Directive origin, String what) {
+        return new Unsupported(
+                what.matches("(src_|sc[0-9]?_|table_).*(rate|cur|cnt|gpc).*|[fb]e_(conn|sess_rate).*")
+                        ? "Weir does not count " + what + " (line " + origin.line.number()
+                                + "); :rate-limits in the settings limits each client's new connections"
+                        : "Weir decides by the client's address, the listener and the server name of TLS, not by "
+                                + what + " (line " + origin.line.number() + "); leave this service where it is");
+    }
+
+    /** @param words what is fetched, then flags, then patterns */
+    private Predicate<Connection> test(Directive origin, List<String> words) {
+        String fetch = words.getFirst();
+        String method = "";
+        List<String> patterns = new ArrayList<>();
+        for (int i = 1; i < words.size(); i++) {
+            String word = words.get(i);
+            if (word.matches("-[mfu]") && ++i == words.size()) {
+                throw origin.refusal("a value is missing after '" + word + "'");
+            } else if (word.equals("-m")) {
+                method = words.get(i);
+            } else if (word.equals("-f")) {
+                patterns.addAll(fetch.equals("src") ? clients(origin, words.get(i)) : patterns(origin, words.get(i)));
+            } else if (!word.matches("-[inu-]")) {
+                patterns.add(word);
+            }
+        }
+        if (fetch.matches("src|dst") && method.matches("|ip")) {
+            Set<Cidr> prefixes = new LinkedHashSet<>();
+            patterns.forEach(pattern -> prefixes.add(Distinctions.prefix(origin, pattern)));
+            if (fetch.equals("dst")) {
+                return connection -> prefixes.stream().anyMatch(prefix -> prefix.contains(connection.vip()));
+            }
+            distinctions.prefixes.addAll(prefixes);
+            return connection -> connection.within(prefixes).isPresent();
+        }
+        if (fetch.equals("dst_port")
+                && patterns.stream().allMatch(pattern -> pattern.matches("eq|[0-9]+([:-][0-9]+)?"))) {
+            List<PortRange> ranges = patterns.stream()
+                    .filter(pattern -> !pattern.equals("eq"))
+                    .map(pattern -> origin.ports(pattern.replace(':', '-')))
+                    .toList();
+            return connection -> ranges.stream()
+                    .anyMatch(range -> range.first() <= connection.port() && connection.port() <= range.last());
+        }
+        if (HAS_HELLO.matcher(String.join(" ", words)).matches()
+                || (SERVER_NAME.matcher(fetch).matches() && method.equals("found"))) {
+            return connection -> !connection.name().equals(Connection.NO_HELLO);
+        }
+        if (SERVER_NAME.matcher(fetch).matches()) {
+            return names(origin, method, patterns);
+        }
+        if (fetch.matches("always_(true|false)")) {
+            return _ -> fetch.equals("always_true");
+        }
+        throw cannotAsk(origin, fetch);
+    }
+
+    private Predicate<Connection> names(Directive origin, String method, List<String> patterns) {
+        Set<String> exact = new HashSet<>();
+        List<NamePattern> ends = new ArrayList<>();
+        for (String text : patterns) {
+            NamePattern pattern = switch (method) {
+                case "", "str" -> NamePattern.exact(text);
+                case "reg" -> NamePattern.regex(text);
+                case "end" -> NamePattern.suffix(text);
+                default -> {
+                    if (!method.matches("sub|dom") || !text.matches(".*\\w\\.\\w.*\\w")) {
+                        throw cannotAsk(origin, "a part of that name");
+                    }
+                    draft.remarks.differs(
+                            origin,
+                            "it is taken as the end of the name; give names that go on after it a route of their own");
+                    yield NamePattern.suffix(text);
+                }
+            };
+            distinctions.add(pattern);
+            if (pattern.below()) {
+                draft.remarks.differs(origin, NamePattern.ONE_LABEL);
+                ends.add(pattern);
+            } else {
+                exact.add(pattern.domain());
+            }
+        }
+        return connection -> exact.contains(connection.name())
+                || (!ends.isEmpty() && ends.stream().anyMatch(end -> end.matches(connection.name())));
+    }
+
+    /** In place of a missing list stands an address that no client has, so that the proxy is written and its list can be filled in. */
+    private List<String> clients(Directive origin, String name) {
+        try {
+            return patterns(origin, name);
+        } catch (Unsupported missing) {
+            draft.remarks.breaks(origin, missing.getMessage() + "; 0.0.0.0 stands in its place");
+            return List.of("0.0.0.0");
+        }
+    }
+
+    private List<String> patterns(Directive origin, String name) {
+        Path path = InputFiles.beside(origin.line.file(), name, origin);
+        List<String> patterns = draft.files.named(path).stream()
+                .map(String::strip)
+                .filter(line -> !line.isEmpty() && !line.startsWith("#"))
+                .toList();
+        try {
+            distinctions.files.put(path, patterns.stream().map(Cidr::parse).collect(Collectors.toSet()));
+        } catch (IllegalArgumentException otherFormat) {
+            // Weir could not read this file, so its entries are copied.
+        }
+        draft.remarks.differs(
+                origin, "unless the proxy names " + path + " as a :file, its entries are copied and do not follow it");
+        return patterns;
+    }
+}

@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.importer;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** The sections of HAProxy's file: which defaults each one inherits, and which frontends become proxies. */
+final class HaproxyFile {
+
+    private static final Pattern OF_THE_PROCESS = Pattern.compile("""
+            (?x) log.* | chroot | pidfile | daemon | user | group | [ug]id | stats | nbproc | nbthread | cpu-.* | thread-group.* | tune\\..* | ssl.*
+            | (ca|crt|key)-base | master-worker | mworker-.* | ulimit-n | node | description | debug | quiet | spread-checks | max-spread-checks
+            | no(epoll|kqueue|poll|splice|reuseport|getaddrinfo|evports) | maxpipes | maxssl.* | maxcomp.* | maxzlibmem | hard-stop-after | grace
+            | external-check | insecure-.* | (pre|un|re)setenv | set-dumpable | lua-.* | server-state-.* | unix-bind | localpeer | h1-.* | h2-.*
+            | expose-.* | zero-warning | strict-limits | busy-polling | default-path | httpclient\\..* | profiling\\..* | no | setcap | issuers-chain-path""");
+    private static final int USUAL_CONNECTIONS = 100_000;
+
+    private final Draft draft;
+    private final Remarks remarks;
+    private final List<Directive> sections;
+    /** The directives of each section, after those of its defaults. */
+    private final Map<Directive, List<Directive>> effective = new HashMap<>();
+
+    private final Map<String, Directive> backends = new LinkedHashMap<>();
+    private final Map<Directive, HaproxySection> read = new HashMap<>();
+
+    HaproxyFile(Draft draft, List<Directive> sections) {
+        this.draft = draft;
+        this.remarks = draft.remarks;
+        this.sections = sections;
+    }
+
+    void read() {
+        Map<String, List<Directive>> defaults = new HashMap<>();
+        remarks.each(sections, section -> {
+            switch (section.keyword()) {
+                case "global" -> remarks.each(section.block, this::global);
+                case "defaults", "frontend", "backend", "listen" -> inherit(section, defaults);
+                case "resolvers" ->
+                    remarks.differs(
+                            section,
+                            "Weir asks the servers of /etc/resolv.conf every 30 s; name these there if they differ");
+                case "peers" ->
+                    remarks.differs(
+                            section,
+                            "nodes share their clients in a cluster; make one with 'weir setup --from FILE --peer ADDRESS'");
+                case "mailers" ->
+                    remarks.differs(
+                            section, "Weir sends no mail; let :notify run a program, or use its alerts for Prometheus");
+                case "program", "log-forward" ->
+                    remarks.breaks(section, "Weir does not do this; run it as a service of its own");
+                default -> remarks.meaningless(section);
+            }
+        });
+        List<Directive> proxies =
+                sections.stream().filter(effective::containsKey).toList();
+        Map<Boolean, List<Directive>> pages =
+                proxies.stream().collect(Collectors.partitioningBy(section -> isStatistics(section, 0)));
+        pages.getOrDefault(true, List.of()).forEach(remarks::meaningless);
+        List<Directive> services = pages.getOrDefault(false, List.of());
+        remarks.each(
+                services.stream()
+                        .filter(section -> !section.keyword().equals("backend"))
+                        .toList(),
+                section -> section(section).addService());
+        services.stream()
+                .filter(section -> !read.containsKey(section))
+                .forEach(section ->
+                        remarks.differs(section, "it is left out, because nothing that was carried over leads to it"));
+    }
+
+    private void global(Directive directive) {
+        if (directive.keyword().equals("maxconn")) {
+            if (directive.number(1) > USUAL_CONNECTIONS) {
+                draft.settings.put("max-connections", String.valueOf(Math.min(directive.number(1), 16_777_216)));
+            } else {
+                remarks.meaningless(directive);
+            }
+        } else if (Patterns.matches(directive.keyword(), "max(conn|sess)rate")) {
+            remarks.breaks(
+                    directive, "Weir limits the rate of each client and of each server, not of all; set :rate-limits");
+        } else if (OF_THE_PROCESS.matcher(directive.keyword()).matches()) {
+            remarks.meaningless(directive);
+        } else {
+            remarks.unknown(directive);
+        }
+    }
+
+    /** The empty name stands for the latest defaults. */
+    private void inherit(Directive section, Map<String, List<Directive>> defaults) {
+        boolean isDefaults = section.keyword().equals("defaults");
+        int from = section.words.lastIndexOf("from");
+        if (from > 0 && !defaults.containsKey(section.word(from + 1))) {
+            throw section.refusal("there are no defaults '" + section.word(from + 1) + "' above");
+        }
+        List<Directive> all = new ArrayList<>(
+                from > 0 || !isDefaults
+                        ? defaults.getOrDefault(from > 0 ? section.word(from + 1) : "", List.of())
+                        : List.of());
+        all.addAll(section.block);
+        if (isDefaults) {
+            defaults.put("", all);
+            defaults.put(section.wordOr(1, ""), all);
+            return;
+        }
+        String name = section.word(1);
+        if (!section.keyword().equals("frontend") && backends.putIfAbsent(name, section) != null) {
+            throw section.refusal("there is another backend '" + name + "' above");
+        }
+        effective.put(section, all);
+    }
+
+    /** Whether a section only serves pages of HAProxy's own. */
+    private boolean isStatistics(Directive section, int depth) {
+        if (section.block.stream().anyMatch(line -> Patterns.matches(line.keyword(), "server(-template)?|dispatch"))) {
+            return false;
+        }
+        List<Directive> all = effective.getOrDefault(section, List.of());
+        List<Directive> onward = all.stream()
+                .filter(line -> depth == 0 && Patterns.matches(line.keyword(), "(use|default)_backend"))
+                .toList();
+        return onward.isEmpty()
+                ? all.stream()
+                        .anyMatch(line -> Patterns.matches(line.keyword(), "stats|monitor-uri")
+                                || line.words.contains("prometheus-exporter")
+                                || line.words.equals(List.of("mode", "health")))
+                : onward.stream()
+                        .map(line -> backends.get(line.wordOr(1, "")))
+                        .allMatch(backend -> backend != null && isStatistics(backend, 1));
+    }
+
+    /** Entered before it is read, because a listen section may name itself. */
+    private HaproxySection section(Directive section) {
+        HaproxySection known = read.get(section);
+        if (known == null) {
+            known = new HaproxySection(draft, section, this);
+            read.put(section, known);
+            known.read(effective.getOrDefault(section, List.of()));
+        }
+        return known;
+    }
+
+    Directive declared(Directive naming, String name) {
+        if (name.contains("%[")) {
+            throw new Unsupported("the backend's name is computed; write a use_backend for each backend");
+        }
+        Directive backend = backends.get(name);
+        if (backend == null) {
+            throw naming.refusal("there is no backend '" + name + "'");
+        }
+        return backend;
+    }
+
+    HaproxySection backend(Directive declared) {
+        return section(declared);
+    }
+}

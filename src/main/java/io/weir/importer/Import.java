@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.importer;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** Another balancer's configuration as Weir's, with all that differs. */
+public final class Import {
+
+    /** The input cannot be read, or its own program would refuse it. */
+    public static final class UnreadableException extends Exception {
+
+        private static final long serialVersionUID = 1;
+
+        private final transient List<String> problems;
+
+        UnreadableException(List<String> problems) {
+            super(problems.getFirst());
+            this.problems = problems.stream().map(Forms::printable).toList();
+        }
+
+        /** Each with its file, line and cause. */
+        public List<String> problems() {
+            return problems;
+        }
+    }
+
+    /**
+     * What the input may ask of the host on which it is read.
+     *
+     * @param environment the value of a variable
+     * @param check the errors that {@code weir check} finds in a text, by their lines; 0 stands for the whole
+     */
+    public record Host(
+            String name,
+            Function<String, Optional<String>> environment,
+            Function<String, Map<Integer, String>> check) {}
+
+    private final Dialect dialect;
+    private final Draft draft;
+    private final ImportedText text;
+    private final Optional<String> keepalived;
+
+    private Import(Dialect dialect, Draft draft, ImportedText text, Optional<String> keepalived) {
+        this.dialect = dialect;
+        this.draft = draft;
+        this.text = text;
+        this.keepalived = keepalived;
+    }
+
+    /** @param named empty to find the dialect by the text */
+    public static Import of(Path file, Optional<Dialect> named, Host host) throws UnreadableException {
+        Draft draft = new Draft();
+        try {
+            List<String> lines = draft.files.lines(file);
+            Dialect dialect = named.or(() -> Dialect.of(lines))
+                    .orElseThrow(
+                            () -> new UnreadableException(
+                                    List.of(
+                                            file
+                                                    + ":1: this looks like no file of keepalived, HAProxy or nginx; if it is one, say which with --from")));
+            Optional<String> keepalived = read(dialect, file, lines, host, draft);
+            if (draft.remarks.refusals().isEmpty()) {
+                if (draft.services.isEmpty() && !draft.remarks.anyBreaks()) {
+                    draft.remarks.breaks(
+                            new Directive(new Line(file, 1), List.of("the whole file")),
+                            "it has no service of TCP or UDP, so Weir would serve nothing; name the file that has them");
+                }
+                ImportedText text = new ImportedText(draft, file);
+                text.leaveOutRefused(host.check());
+                return new Import(dialect, draft, text, keepalived);
+            }
+        } catch (Refusal refusal) {
+            draft.remarks.refused(refusal);
+        } catch (IOException unreadable) {
+            throw new UnreadableException(
+                    List.of(file + " " + InputFiles.why(unreadable) + "; name the balancer's main file"));
+        }
+        throw new UnreadableException(draft.remarks.refusals());
+    }
+
+    private static Optional<String> read(Dialect dialect, Path file, List<String> lines, Host host, Draft draft) {
+        switch (dialect) {
+            case HAPROXY ->
+                new HaproxyFile(draft, new HaproxyReader(draft.remarks, host.environment()).sections(file, lines))
+                        .read();
+            case NGINX -> new NginxFile(draft, new NginxReader(draft, file).directives(lines)).read();
+            case KEEPALIVED -> {
+                KeepalivedReader reader = new KeepalivedReader(draft, host.name());
+                List<Directive> directives = reader.directives(file, lines);
+                new KeepalivedFile(draft, directives).read();
+                return new VrrpText(draft, reader).of(directives);
+            }
+        }
+        return Optional.empty();
+    }
+
+    public Dialect dialect() {
+        return dialect;
+    }
+
+    /**
+     * Weir's file.
+     *
+     * @param settings further ones, with their values as EDN
+     */
+    public String configuration(Map<String, String> settings) {
+        return text.text(settings);
+    }
+
+    /** keepalived's file without its virtual servers and with the lines that Weir needs; empty if it moves no address. */
+    public Optional<String> keepalived() {
+        return keepalived;
+    }
+
+    public boolean breaks() {
+        return draft.remarks.anyBreaks();
+    }
+
+    /** A line for each directive that is not carried over as it is, and a last one for all that have no meaning here. */
+    public List<String> remarks() {
+        List<String> lines = new ArrayList<>();
+        draft.remarks
+                .all()
+                .forEach(remark ->
+                        lines.add(remark.about().line + ": " + remark.severity().word() + ": " + remark.saying()));
+        List<String> meaningless = draft.remarks.meaningless().stream()
+                .map(Import::title)
+                .distinct()
+                .toList();
+        if (!meaningless.isEmpty()) {
+            lines.add("without meaning here: " + String.join(", ", meaningless));
+        }
+        return lines.stream().map(Forms::printable).toList();
+    }
+
+    /** Values are left out, because some are passwords. */
+    private static String title(Directive directive) {
+        boolean hasTwoWords = directive.keyword().matches("option|timeout|listen|frontend|backend");
+        return hasTwoWords ? (directive.keyword() + " " + directive.wordOr(1, "")).strip() : directive.keyword();
+    }
+}

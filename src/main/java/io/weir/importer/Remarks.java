@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.importer;
+
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/** What has become of each directive that is not carried over as it is. */
+final class Remarks {
+
+    enum Severity {
+        DIFFERS,
+        BREAKS;
+
+        String word() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    record Remark(Directive about, Severity severity, String text) {
+
+        String saying() {
+            return about.excerpt() + ": " + text;
+        }
+    }
+
+    static final String NO_HTTP = "Weir does not read HTTP; do this on the servers, or leave this service where it is";
+    static final String NO_TLS =
+            "Weir neither ends nor begins TLS; let the servers do that, or leave this service where it is";
+
+    private final Set<Remark> remarks = new LinkedHashSet<>();
+    private final Set<String> refusals = new LinkedHashSet<>();
+    private final Set<Directive> meaningless = new LinkedHashSet<>();
+
+    void differs(Directive about, String text) {
+        remarks.add(new Remark(about, Severity.DIFFERS, text));
+    }
+
+    void breaks(Directive about, String text) {
+        remarks.add(new Remark(about, Severity.BREAKS, text));
+    }
+
+    void unknown(Directive about) {
+        breaks(
+                about,
+                "this is unknown here, and may route or protect; look up what it does, and remove it if that is not needed");
+    }
+
+    void meaningless(Directive directive) {
+        meaningless.add(directive);
+    }
+
+    void refused(Refusal refusal) {
+        refusals.add(refusal.line() + ": " + refusal.getMessage());
+    }
+
+    /** Reads each directive, and goes on after one that is wrong, so that all faults of a file are named at once. */
+    void each(List<Directive> directives, Consumer<Directive> reader) {
+        directives.forEach(directive -> read(directive, () -> reader.accept(directive)));
+    }
+
+    void read(Directive directive, Runnable reader) {
+        try {
+            reader.run();
+        } catch (Refusal refusal) {
+            refused(refusal);
+        } catch (Unsupported unsupported) {
+            breaks(directive, String.valueOf(unsupported.getMessage()));
+        }
+    }
+
+    /** In the order of the input. */
+    List<Remark> all() {
+        return remarks.stream()
+                .sorted(Comparator.comparing(
+                                (Remark remark) -> remark.about().line.file())
+                        .thenComparingInt(remark -> remark.about().line.number()))
+                .toList();
+    }
+
+    List<String> refusals() {
+        return List.copyOf(refusals);
+    }
+
+    Set<Directive> meaningless() {
+        return meaningless;
+    }
+
+    boolean anyBreaks() {
+        return remarks.stream().anyMatch(remark -> remark.severity() == Severity.BREAKS);
+    }
+
+    /** A set of keywords, written with blanks between them. */
+    static Set<String> keywords(String text) {
+        return Set.copyOf(List.of(text.strip().split("\\s+")));
+    }
+}

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.cli.verbs.Cli;
+import io.weir.config.ConfigFile;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code weir import} and {@code weir setup --from} with the real reader of configurations. */
+class ImportCommandsTest {
+
+    private static final String KEEPALIVED = """
+            vrrp_instance one {
+                virtual_ipaddress {
+                    192.0.2.80
+                }
+            }
+            virtual_server 192.0.2.80 80 {
+                real_server 10.0.0.1 80
+            }
+            """;
+
+    @TempDir
+    private Path etc;
+
+    private final StringWriter out = new StringWriter();
+    private final StringWriter err = new StringWriter();
+
+    private int weir(String... arguments) {
+        out.getBuffer().setLength(0);
+        return new Cli(new Wiring(), new PrintWriter(out), new PrintWriter(err)).run(arguments);
+    }
+
+    private String file(String name, String text) throws IOException {
+        Files.createDirectories(etc.resolve(name).getParent());
+        return Files.writeString(etc.resolve(name), text).toString();
+    }
+
+    @Test
+    void the_exit_code_says_whether_something_breaks_and_stdout_has_only_the_file() throws IOException {
+        assertThat(weir("import", file("good", KEEPALIVED))).isZero();
+        assertThat(ConfigFile.parse(out.toString(), "").proxies()).hasSize(1);
+        assertThat(err.toString()).contains("vrrp_instance one", "weir_ready").doesNotContain("virtual_server");
+
+        assertThat(weir("import", file("tls", "listen s\nbind :443 ssl\nserver a 10.0.0.1")))
+                .isOne();
+        assertThat(ConfigFile.parse(out.toString(), "").proxies()).hasSize(1);
+
+        assertThat(weir("import", "--from", "nginx", file("wrong", KEEPALIVED))).isEqualTo(2);
+        assertThat(out.toString()).isEmpty();
+    }
+
+    @Test
+    void setup_writes_both_files_and_names_the_copy_to_go_back_to() throws IOException {
+        String old = file("keepalived/keepalived.conf", KEEPALIVED);
+        file("keepalived/keepalived.conf.old", "older");
+
+        assertThat(weir("setup", "--from", old, "--peer", "192.0.2.2", "--etc", etc.toString(), "--yes"))
+                .as(err.toString())
+                .isZero();
+
+        assertThat(out.toString())
+                .contains("-virtual_server 192.0.2.80 80 {", "To switch over", "cp -p " + old + ".old.2 " + old);
+        assertThat(Path.of(old + ".old.2")).hasContent(KEEPALIVED);
+        assertThat(Path.of(old)).content().contains("weir_ready").doesNotContain("virtual_server");
+        assertThat(ConfigFile.load(etc.resolve("weir/weir.edn")).proxies()).hasSize(1);
+        assertThat(etc.resolve("weir/keyring")).exists();
+    }
+
+    @Test
+    void setup_writes_nothing_if_something_would_break() throws IOException {
+        String old = file("nginx.conf", "server { listen 80; limit_conn z 1; proxy_pass a:1; }");
+
+        assertThat(weir("setup", "--from", old, "--etc", etc.toString(), "--yes"))
+                .isOne();
+
+        assertThat(out.toString()).contains("nginx.conf:1: breaks: limit_conn");
+        assertThat(etc.resolve("weir")).doesNotExist();
+    }
+}
