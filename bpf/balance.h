@@ -34,6 +34,20 @@ static __always_inline enum step find_flow(hook_context *context, struct scratch
 	return step;
 }
 
+/* The steps that give a new flow its target and its source. */
+static __always_inline enum step begin_flow(hook_context *context, struct scratch *scratch, enum step step)
+{
+	if (step == STEP_OPEN_FLOW)
+		step = open_flow(context, scratch);
+	if (step == STEP_RESELECT)
+		step = reselect_target(context, scratch);
+	if (step == STEP_TAKE_PORT)
+		step = take_port(context, scratch);
+	if (step == STEP_REFUSE)
+		report_refused_opening(context, scratch);
+	return step;
+}
+
 /* Returns the verdict. Only replies are translated at egress. The flag is a constant, so the steps for requests are compiled out. */
 static __always_inline int balance(hook_context *context, struct scratch *scratch, bool egress)
 {
@@ -46,12 +60,8 @@ static __always_inline int balance(hook_context *context, struct scratch *scratc
 	if (step == STEP_FIND_CONFIRMED)
 		step = refuse(scratch, REASON_FLOW_PENDING);
 
-	if (step == STEP_OPEN_FLOW && !egress)
-		step = open_flow(context, scratch);
-	if (step == STEP_RESELECT && !egress)
-		step = reselect_target(context, scratch);
-	if (step == STEP_TAKE_PORT && !egress)
-		step = take_port(context, scratch);
+	if ((step == STEP_OPEN_FLOW || step == STEP_RESELECT) && !egress)
+		step = begin_flow(context, scratch, step);
 
 	/* The packet advances the handshake. A complete handshake confirms the flow, and so does the first packet of a shadow. */
 	if (step == STEP_TRACK_UNCONFIRMED_REQUEST && !egress)

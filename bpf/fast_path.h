@@ -16,6 +16,7 @@ enum fast_result {
 	FAST_SYN = -2, /* forward_syn() */
 	FAST_SYN_ACK = -3, /* forward_syn_ack() */
 	FAST_ACK = -4, /* forward_ack() */
+	FAST_TRACE = -5, /* trace_begin() */
 };
 
 /* The record of an established flow without flags, found by a packet's key. */

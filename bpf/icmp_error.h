@@ -88,16 +88,28 @@ __noinline bool quote_select_target(hook_context *context, struct scratch *scrat
 	return is_found;
 }
 
-/* Whether the error says that a target cannot be reached, about a SYN that may go to another one. */
-static __always_inline bool refuses_retried_syn(hook_context *context, const struct scratch *scratch)
+/* Whether the error says that the target of a flow's first packet cannot be reached. */
+static __always_inline bool refuses_opening(hook_context *context, const struct scratch *scratch)
 {
 	const struct icmp_header *icmp = packet_at(context, scratch->packet.transport, sizeof(*icmp));
 
-	if (!icmp || scratch->rewrite.direction != DIRECTION_REPLY || !mode_may_repeat_syn(&scratch->entry.flow))
+	if (!icmp || scratch->rewrite.direction != DIRECTION_REPLY ||
+	    !is_in(STATE(FLOW_SYN_SENT) | STATE(FLOW_UDP_NEW), scratch->entry.flow.state))
 		return false;
 	return scratch->packet.family == FAMILY_V4 ?
 		       icmp->type == ICMP_DESTINATION_UNREACHABLE && icmp->code != ICMP_FRAGMENTATION_NEEDED :
 		       icmp->type == ICMPV6_DESTINATION_UNREACHABLE;
+}
+
+/* Goes on with an error whose flow was found. */
+static __always_inline enum step icmp_apply(hook_context *context, struct scratch *scratch)
+{
+	if (!refuses_opening(context, scratch))
+		return STEP_TRANSLATE;
+	if (mode_may_repeat_syn(&scratch->entry.flow))
+		return STEP_RETRY;
+	report_failed_flow(&scratch->entry, FAILURE_REFUSED, REASON_NONE);
+	return STEP_TRANSLATE;
 }
 
 /* Finds the flow that an ICMP error is about. */
@@ -118,7 +130,7 @@ __noinline enum step icmp_find_flow(hook_context *context, struct scratch *scrat
 	    (quote_find_flow(scratch, DIRECTION_REPLY) ||
 	     (!scratch->packet.egress &&
 	      (quote_find_flow(scratch, DIRECTION_FORWARD) || quote_select_target(context, scratch)))))
-		return refuses_retried_syn(context, scratch) ? STEP_RETRY : STEP_TRANSLATE;
+		return icmp_apply(context, scratch);
 	learn_tunnel_mtu(context, &scratch->packet, quote);
 	return refuse(scratch, REASON_ICMP_UNMATCHED);
 }

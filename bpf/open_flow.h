@@ -334,7 +334,10 @@ __noinline enum step reselect_target(hook_context *context, struct scratch *scra
 	is_retry = is_retry_due(&scratch->entry.flow, settings);
 	was_silent = !scratch->entry.flow.answered;
 	retries = retries_after(&scratch->entry.flow);
+	scratch->shadow = scratch->entry;
 	if (assign_other_target(scratch)) {
+		if (is_retry && was_silent)
+			report_failed_flow(&scratch->shadow, FAILURE_UNANSWERED, REASON_RETRIED);
 		record_remove(&scratch->entry, HALF_OPEN);
 		reason = flow_begin(context, scratch, settings);
 		if (reason)
@@ -373,6 +376,18 @@ __noinline enum step take_port(hook_context *context, struct scratch *scratch)
 	port_publish(position, result == INSERT_DONE ? scratch->entry.id : NO_FLOW);
 	return result == INSERT_DONE || result == INSERT_EXISTS ? STEP_TRACK_UNCONFIRMED_REQUEST :
 								  refuse(scratch, REASON_NO_ROOM);
+}
+
+/* Reports a first packet that one of the steps above has refused. Its retransmissions have the same sequence number. */
+__noinline int report_refused_opening(hook_context *context, struct scratch *scratch)
+{
+	const struct tcphdr *tcp;
+
+	if (!scratch || (!is_syn(&scratch->packet) && !is_udp(&scratch->packet)))
+		return 0;
+	tcp = is_udp(&scratch->packet) ? NULL : tcp_header(context, &scratch->packet);
+	report_refusal(&scratch->entry, scratch->service.proxy, scratch->reason, tcp ? tcp->seq : 0);
+	return 0;
 }
 
 #endif

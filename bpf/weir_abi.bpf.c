@@ -3,6 +3,7 @@
  * Describes the shared types and maps to the node, which reads this object's BTF and never loads it into the kernel. The BTF of the
  * programs is not enough: clang emits only the types that a map, a variable or a function that is not inlined uses.
  */
+#include "abi/diagnosis_maps.h"
 #include "abi/hello_maps.h"
 
 /* Every struct and enum of abi/abi.h, under its own name. The hash that names the directory of pins follows this order. */
@@ -73,6 +74,15 @@ struct abi {
 	struct first_choice first_choice;
 	struct saved_syn saved_syn;
 	struct choice choice;
+	struct flow_ends flow_ends;
+	struct failure_key failure_key;
+	struct failure failure;
+	struct failure_mark failure_mark;
+	struct budget budget;
+	struct trace_filter trace_filter;
+	struct trace trace;
+	struct tracing tracing;
+	struct question question;
 
 	enum family family;
 	enum direction direction;
@@ -90,6 +100,11 @@ struct abi {
 	enum order_result order_result;
 	enum hello_outcome hello_outcome;
 	enum source_number source_number;
+	enum failure_kind failure_kind;
+	enum budget_number budget_number;
+	enum trace_hook trace_hook;
+	enum trace_verdict trace_verdict;
+	enum choice_by choice_by;
 };
 
 struct abi abi;

@@ -6,6 +6,7 @@
 #include <asm-generic/errno-base.h>
 #include <linux/pkt_cls.h>
 #include "flow/capacity.h"
+#include "flow/failure.h"
 #include "flow/persistence.h"
 #include "flow/record.h"
 
@@ -81,12 +82,34 @@ static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word,
 	return seems_over && settings->closing_timeout < timeout ? settings->closing_timeout : timeout;
 }
 
+/* Whether a half-open flow is a handshake that got no further. Only with direct return are the target's packets expected elsewhere. */
+static __always_inline bool has_failed(const struct flow *flow)
+{
+	return is_in(IN_HANDSHAKE, flow->state) && (!(flow->answered & ANSWERED_UNPROVEN) || flow->mode & MODE_DSR);
+}
+
+/* Reports the half-open flow with this id, which is about to expire, if it has failed. */
+__noinline int report_timeout(__u32 id)
+{
+	const struct flow_bucket *bucket = bucket_of(id);
+	struct flow_entry *entry = bpf_map_lookup_elem(&expiry_scratch, &(__u32){ 0 });
+
+	if (!bucket || !entry || !has_failed(&bucket->flows[way_of(id)]))
+		return 0;
+	*entry = (struct flow_entry){ .addresses.client[0] = bucket->flows[way_of(id)].client };
+	entry_load(entry, bucket, way_of(id));
+	report_failed_flow(entry, entry->flow.state == FLOW_SYN_SENT ? FAILURE_UNANSWERED : FAILURE_INCOMPLETE,
+			   REASON_NONE);
+	return 0;
+}
+
 /* Frees a half-open flow that has timed out. An incomplete handshake is counted against its target. */
 static __always_inline void half_open_expire(__u32 id, const struct flow *flow, __u64 word, __u32 seen)
 {
 	struct target_counters *counters = counters_of(flow->target);
 	bool late = !flow->answered && (state_of(word) == FLOW_SYN_SENT || state_of(word) == FLOW_SYN_RECEIVED);
 
+	report_timeout(id);
 	if (record_free(id, word, seen) < 0 || !counters)
 		return;
 	counters->half_open--;
@@ -127,7 +150,9 @@ __noinline int flow_examine(__u32 id)
 	idle = elapsed(seen, now);
 	if (is_in(HALF_OPEN, state_of(word))) {
 		expiry->counting++;
-		if (has_timed_out(flow, settings, now))
+		/* With direct return no flow is proven, so all may be idle for long. A SYN alone may not. */
+		if (has_timed_out(flow, settings, now) ||
+		    (flow->mode & MODE_DSR && state_of(word) == FLOW_SYN_SENT && idle > settings->syn_timeout))
 			half_open_expire(id, flow, word, seen);
 	} else if (state_of(word) == FLOW_REPLACED) {
 		if (!was_deleted(word) || protocol != IPPROTO_TCP || is_under_pressure(expiry, flow, settings) ||

@@ -11,6 +11,7 @@
 #include "select/rejection.h"
 #include "sni/bind_client.h"
 #include "sni/bind_target.h"
+#include "trace.h"
 
 #define HELLO_TIMEOUT_MS 3000 /* longer than a distant client needs to retransmit a lost hello twice */
 
@@ -188,15 +189,21 @@ static __always_inline enum bind_step bind(hook_context *context, struct scratch
 	return step;
 }
 
-SEC("tc")
-int weir_hello(struct __sk_buff *context)
+/* Reports a client that is refused before it has a flow. Such a refusal ends bind() at once, so the entry still has the client's key. */
+static __always_inline void report_refused_client(struct scratch *scratch, const struct hello_scratch *binding)
 {
-	struct hello_scratch *binding = hello_scratch_find();
-	struct scratch *scratch = scratch_find();
+	if (binding->reason == REASON_DENIED || binding->reason == REASON_SOURCE_LIMITED ||
+	    binding->reason == REASON_HELLO_REJECTED)
+		report_refusal(&scratch->entry, binding->proxy, binding->reason,
+			       is_syn(&scratch->packet) ? binding->in.sequence : 0);
+}
 
-	if (!scratch || !binding)
-		return TC_ACT_SHOT;
-	switch (bind(context, scratch, binding)) {
+static __always_inline int hello_verdict(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
+{
+	enum bind_step step = bind(context, scratch, binding);
+
+	report_refused_client(scratch, binding);
+	switch (step) {
 	case BIND_BALANCE:
 		return balance(context, scratch, false);
 	case BIND_ANSWER:
@@ -206,6 +213,16 @@ int weir_hello(struct __sk_buff *context)
 	default:
 		return drop(binding->reason); /* also what is consumed: TCX takes TC_ACT_STOLEN for "go on" */
 	}
+}
+
+SEC("tc")
+int weir_hello(struct __sk_buff *context)
+{
+	struct hello_scratch *binding = hello_scratch_find();
+	struct scratch *scratch = scratch_find();
+
+	/* The program that has jumped here has begun the packet's trace, if it has one. */
+	return scratch && binding ? traced(context, scratch, hello_verdict(context, scratch, binding)) : TC_ACT_SHOT;
 }
 
 /* Runs at the far end of the pair of interfaces through which the tick circulates, see sni/tick.h. */

@@ -5,6 +5,7 @@
  * Packets that are not ours, or that the stack will forward, continue to the next program on the interface (TC_ACT_UNSPEC).
  */
 #include "balance.h"
+#include "explain.h"
 #include "hook/tc.h"
 #include "icmp_error.h"
 #include "output/check.h"
@@ -13,6 +14,7 @@
 #include "output/retry.h"
 #include "proxy/handshake.h"
 #include "select/rejection.h"
+#include "trace.h"
 
 /* PACKET_OTHERHOST of linux/if_packet.h, which would drag in the C library. */
 #define PACKET_TO_OTHER_HOST 3
@@ -116,7 +118,9 @@ int weir_ingress(struct __sk_buff *context)
 	/* What deliver_locally() has sent to the loopback interface is translated already. */
 	if (!scratch || (context->ifindex == LOOPBACK_INTERFACE && is_sent(context)))
 		return TC_ACT_UNSPEC;
-	return balance(context, scratch, false);
+	if (is_tracing())
+		trace_begin(context, scratch, TRACE_INGRESS);
+	return traced(context, scratch, balance(context, scratch, false));
 }
 
 /* Runs at the far end of the queue in which fragments wait, see output/fragment_queue.h. */
@@ -138,7 +142,23 @@ int weir_egress(struct __sk_buff *context)
 {
 	struct scratch *scratch = is_sent(context) ? NULL : scratch_find();
 
-	return scratch ? balance(context, scratch, true) : TC_ACT_UNSPEC;
+	if (!scratch)
+		return TC_ACT_UNSPEC;
+	if (is_tracing())
+		trace_begin(context, scratch, TRACE_EGRESS);
+	return traced(context, scratch, balance(context, scratch, true));
+}
+
+/* The node runs this with an empty frame, after it has written its question. */
+SEC("tc")
+int weir_explain(struct __sk_buff *context)
+{
+	struct scratch *scratch = bpf_map_lookup_elem(&explain_scratch, &(__u32){ 0 });
+	struct question *question = question_find();
+
+	if (scratch && question)
+		explain(context, scratch, question);
+	return 0;
 }
 
 char weir_license[] SEC("license") = "Dual BSD/GPL";

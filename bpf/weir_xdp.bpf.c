@@ -5,6 +5,7 @@
 #include "fast_handshake.h"
 #include "fast_path.h"
 #include "hook/xdp.h"
+#include "trace.h"
 
 /* A bond drops what arrives at a member that is not in use. */
 static __always_inline bool is_standby(__u32 interface, const struct settings *settings)
@@ -13,7 +14,7 @@ static __always_inline bool is_standby(__u32 interface, const struct settings *s
 }
 
 /* This is a function of its own, so that its stack is free again for balance(). */
-__noinline int try_fast_path(struct xdp_md *context, bool may_be_partial)
+__noinline int try_fast_path(struct xdp_md *context, bool may_be_partial, bool is_traced)
 {
 	const struct settings *settings = settings_find();
 	const struct ethhdr *ethernet = packet_at(context, 0, sizeof(*ethernet));
@@ -21,6 +22,8 @@ __noinline int try_fast_path(struct xdp_md *context, bool may_be_partial)
 	if (!settings || !ethernet || !is_for_this_host(ethernet, context->ingress_ifindex, settings) ||
 	    is_standby(context->ingress_ifindex, settings))
 		return XDP_PASS;
+	if (settings->trace_until && !is_traced)
+		return FAST_TRACE;
 	if (ethertype(ethernet) == bpf_htons(ETH_P_IP))
 		return fast_path(context, FAMILY_V4, may_be_partial, settings);
 	return fast_path(context, FAMILY_V6, may_be_partial, settings);
@@ -28,21 +31,30 @@ __noinline int try_fast_path(struct xdp_md *context, bool may_be_partial)
 
 static __always_inline int xdp_main(struct xdp_md *context, bool may_be_partial)
 {
-	int verdict = try_fast_path(context, may_be_partial);
+	int verdict = try_fast_path(context, may_be_partial, false);
 	struct scratch *scratch;
+	bool is_traced = false;
 
 	if (verdict >= 0)
 		return verdict;
 	scratch = scratch_find();
 	if (!scratch)
 		return XDP_PASS;
+	if (verdict == FAST_TRACE) { /* a traced packet takes the same way as any other */
+		is_traced = trace_begin(context, scratch, TRACE_XDP);
+		verdict = try_fast_path(context, may_be_partial, true);
+	}
 	if (verdict == FAST_SYN)
 		verdict = forward_syn(context, &scratch->entry, &scratch->choice);
 	else if (verdict == FAST_SYN_ACK)
 		verdict = forward_syn_ack(context, &scratch->entry);
 	else if (verdict == FAST_ACK)
 		verdict = forward_ack(context, &scratch->entry);
-	return verdict == SLOW_PATH ? balance(context, scratch, false) : verdict;
+	if (verdict == SLOW_PATH)
+		verdict = balance(context, scratch, false);
+	if (is_traced && verdict != XDP_PASS) /* TC traces what is passed to it */
+		trace_end(context, scratch, verdict == XDP_DROP ? TRACE_DROPPED : TRACE_SENT);
+	return verdict;
 }
 
 /* For packets from a wire, which are complete and have their checksums. */

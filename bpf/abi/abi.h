@@ -17,6 +17,7 @@
 #define WEIR_ABI_ABI_H
 
 #include "abi/base.h"
+#include "abi/diagnosis.h"
 #include "abi/flow.h"
 #include "abi/hello.h"
 #include "abi/node.h"

@@ -70,8 +70,8 @@ struct settings {
 	__u32 closing_timeout;
 	__u32 max_flows;	  /* the limit for this node's flows, and separately for shadows */
 	__u32 high_watermark;	  /* with this many flows, UDP is not confirmed; with this many of TCP, a client's RST is trusted */
-	__u32 tcp_retention; /* while there is room, an idle flow is kept at least this long */
-	__u32 udp_retention;
+	__u32 trace_until;   /* packets are traced until then, see trace.h; 0: none are */
+	__u32 pad;
 	__u32 no_vips[4]; /* bit n: no listener and no source has or had an address whose bytes XOR to n modulo 128 */
 	__u32 source_rate; /* with SETTINGS_LIMIT_SOURCES: a client's new connections per second */
 	__u32 source_burst; /* how many of them may come at once */
@@ -88,9 +88,11 @@ struct settings {
 	__u32 port_shares;
 	__u32 route_interface; /* stands in for interfaces that do not forward, see output/next_hop.h; 0: there is none */
 	__u32 proxy_options;   /* not 0: the map of that name has elements */
+	__u32 tcp_retention; /* while there is room, an idle flow is kept at least this long */
+	__u32 udp_retention;
 	__u64 local_macs[LOCAL_MAC_SLOTS]; /* caches one element of the map local_macs for each interface, by its index modulo 16 */
 };
-WEIR_ASSERT_SIZE(struct settings, 288);
+WEIR_ASSERT_SIZE(struct settings, 296);
 
 /* The veth pair in which fragments wait for the first one of their datagram, see output/fragment_queue.h. */
 struct waiting_line {

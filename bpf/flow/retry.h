@@ -9,6 +9,7 @@
 #ifndef WEIR_FLOW_RETRY_H
 #define WEIR_FLOW_RETRY_H
 
+#include "flow/failure.h"
 #include "flow/record.h"
 
 #define TARGET_BITS 14
@@ -52,6 +53,7 @@ static __always_inline void note_retried_refusal(struct flow_entry *entry)
 
 	if (counters && !(entry->flow.answered & ANSWERED_REFUSED))
 		counters->handshake_resets++;
+	report_failed_flow(entry, FAILURE_REFUSED, REASON_RETRIED);
 	entry->flow.answered |= ANSWERED_REFUSED;
 	record_write(entry, HALF_OPEN);
 }

@@ -190,6 +190,12 @@ static __always_inline int mode_reserve_source(hook_context *context, struct scr
 	return port_allocate(scratch, tcp ? bpf_ntohl(tcp->seq) : 0, settings);
 }
 
+/* Whether mode_reserve_source() would find what the flow in scratch->entry needs. */
+static __always_inline bool mode_finds_source(struct scratch *scratch)
+{
+	return !is_full_nat(&scratch->entry.flow) || port_is_available(scratch);
+}
+
 /* Whether the packets of a half-open flow belong to hook_track_header(). */
 static __always_inline bool mode_owes_header(const struct flow *flow)
 {

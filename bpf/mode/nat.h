@@ -6,6 +6,7 @@
 #ifndef WEIR_MODE_NAT_H
 #define WEIR_MODE_NAT_H
 
+#include "flow/failure.h"
 #include "flow/handshake.h"
 #include "packet/rewrite.h"
 
@@ -81,6 +82,8 @@ static __always_inline bool nat_request_confirms(hook_context *context, const st
 		return false;
 	}
 	if (packet->tcp_flags & TCP_RST) {
+		if (state == FLOW_SYN_RECEIVED)
+			report_failed_flow(entry, FAILURE_INCOMPLETE, REASON_NONE);
 		if (is_in(IN_HANDSHAKE, state))
 			record_remove(entry, HALF_OPEN);
 		return false;
@@ -102,8 +105,10 @@ static __always_inline void note_refusal(struct flow_entry *entry)
 {
 	struct target_counters *counters = counters_of(entry->flow.target);
 
-	if (counters && is_in(IN_HANDSHAKE, entry->flow.state))
+	if (counters && is_in(IN_HANDSHAKE, entry->flow.state)) {
 		counters->handshake_resets++;
+		report_failed_flow(entry, FAILURE_REFUSED, REASON_NONE);
+	}
 	record_remove(entry, HALF_OPEN);
 }
 

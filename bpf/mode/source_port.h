@@ -258,6 +258,18 @@ __noinline int port_choose(struct scratch *scratch)
 	return port_reserve(&key, NO_FLOW);
 }
 
+/* Whether a search would find a port for the flow in scratch->entry. It reserves none, and leaves the flow the address of that port. */
+__noinline bool port_is_available(struct scratch *scratch)
+{
+	if (!scratch)
+		return false;
+	scratch->ports.cheapest.cost = PORT_BUSY;
+#pragma clang loop unroll(disable)
+	for (__u32 try = 0; try < PORT_TRIES && scratch->ports.cheapest.cost == PORT_BUSY; try++)
+		port_try(scratch, try);
+	return scratch->ports.cheapest.cost != PORT_BUSY;
+}
+
 /*
  * Gives a new flow its source, and returns the position for port_publish(). It fails as port_choose() does. sequence is the
  * sequence number of the flow's SYN.

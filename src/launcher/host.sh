@@ -10,7 +10,7 @@ BUILD_PACKAGES=(mvn=maven clang libbpf-dev linux-libc-dev flock=util-linux)
 TEST_PACKAGES=(
     nginx=nginx-light haproxy=haproxy wrk=wrk iperf3=iperf3 socat=socat nc=netcat-openbsd tcpdump=tcpdump
     ethtool=ethtool nft=nftables curl=curl bpftool=bpftool pgrep=procps ping=iputils-ping iputils-arping tc=iproute2 dnsmasq=dnsmasq-base promtool=prometheus
-    openssl=openssl keepalived=keepalived bird=bird2 conntrackd=conntrackd conntrack=conntrack
+    openssl=openssl keepalived=keepalived bird=bird2 conntrackd=conntrackd conntrack=conntrack tshark=tshark
     chromium=chromium chromedriver=chromium-driver debootstrap=debootstrap systemd-nspawn=systemd-container zsh=zsh
     qemu-system-x86_64=qemu-system-x86 busybox-static cpio=cpio depmod=kmod xz=xz-utils)
 SLOW_TEST_PACKAGES=(postgresql redis-server=redis-server mariadbd=mariadb-server exim4=exim4-daemon-light libnginx-mod-stream)

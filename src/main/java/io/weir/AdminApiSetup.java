@@ -70,6 +70,7 @@ final class AdminApiSetup {
                 loadBalancer.persistence(),
                 loadBalancer.pools().loads(),
                 loadBalancer.stats(),
+                loadBalancer.diagnosis(),
                 loadBalancer.cluster(),
                 new FileCodec(),
                 loadBalancer::notices,

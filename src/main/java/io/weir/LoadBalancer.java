@@ -24,6 +24,9 @@ import io.weir.config.RunConditions;
 import io.weir.dataplane.KernelCounts;
 import io.weir.dataplane.KernelDataplane;
 import io.weir.dataplane.abi.ObjectFiles;
+import io.weir.dataplane.flows.KernelFailures;
+import io.weir.dataplane.flows.KernelInspection;
+import io.weir.diagnosis.Diagnosis;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.Notice;
 import io.weir.engine.NoticeLog;
@@ -71,6 +74,7 @@ import io.weir.peers.StoredRevisions;
 import io.weir.policy.VipRole;
 import io.weir.state.StateKeeper;
 import io.weir.stats.DataPathCounts;
+import io.weir.stats.FailureLog;
 import io.weir.stats.FlowStatistics;
 import io.weir.vip.VipWatch;
 import java.nio.file.Path;
@@ -109,6 +113,7 @@ public final class LoadBalancer implements Operations {
     private final Metrics metrics;
     private final VipWatch vips;
     private final Pools pools;
+    private final Diagnosis diagnosis;
     private final OutageWatch outages = new OutageWatch(System::nanoTime);
     private final ForwardingOff forwarding = new ForwardingOff();
     private final RefusedCalls refusedCalls = new RefusedCalls();
@@ -151,14 +156,22 @@ public final class LoadBalancer implements Operations {
         SnapshotLookup names = new SnapshotLookup(engine::snapshot);
         clusterService.ifPresent(
                 cluster -> cluster.replicate(dataplane, () -> engine.snapshot().proxyNames(), resources));
+        FailureLog failures = resources
+                .add(new FailureLog(resources.add(dataplane.failures(names), KernelFailures::close)), FailureLog::close)
+                .start();
         this.statistics = resources.add(
                 clusterService
                         .flatMap(ClusterService::observer)
-                        .map(observer -> new FlowStatistics(dataplane.events(), names, observer))
-                        .orElseGet(() -> new FlowStatistics(dataplane.events(), names)),
+                        .map(observer -> new FlowStatistics(dataplane.events(), names, failures, observer))
+                        .orElseGet(() -> new FlowStatistics(dataplane.events(), names, failures)),
                 FlowStatistics::close);
         this.connections = new TrackedConnections(dataplane, names);
         this.counts = new KernelCounts(dataplane.counters());
+        this.diagnosis = new Diagnosis(
+                engine::snapshot,
+                resources.add(dataplane.inspection(names), KernelInspection::close),
+                failures,
+                counts);
         this.pools = resources.add(new Pools(engine, dataplane, clusterService), Pools::close);
         this.vips = resources.add(
                 new VipWatch(
@@ -445,6 +458,10 @@ public final class LoadBalancer implements Operations {
     /** Lists and clears the clients that stored persistence keeps with their servers. */
     public Persistence persistence() {
         return pools.persistence();
+    }
+
+    Diagnosis diagnosis() {
+        return diagnosis;
     }
 
     Pools pools() {

@@ -63,6 +63,7 @@ class ArchitectureTest {
             Map.entry(
                     "dataplane.flows",
                     List.of(
+                            "diagnosis",
                             "model",
                             "engine",
                             "engine.image",
@@ -120,11 +121,12 @@ class ArchitectureTest {
                             "stats",
                             "persistence",
                             "api")),
-            Map.entry("admin", List.of("revision", "stats", "model", "policy", "engine", "api")),
+            Map.entry("admin", List.of("diagnosis", "revision", "stats", "model", "policy", "engine", "api")),
             Map.entry("admin.views", List.of("model", "policy", "engine", "api", "probe", "stats", "flow", "admin")),
             Map.entry(
                     "admin.routes",
                     List.of(
+                            "diagnosis",
                             "revision",
                             "model",
                             "policy",
@@ -166,6 +168,7 @@ class ArchitectureTest {
             Map.entry("outage", List.of("model", "policy", "engine", "stats", "host", "files")),
             Map.entry("setup", List.of("model")),
             Map.entry("importer", List.of("model")),
+            Map.entry("diagnosis", List.of("model", "policy", "engine", "stats")),
             Map.entry("cli", List.of("model", "setup")),
             Map.entry("cli.client", List.of("model", "cli")),
             Map.entry("cli.render", List.of("model", "cli", "cli.client")),

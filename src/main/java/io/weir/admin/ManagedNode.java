@@ -5,6 +5,7 @@ import io.weir.api.Connections;
 import io.weir.api.Operations;
 import io.weir.api.Persistence;
 import io.weir.api.Stats;
+import io.weir.diagnosis.Diagnosis;
 import io.weir.engine.Notice;
 import io.weir.model.BgpStatus;
 import io.weir.model.Change;
@@ -29,6 +30,7 @@ import java.util.function.Supplier;
  * @param persistence the stored clients
  * @param load of the targets
  * @param stats statistics of connections
+ * @param diagnosis failed connections, explanations and traces
  * @param cluster the node's cluster
  * @param config reads and writes configurations by the rules of the file
  * @param notices subscribes to changes of targets, VIPs and peers, with a queue of this size
@@ -51,6 +53,7 @@ public record ManagedNode(
         Persistence persistence,
         TargetLoads load,
         Stats stats,
+        Diagnosis diagnosis,
         Cluster cluster,
         ConfigCodec config,
         IntFunction<Subscription<Notice>> notices,

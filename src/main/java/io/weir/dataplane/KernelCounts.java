@@ -71,6 +71,16 @@ public final class KernelCounts implements DataPathCounts {
     }
 
     @Override
+    public List<Failures> failures() {
+        return counters.failures();
+    }
+
+    @Override
+    public long failuresOmitted() {
+        return counters.failuresOmitted();
+    }
+
+    @Override
     public int sourcePortsPerAddress() {
         return counters.sourcePortsPerAddress();
     }

@@ -15,6 +15,8 @@ import io.weir.dataplane.flows.FlowEvents;
 import io.weir.dataplane.flows.FlowOrders;
 import io.weir.dataplane.flows.FlowTable;
 import io.weir.dataplane.flows.HalfOpenTargets;
+import io.weir.dataplane.flows.KernelFailures;
+import io.weir.dataplane.flows.KernelInspection;
 import io.weir.dataplane.flows.KernelPersistence;
 import io.weir.dataplane.flows.OwnFlowTable;
 import io.weir.dataplane.flows.ProxyNames;
@@ -49,6 +51,7 @@ import io.weir.model.Settings;
 import io.weir.persistence.PersistenceTable;
 import io.weir.stats.Cursor;
 import io.weir.stats.EventSource;
+import io.weir.stats.IndexLookup;
 import io.weir.stats.TargetLoads;
 import io.weir.stats.TrackedFlows;
 import java.util.ArrayList;
@@ -381,6 +384,16 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
     public EventSource events() {
         return KernelErrors.translate(
                 () -> new FlowEvents(loaded.objects().map(MapShape.EVENTS), loaded.jiffies(), counters));
+    }
+
+    /** For one reader, who closes it before this object. */
+    public KernelFailures failures(IndexLookup names) {
+        return KernelErrors.translate(() -> new KernelFailures(loaded.objects()::map, loaded.jiffies(), names));
+    }
+
+    /** For any thread. Close it before this object. */
+    public KernelInspection inspection(IndexLookup names) {
+        return new KernelInspection(loaded.objects(), orders, loaded.jiffies(), names);
     }
 
     /**

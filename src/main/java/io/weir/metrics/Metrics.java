@@ -116,6 +116,7 @@ public final class Metrics {
         families.addAll(dataPath.all());
         families.add(hellos.of(snapshot));
         families.addAll(SourcePortMetrics.of(snapshot, backends, counts));
+        families.addAll(FailureMetrics.of(snapshot, counts));
         families.addAll(cluster.all());
         families.addAll(BgpMetrics.of(bgp.get()));
         families.add(refused());

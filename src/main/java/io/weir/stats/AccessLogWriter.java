@@ -45,10 +45,12 @@ final class AccessLogWriter implements AutoCloseable {
     private final Subscription<Sourced<Closed>> subscription;
     private final RotatingFile file;
     private final Function<Sourced<Closed>, String> format;
+    private final Subscription<FailureLog.Entry> failedOnes;
+    private final Function<FailureLog.Entry, String> failedFormat;
     private final Duration patience;
     private final Thread thread;
     private final CountDownLatch stop = new CountDownLatch(1);
-    private List<Sourced<Closed>> pending = List.of();
+    private List<String> pending = List.of();
     private volatile Optional<String> failure = Optional.empty();
     private volatile boolean reopen;
     private volatile long written;
@@ -67,7 +69,7 @@ final class AccessLogWriter implements AutoCloseable {
     public record Counts(long written, long lost, long failures) {}
 
     /** Starts the writer, which runs until it is closed. */
-    public static AccessLogWriter start(FlowStream stream, AccessLog settings) {
+    public static AccessLogWriter start(FlowStream stream, FailureLog failureLog, AccessLog settings) {
         if (settings.bufferSize() > MAX_WAITING) {
             LOG.warn(
                     "access log {}: {} lines can wait for the disk, not the {} of :buffer-size; {}",
@@ -80,6 +82,8 @@ final class AccessLogWriter implements AutoCloseable {
                 stream.subscribeToEnds(Math.min(settings.bufferSize(), MAX_WAITING)),
                 new RotatingFile(settings.path(), (long) settings.maxFileSizeMb() * MEGABYTE, settings.maxFiles()),
                 LogFormat.of(settings.format(), ZoneId.systemDefault()),
+                failureLog.subscribe(FailureLog.KEPT),
+                LogFormat.ofFailures(settings.format(), ZoneId.systemDefault()),
                 POLL_INTERVAL);
         writer.thread.start();
         return writer;
@@ -90,7 +94,11 @@ final class AccessLogWriter implements AutoCloseable {
             Subscription<Sourced<Closed>> subscription,
             RotatingFile file,
             Function<Sourced<Closed>, String> format,
+            Subscription<FailureLog.Entry> failedOnes,
+            Function<FailureLog.Entry, String> failedFormat,
             Duration patience) {
+        this.failedOnes = failedOnes;
+        this.failedFormat = failedFormat;
         this.subscription = subscription;
         this.file = file;
         this.format = format;
@@ -99,7 +107,7 @@ final class AccessLogWriter implements AutoCloseable {
     }
 
     public Counts counts() {
-        return new Counts(written, subscription.lost() + abandoned, failures);
+        return new Counts(written, subscription.lost() + failedOnes.lost() + abandoned, failures);
     }
 
     /** @param nowNanos by the monotonic clock */
@@ -156,12 +164,20 @@ final class AccessLogWriter implements AutoCloseable {
     /** Waits for events and writes them. */
     void writeNext() throws InterruptedException {
         if (pending.isEmpty()) {
-            List<Sourced<Closed>> next = new ArrayList<>();
-            subscription.next(patience).ifPresent(next::add);
-            next.addAll(subscription.take(BATCH_LINES - next.size()));
-            pending = next;
+            pending = take(BATCH_LINES);
+        }
+        if (pending.isEmpty()) {
+            pending = subscription.next(patience).map(format).stream().toList();
         }
         flush();
+    }
+
+    /** The lines that wait, at most so many. */
+    private List<String> take(int limit) {
+        List<String> lines = new ArrayList<>(
+                failedOnes.take(limit / 2).stream().map(failedFormat).toList());
+        subscription.take(limit - lines.size()).stream().map(format).forEach(lines::add);
+        return lines;
     }
 
     private void flush() {
@@ -204,10 +220,10 @@ final class AccessLogWriter implements AutoCloseable {
         }
     }
 
-    private byte[] lines(List<Sourced<Closed>> events) {
+    private static byte[] lines(List<String> lines) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        for (Sourced<Closed> closed : events) {
-            bytes.writeBytes((format.apply(closed) + "\n").getBytes(StandardCharsets.US_ASCII));
+        for (String line : lines) {
+            bytes.writeBytes((line + "\n").getBytes(StandardCharsets.US_ASCII));
         }
         return bytes.toByteArray();
     }
@@ -226,6 +242,7 @@ final class AccessLogWriter implements AutoCloseable {
     @Override
     public void close() {
         subscription.close();
+        failedOnes.close();
         stop.countDown(); // no interrupt: it would close the file in the middle of a line
         try {
             thread.join();
@@ -241,15 +258,14 @@ final class AccessLogWriter implements AutoCloseable {
     void finish() {
         while (true) {
             if (pending.isEmpty()) {
-                pending = subscription.take(BATCH_LINES);
+                pending = take(BATCH_LINES);
             }
             if (pending.isEmpty()) {
                 return;
             }
             flush();
             if (failure.isPresent()) {
-                abandoned +=
-                        pending.size() + subscription.take(Integer.MAX_VALUE).size();
+                abandoned += pending.size() + take(Integer.MAX_VALUE).size();
                 return;
             }
         }

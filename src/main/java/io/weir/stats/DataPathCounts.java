@@ -76,6 +76,19 @@ public interface DataPathCounts {
         return Map.of();
     }
 
+    /** @param place its target is 0 for connections that got none */
+    record Failures(Place place, Failure failure, long connections) {}
+
+    /** The connections that did not come about, without zeros. */
+    default List<Failures> failures() {
+        return List.of();
+    }
+
+    /** How many of those were only counted, and are in no list or log. */
+    default long failuresOmitted() {
+        return 0;
+    }
+
     /** How many source ports this node can give out for one source address and one target. */
     default int sourcePortsPerAddress() {
         return 0;

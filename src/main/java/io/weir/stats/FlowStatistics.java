@@ -11,6 +11,7 @@ public final class FlowStatistics implements AutoCloseable {
 
     private final Latencies latencies = new Latencies();
     private final FlowStream stream;
+    private final FailureLog failures;
     private AccessLog settings = AccessLog.DEFAULT;
     private volatile Logging logging = new Logging(Optional.empty(), 0);
 
@@ -22,7 +23,8 @@ public final class FlowStatistics implements AutoCloseable {
      *
      * @param source closed with this
      */
-    public FlowStatistics(EventSource source, IndexLookup names) {
+    public FlowStatistics(EventSource source, IndexLookup names, FailureLog failures) {
+        this.failures = failures;
         this.stream = new FlowStream(source, names, latencies::add).start();
     }
 
@@ -31,7 +33,8 @@ public final class FlowStatistics implements AutoCloseable {
      *
      * @param source closed with this
      */
-    public FlowStatistics(EventSource source, IndexLookup names, FlowStream.Observer observer) {
+    public FlowStatistics(EventSource source, IndexLookup names, FailureLog failures, FlowStream.Observer observer) {
+        this.failures = failures;
         FlowStream.Observer observers = (event, raw) -> {
             observer.seen(event, raw);
             latencies.add(event);
@@ -46,7 +49,7 @@ public final class FlowStatistics implements AutoCloseable {
         }
         logging.writer().ifPresent(AccessLogWriter::close);
         logging = new Logging(
-                wanted.enabled() ? Optional.of(AccessLogWriter.start(stream, wanted)) : Optional.empty(),
+                wanted.enabled() ? Optional.of(AccessLogWriter.start(stream, failures, wanted)) : Optional.empty(),
                 accessLogLoss().lines());
         settings = wanted;
     }

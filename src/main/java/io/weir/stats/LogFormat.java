@@ -1,12 +1,17 @@
 package io.weir.stats;
 
 import io.weir.model.AccessLog;
+import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.stats.FlowEvent.Closed;
+import java.time.Duration;
+import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 
 /**
@@ -29,25 +34,100 @@ final class LogFormat {
         };
     }
 
+    /** The lines of failed connections have the fields of the others, so that their readers need no change. */
+    static Function<FailureLog.Entry, String> ofFailures(AccessLog.Format format, ZoneId zone) {
+        return entry -> {
+            Line line = switch (entry) {
+                case FailureLog.Failed(FailedConnection failed) ->
+                    new Line(
+                            failed.time(),
+                            Optional.of(new FlowEvent.Connection(
+                                    failed.protocol(),
+                                    failed.client(),
+                                    failed.vip(),
+                                    failed.proxy(),
+                                    failed.target()
+                                            .map(peer -> new Endpoint(peer.address(), Optional.empty(), peer.port())))),
+                            failed.failure().text(),
+                            failed.reason().map(reason -> Map.entry("reason", reason)));
+                case FailureLog.Omitted(Instant time, long connections) ->
+                    new Line(time, Optional.empty(), "omitted", Optional.of(Map.entry("connections", connections)));
+            };
+            return format == AccessLog.Format.JSON ? json(line) : commonLog(line, zone);
+        };
+    }
+
+    /** @param last a field that only some lines have */
+    private record Line(
+            Instant time,
+            Optional<FlowEvent.Connection> connection,
+            String ended,
+            Flow.Totals totals,
+            Duration duration,
+            Optional<Map.Entry<String, Object>> last) {
+
+        Line(
+                Instant time,
+                Optional<FlowEvent.Connection> connection,
+                String ended,
+                Optional<Map.Entry<String, Object>> last) {
+            this(time, connection, ended, new Flow.Totals(0, 0, 0, 0), Duration.ZERO, last);
+        }
+
+        static Line of(Sourced<Closed> sourced) {
+            Closed closed = sourced.event();
+            return new Line(
+                    closed.time(),
+                    Optional.of(closed.connection()),
+                    closed.ending().name().toLowerCase(Locale.ROOT),
+                    closed.totals(),
+                    closed.duration(),
+                    sourced.source()
+                            .map(source -> Map.entry("source", source.peer().toString())));
+        }
+
+        Optional<String> part(Function<FlowEvent.Connection, Object> part) {
+            return connection.map(part).map(Object::toString);
+        }
+
+        Optional<String> proxy() {
+            return connection.flatMap(FlowEvent.Connection::proxy);
+        }
+
+        Optional<String> target() {
+            return connection.flatMap(FlowEvent.Connection::place).map(Object::toString);
+        }
+    }
+
     /** A JSON object with the time in the format of RFC 3339. */
     static String json(Sourced<Closed> sourced) {
-        Closed closed = sourced.event();
-        FlowEvent.Connection connection = closed.connection();
-        Flow.Totals totals = closed.totals();
-        return "{\"time\":"
-                + quoted(closed.time().truncatedTo(ChronoUnit.MILLIS).toString()) + ",\"protocol\":"
-                + quoted(connection.protocol().name().toLowerCase(Locale.ROOT)) + ",\"client\":"
-                + quoted(connection.client().toString()) + ",\"vip\":"
-                + quoted(connection.vip().toString()) + ",\"proxy\":"
-                + connection.proxy().map(LogFormat::quoted).orElse("null") + ",\"target\":"
-                + connection.place().map(place -> quoted(place.toString())).orElse("null") + ",\"bytes-to-target\":"
-                + totals.bytesToTarget() + ",\"packets-to-target\":" + totals.packetsToTarget()
-                + ",\"bytes-to-client\":"
-                + totals.bytesToClient() + ",\"packets-to-client\":" + totals.packetsToClient() + ",\"duration-ms\":"
-                + closed.duration().toMillis() + ",\"ended\":" + quoted(ending(closed))
-                + sourced.source()
-                        .map(source -> ",\"source\":" + quoted(source.peer().toString()))
-                        .orElse("") + "}";
+        return json(Line.of(sourced));
+    }
+
+    private static String json(Line line) {
+        Flow.Totals totals = line.totals();
+        return "{\"time\":" + quoted(line.time().truncatedTo(ChronoUnit.MILLIS).toString())
+                + ",\"protocol\":"
+                + orNull(line.part(connection -> connection.protocol().name().toLowerCase(Locale.ROOT)))
+                + ",\"client\":" + orNull(line.part(FlowEvent.Connection::client))
+                + ",\"vip\":" + orNull(line.part(FlowEvent.Connection::vip))
+                + ",\"proxy\":" + orNull(line.proxy())
+                + ",\"target\":" + orNull(line.target())
+                + ",\"bytes-to-target\":" + totals.bytesToTarget()
+                + ",\"packets-to-target\":" + totals.packetsToTarget()
+                + ",\"bytes-to-client\":" + totals.bytesToClient()
+                + ",\"packets-to-client\":" + totals.packetsToClient()
+                + ",\"duration-ms\":" + line.duration().toMillis()
+                + ",\"ended\":" + quoted(line.ended())
+                + line.last()
+                        .map(field -> "," + quoted(field.getKey()) + ":"
+                                + (field.getValue() instanceof String text ? quoted(text) : field.getValue()))
+                        .orElse("")
+                + "}";
+    }
+
+    private static String orNull(Optional<String> text) {
+        return text.map(LogFormat::quoted).orElse("null");
     }
 
     /**
@@ -55,23 +135,20 @@ final class LogFormat {
      * {@code bytes-to-target packets-to-target packets-to-client duration-ms}, and the source if it is translated.
      */
     static String commonLog(Sourced<Closed> sourced, ZoneId zone) {
-        Closed closed = sourced.event();
-        FlowEvent.Connection connection = closed.connection();
-        Flow.Totals totals = closed.totals();
-        return connection.client().address() + " - "
-                + connection.proxy().map(LogFormat::unquoted).orElse("-") + " ["
-                + CLF_TIME.format(closed.time().atZone(zone))
-                + "] "
-                + quoted(connection.protocol() + " " + connection.vip() + " "
-                        + connection.place().map(Object::toString).orElse("-"))
-                + " " + ending(closed) + " " + totals.bytesToClient() + " " + totals.bytesToTarget() + " "
-                + totals.packetsToTarget() + " " + totals.packetsToClient() + " "
-                + closed.duration().toMillis()
-                + sourced.source().map(source -> " " + source.peer()).orElse("");
+        return commonLog(Line.of(sourced), zone);
     }
 
-    private static String ending(Closed closed) {
-        return closed.ending().name().toLowerCase(Locale.ROOT);
+    private static String commonLog(Line line, ZoneId zone) {
+        Flow.Totals totals = line.totals();
+        return line.part(connection -> connection.client().address()).orElse("-") + " - "
+                + line.proxy().map(LogFormat::unquoted).orElse("-")
+                + " [" + CLF_TIME.format(line.time().atZone(zone)) + "] "
+                + quoted(line.part(connection -> connection.protocol() + " " + connection.vip())
+                                .orElse("- -") + " " + line.target().orElse("-"))
+                + " " + line.ended() + " " + totals.bytesToClient() + " " + totals.bytesToTarget() + " "
+                + totals.packetsToTarget() + " " + totals.packetsToClient()
+                + " " + line.duration().toMillis()
+                + line.last().map(field -> " " + field.getValue()).orElse("");
     }
 
     /**

@@ -11,6 +11,7 @@ import io.weir.api.Stats;
 import io.weir.config.ConfigException;
 import io.weir.config.ConfigFile;
 import io.weir.config.ConfigParts;
+import io.weir.diagnosis.Diagnosis;
 import io.weir.engine.RefusedException;
 import io.weir.engine.facts.Event;
 import io.weir.engine.image.Tallies;
@@ -44,6 +45,7 @@ import io.weir.probe.CheckResult;
 import io.weir.probe.NameStatus;
 import io.weir.reload.FileCodec;
 import io.weir.stats.DataPathCounts;
+import io.weir.stats.FailureLog;
 import io.weir.stats.FlowEvent;
 import io.weir.stats.HelloOutcome;
 import io.weir.stats.IndexLookup;
@@ -53,6 +55,8 @@ import io.weir.stats.TargetLoads;
 import io.weir.stats.TrackedFlows;
 import io.weir.testing.CannedCluster;
 import io.weir.testing.FakeCounts;
+import io.weir.testing.FakeFailures;
+import io.weir.testing.FakeInspection;
 import io.weir.testing.MemoryDataplane;
 import java.io.IOException;
 import java.net.URI;
@@ -94,6 +98,7 @@ public final class Rig implements AutoCloseable {
     public final MemoryDataplane dataplane = MemoryDataplane.attachedTo("eth0");
     public final Flows flows = new Flows();
     public final FakeCounts counted = new FakeCounts();
+    public final FakeFailures failures = new FakeFailures();
     public final Map<Endpoint, TargetLatencies> latencies = new ConcurrentHashMap<>();
     public final Feed<FlowEvent> events = new Feed<>();
     public final Feed<Sourced<FlowEvent>> sourced = new Feed<>();
@@ -259,6 +264,7 @@ public final class Rig implements AutoCloseable {
                     }
                 },
                 new Measured(),
+                new Diagnosis(engine::snapshot, new FakeInspection(), new FailureLog(failures), counted),
                 cluster,
                 new FileCodec(),
                 engine::subscribe,

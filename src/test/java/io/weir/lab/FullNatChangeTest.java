@@ -193,16 +193,18 @@ class FullNatChangeTest {
         try (Office office = new Office(XdpMode.TC)) {
             Backend.start(office.near, "near", Site.SERVER_PORT);
             office.balancer.run("sysctl -qw net.ipv4.ip_local_port_range='1024 49151'");
-            Program node = office.run(proxies(":mode :full-nat"), "");
+            Program node = office.run(proxies(":mode :full-nat"), ":admin-api {:enabled true}");
             fillPorts(office, 20_000);
 
             assertThat(node.await(line -> line.contains("lack of source ports")))
                     .contains("add an address to :source-addresses; each gives a target 16384 ports");
             assertThat(office.weir.verdict("no_source_port")).isPositive();
+            assertThat(office.weir.start(List.of(), "status").finish())
+                    .anyMatch(line -> line.matches(".* no_port +[1-9].*"));
 
             String two = ":mode :full-nat :source-addresses [\"192.0.2.80\" \"192.0.2.81\" \"2001:db8::80\"]";
             assertThat(office.weir
-                            .reload(office.configuration(proxies(two), ""))
+                            .reload(office.configuration(proxies(two), ":admin-api {:enabled true}"))
                             .status())
                     .isZero();
             try (Conversation open = Conversation.udp(office.neighbour, Site.VIP_V4, Site.PORT)) {

@@ -24,9 +24,11 @@ final class Program implements AutoCloseable {
     private Program(String what, Process process, boolean keepsOutput) {
         this.what = what;
         this.process = process;
-        Thread reader = Thread.ofVirtual().start(() -> read(process.getErrorStream(), errors));
+        // Reading a pipe would block a carrier of virtual threads, and two idle nodes could then starve the servers of
+        // a lab.
+        Thread reader = Thread.ofPlatform().daemon().start(() -> read(process.getErrorStream(), errors));
         this.readers = keepsOutput
-                ? List.of(reader, Thread.ofVirtual().start(() -> read(process.getInputStream(), output)))
+                ? List.of(reader, Thread.ofPlatform().daemon().start(() -> read(process.getInputStream(), output)))
                 : List.of(reader);
     }
 

@@ -16,6 +16,8 @@ import io.weir.policy.Circuit;
 import io.weir.policy.HealthTrack.Status;
 import io.weir.policy.VipRole;
 import io.weir.stats.CannedLatencies;
+import io.weir.stats.DataPathCounts;
+import io.weir.stats.Failure;
 import io.weir.stats.HelloOutcome;
 import io.weir.testing.CannedCluster;
 import io.weir.testing.FakeCounts;
@@ -45,6 +47,9 @@ class MetricsTest {
     private static final Endpoint THREE = Endpoint.of("10.0.0.3", 8080);
     private static final String[] ONE_FORWARD = {"target_ip", "10.0.0.1", "target_port", "8080", "direction", "forward"
     };
+
+    private static final DataPathCounts.Failures DENIED =
+            new DataPathCounts.Failures(new DataPathCounts.Place(1, 0), Failure.DENIED, 4);
 
     private final FakeCounts counted = new FakeCounts();
     private final CheckLatencies checks = new CheckLatencies();
@@ -96,6 +101,7 @@ class MetricsTest {
 
     @Test
     void every_metric_has_its_name_its_type_and_its_labels() {
+        counted.failures.add(DENIED);
         Exposition text = read();
         assertThat(text.types())
                 .containsExactlyInAnyOrderEntriesOf(Map.ofEntries(
@@ -120,6 +126,8 @@ class MetricsTest {
                         Map.entry("lb_packets_total", "counter"),
                         Map.entry("lb_backend_connections", "gauge"),
                         Map.entry("lb_new_connections_total", "counter"),
+                        Map.entry("lb_failed_connections_total", "counter"),
+                        Map.entry("lb_failed_connections_omitted_total", "counter"),
                         Map.entry("lb_backend_health", "gauge"),
                         Map.entry("lb_health_check_latency_seconds", "histogram"),
                         Map.entry("lb_backend_latency_seconds", "histogram"),
@@ -133,6 +141,17 @@ class MetricsTest {
                         Map.entry("lb_admin_refused_total", "counter"),
                         Map.entry("lb_cluster_up", "gauge")));
         assertThat(text.value("lb_up")).isEqualTo(1);
+        assertThat(text.value(
+                        "lb_failed_connections_total",
+                        "proxy_name",
+                        "web",
+                        "target_ip",
+                        "",
+                        "target_port",
+                        "",
+                        "failure",
+                        "denied"))
+                .isEqualTo(4);
         assertThat(text.value("lb_algorithm", "algorithm", "weighted-random")).isEqualTo(1);
         assertThat(text.value("lb_algorithm", "algorithm", "least-connections")).isZero();
         assertThat(text.value("lb_xdp_mode", "interface", "eth0", "mode", "tc")).isEqualTo(1);
@@ -357,6 +376,7 @@ class MetricsTest {
 
     @Test
     void each_metric_stands_in_the_manual_and_each_of_the_manual_is_there() throws IOException {
+        counted.failures.add(DENIED);
         cluster = CannedCluster.of(ClusterNode.State.ALIVE);
         String page = Files.readString(Path.of("docs/metrics.md"));
         List<String> documented = Pattern.compile("`(lb_[a-z_]+)`")

@@ -25,12 +25,14 @@ import io.weir.stats.Connections.Page;
 import io.weir.stats.DataPathCounts.Table;
 import io.weir.stats.DataPathCounts.Verdict;
 import io.weir.stats.EventSource;
+import io.weir.stats.FailureLog;
 import io.weir.stats.FlowEvent;
 import io.weir.stats.FlowStatistics;
 import io.weir.stats.IndexLookup;
 import io.weir.stats.RawEvent;
 import io.weir.stats.TrackedFlows;
 import io.weir.testing.FakeCounts;
+import io.weir.testing.FakeFailures;
 import io.weir.testing.MemoryDataplane;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -100,7 +102,7 @@ class ConnectionsTest {
         public void close() {}
     };
 
-    private final FlowStatistics statistics = new FlowStatistics(source, NAMES);
+    private final FlowStatistics statistics = new FlowStatistics(source, NAMES, new FailureLog(new FakeFailures()));
     private final FakeCounts counted = new FakeCounts();
     private final Engine engine = new Engine(new MemoryDataplane(), index -> 0, Tallies.NONE).start();
     private final Operations operations = new EngineOperations(engine, name -> List.of(), () -> {});

@@ -31,6 +31,8 @@ class AccessLogWriterTest {
                 subscription,
                 new RotatingFile(path, 1 << 20, 3),
                 closed -> String.valueOf(closed.event().connection().client().port()),
+                new Feed<FailureLog.Entry>().subscribe(BUFFER),
+                Object::toString,
                 Duration.ZERO);
     }
 

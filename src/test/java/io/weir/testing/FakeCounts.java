@@ -7,10 +7,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /** Counters of a data path that tests set. */
 public final class FakeCounts implements DataPathCounts {
 
+    public final List<Failures> failures = new CopyOnWriteArrayList<>();
     public final Map<Integer, Traffic> targets = new ConcurrentHashMap<>();
     public final Map<Place, Connections> connections = new ConcurrentHashMap<>();
     public final Map<Integer, Map<HelloOutcome, Long>> hellos = new ConcurrentHashMap<>();
@@ -51,6 +53,11 @@ public final class FakeCounts implements DataPathCounts {
     @Override
     public Map<String, Table> tables() {
         return Map.of("flows", new Table(4, 200));
+    }
+
+    @Override
+    public List<Failures> failures() {
+        return failures;
     }
 
     @Override

@@ -16,6 +16,8 @@ import io.weir.stats.Connections.Entry;
 import io.weir.stats.Connections.Page;
 import io.weir.stats.Connections.Totals;
 import io.weir.stats.Cursor;
+import io.weir.stats.FailedConnection;
+import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -73,6 +75,43 @@ final class ConnectionRoutes {
     @JsonPropertyOrder("next")
     record PageView(List<ConnectionView> connections, Optional<String> next) {}
 
+    /**
+     * @param proxy null if it was removed
+     * @param target null if none was chosen
+     * @param failure as in {@code lb_failed_connections_total}
+     * @param reason of the data path, where that says more; {@code retried} if the connection was offered to another target
+     * @param pending whether the handshake is still waiting, and so not counted yet
+     */
+    record FailedView(
+            String time,
+            Protocol protocol,
+            String client,
+            String vip,
+            Optional<String> proxy,
+            Optional<String> target,
+            String failure,
+            Optional<String> reason,
+            boolean pending,
+            String meaning) {
+
+        static FailedView of(FailedConnection failed) {
+            return new FailedView(
+                    failed.time().truncatedTo(ChronoUnit.MILLIS).toString(),
+                    failed.protocol(),
+                    failed.client().toString(),
+                    failed.vip().toString(),
+                    failed.proxy(),
+                    failed.target().map(Object::toString),
+                    failed.failure().text(),
+                    failed.reason(),
+                    failed.isPending(),
+                    failed.failure().meaning());
+        }
+    }
+
+    /** @param omitted failed connections of all proxies that were only counted, because too many came in one second */
+    record FailuresView(List<FailedView> connections, long omitted) {}
+
     record CountView(long count) {}
 
     record EndedView(long ended) {}
@@ -97,6 +136,12 @@ final class ConnectionRoutes {
                         .query("all", "true: without any filter", Shape.of(boolean.class))
                         .answers(Shape.of(EndedView.class))
                         .by(this::end),
+                filtered(Route.get(
+                                "connections/failed",
+                                "The latest connections that did not come about, the newest first"))
+                        .query("limit", "1 to " + LARGEST_PAGE + ", " + PAGE + " without it", Shape.of(int.class))
+                        .answers(Shape.of(FailuresView.class))
+                        .by(this::failed),
                 filtered(Route.get("connections/count", "How many connections there are"))
                         .answers(Shape.of(CountView.class))
                         .by(request -> Answer.ok(new CountView(totals(request).connections()))),
@@ -128,7 +173,7 @@ final class ConnectionRoutes {
                 parsed(request, "state", text -> constant(Flow.State.values(), text)));
     }
 
-    private static <T> Optional<T> parsed(Request request, String name, Function<String, T> parser) {
+    static <T> Optional<T> parsed(Request request, String name, Function<String, T> parser) {
         return request.query(name).map(text -> {
             try {
                 return parser.apply(text);
@@ -165,6 +210,18 @@ final class ConnectionRoutes {
                         .mapToObj(i -> view(page.connections().get(i), page.source(i)))
                         .toList(),
                 page.next().map(Cursor::toString)));
+    }
+
+    private Answer failed(Request request) {
+        ConnectionFilter filter = filter(request);
+        if (filter.state().isPresent()) {
+            throw Refusal.invalid("?state", "a failed connection has no state; leave it out");
+        }
+        int limit = request.wholeQuery("limit", 1, LARGEST_PAGE).orElse(PAGE);
+        List<FailedConnection> latest = alone(() -> node.diagnosis().failures().latest(filter, limit));
+        return Answer.ok(new FailuresView(
+                latest.stream().map(FailedView::of).toList(),
+                node.diagnosis().counts().failuresOmitted()));
     }
 
     private static ConnectionView view(Entry entry, Optional<TranslatedSource> source) {

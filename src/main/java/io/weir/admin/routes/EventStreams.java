@@ -25,6 +25,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 
 /**
  * Server-sent events (the HTML standard's text/event-stream). Each reader has a bounded queue. A reader that is too slow is
@@ -185,10 +186,10 @@ public final class EventStreams implements AutoCloseable {
     }
 
     private void pump(OutputStream out, Sources sources, Set<String> kinds) throws IOException, InterruptedException {
-        int before = disconnections.get();
+        BooleanSupplier mayGoOn = admitted();
         send(out, ": weir\n\n");
         long last = System.nanoTime();
-        while (!closed && disconnections.get() == before) {
+        while (mayGoOn.getAsBoolean()) {
             StringBuilder text = new StringBuilder();
             sources.next().forEach(next -> append(text, next, kinds));
             if (sources.hasLost()) {
@@ -204,6 +205,12 @@ public final class EventStreams implements AutoCloseable {
                 last = System.nanoTime();
             }
         }
+    }
+
+    /** Whether a reader that is admitted now may still read. */
+    BooleanSupplier admitted() {
+        int before = disconnections.get();
+        return () -> !closed && disconnections.get() == before;
     }
 
     private static void append(StringBuilder text, EventView view, Set<String> kinds) {

@@ -38,6 +38,7 @@ public record RouteTable(List<Route> routes) {
                         new ProbeRoutes(node).routes(),
                         new CheckRoutes(node).routes(),
                         new ConnectionRoutes(node).routes(),
+                        new DiagnosisRoutes(node, events).routes(),
                         new PersistenceRoutes(node).routes(),
                         new TrafficRoutes(node).routes(),
                         new LatencyRoutes(node).routes(),

@@ -14,6 +14,9 @@ import io.weir.model.Outage;
 import io.weir.model.Outage.Ongoing;
 import io.weir.model.SourceUse;
 import io.weir.stats.DataPathCounts.Verdict;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,6 +64,7 @@ final class StatusRoutes {
 
     /**
      * @param running always true
+     * @param host the name of the node's host
      * @param generation raised with each change
      * @param synchronised whether the data path holds the whole configuration
      * @param attachedInterfaces interfaces with the data path
@@ -81,6 +85,7 @@ final class StatusRoutes {
      */
     record StatusView(
             boolean running,
+            String host,
             String version,
             long uptimeMs,
             long generation,
@@ -208,6 +213,7 @@ final class StatusRoutes {
         BgpStatus bgp = node.bgp().get();
         return new StatusView(
                 true,
+                hostName(),
                 node.version(),
                 (System.nanoTime() - started) / 1_000_000,
                 snapshot.generation(),
@@ -240,6 +246,15 @@ final class StatusRoutes {
                 .filter(outage -> outage.kind() == Outage.Kind.FORWARDING_OFF)
                 .map(Outage::text);
         return Stream.concat(forwarding, obstacles.get().stream()).toList();
+    }
+
+    /** Java's own way would ask DNS. */
+    private static String hostName() {
+        try {
+            return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
+        } catch (IOException hidden) {
+            return "this host";
+        }
     }
 
     private static List<HelloView> hellos(Stats stats) {

@@ -4,11 +4,15 @@ import io.weir.admin.ManagedNode;
 import io.weir.api.Operations;
 import io.weir.api.Stats;
 import io.weir.api.Stats.TargetTraffic;
+import io.weir.model.Endpoint;
 import io.weir.model.ProxyTarget;
 import io.weir.stats.DataPathCounts.Table;
 import io.weir.stats.DataPathCounts.Traffic;
+import io.weir.stats.FailureCount;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -25,10 +29,16 @@ final class TrafficRoutes {
     /**
      * Counters of a target. A counter that falls has restarted.
      *
-     * @param active connections now
+     * @param active connections in the flow table, also those that have just closed
+     * @param open those that no end has closed
      */
     record VolumeView(
-            long active, long packetsToTarget, long bytesToTarget, long packetsToClient, long bytesToClient) {}
+            long active,
+            long open,
+            long packetsToTarget,
+            long bytesToTarget,
+            long packetsToClient,
+            long bytesToClient) {}
 
     /**
      * @param targetId address and port
@@ -38,8 +48,25 @@ final class TrafficRoutes {
     record TargetTrafficView(String proxyName, String targetId, long opened, VolumeView volume) {}
 
     /**
+     * @param targetId null for connections that got no target
+     * @param failure as in {@code lb_failed_connections_total}
+     */
+    record FailureView(String proxyName, Optional<String> targetId, String failure, long connections, String meaning) {
+
+        static FailureView of(FailureCount count) {
+            return new FailureView(
+                    count.proxy(),
+                    count.target().map(Endpoint::toString),
+                    count.failure().text(),
+                    count.connections(),
+                    count.failure().meaning());
+        }
+    }
+
+    /**
      * @param opened new connections over all proxies
      * @param volume traffic of all targets, also removed ones
+     * @param failures connections that did not come about, without zeros
      * @param tables by name
      * @param eventsLost connection events that were lost because the buffer was full
      */
@@ -47,6 +74,7 @@ final class TrafficRoutes {
             long opened,
             VolumeView volume,
             List<TargetTrafficView> targets,
+            List<FailureView> failures,
             Map<String, Table> tables,
             long eventsLost) {}
 
@@ -65,11 +93,19 @@ final class TrafficRoutes {
         }
     }
 
-    private static TrafficView view(Operations operations, Stats stats) {
+    private TrafficView view(Operations operations, Stats stats) {
+        Map<Endpoint, Long> open = new HashMap<>();
+        operations
+                .status()
+                .targets()
+                .forEach((index, target) ->
+                        open.put(target, (long) Math.max(0, node.load().open(index))));
         TargetTraffic traffic = stats.traffic();
         return new TrafficView(
                 traffic.opened().values().stream().mapToLong(Long::longValue).sum(),
-                view(traffic.sum()),
+                view(
+                        traffic.sum(),
+                        open.values().stream().mapToLong(Long::longValue).sum()),
                 operations.status().proxies().stream()
                         .flatMap(proxy -> proxy.endpoints()
                                 .map(endpoint -> new ProxyTarget(proxy.proxy().name(), endpoint)))
@@ -77,15 +113,19 @@ final class TrafficRoutes {
                                 target.proxy(),
                                 target.endpoint().toString(),
                                 traffic.opened().getOrDefault(target, 0L),
-                                view(traffic.targets().getOrDefault(target.endpoint(), Traffic.NONE))))
+                                view(
+                                        traffic.targets().getOrDefault(target.endpoint(), Traffic.NONE),
+                                        open.getOrDefault(target.endpoint(), 0L))))
                         .toList(),
+                node.diagnosis().failureCounts().stream().map(FailureView::of).toList(),
                 new TreeMap<>(stats.tables()),
                 stats.lostEvents());
     }
 
-    private static VolumeView view(Traffic traffic) {
+    private static VolumeView view(Traffic traffic, long open) {
         return new VolumeView(
                 traffic.active(),
+                open,
                 traffic.forward().packets(),
                 traffic.forward().bytes(),
                 traffic.reverse().packets(),

@@ -5,9 +5,11 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.ExitCode;
 import io.weir.cli.Json;
+import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.net.ConnectException;
 import java.net.HttpURLConnection;
@@ -25,6 +27,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.net.ssl.HttpsURLConnection;
@@ -132,6 +135,45 @@ public final class NodeClient {
 
     public JsonNode put(String path, Map<String, ?> body) {
         return call("PUT", path, Optional.of(body));
+    }
+
+    /**
+     * Posts to a path that answers with server-sent events, and reads them until the reader or the node ends.
+     *
+     * @param reader gets the data of each, and returns whether to go on
+     * @return whether it was the reader that ended
+     */
+    public boolean stream(String path, Predicate<JsonNode> reader) {
+        try {
+            HttpURLConnection http = request("POST", API + path, 0);
+            http.getOutputStream().close();
+            if (http.getResponseCode() >= 400) {
+                InputStream error = http.getErrorStream();
+                throw refusal(
+                        http.getResponseCode(),
+                        parsed(new Response(
+                                http.getResponseCode(), error == null ? new byte[0] : error.readAllBytes())));
+            }
+            BufferedReader lines =
+                    new BufferedReader(new InputStreamReader(http.getInputStream(), StandardCharsets.UTF_8));
+            try {
+                for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                    if (line.startsWith("data:")
+                            && !reader.test(
+                                    Json.read(line.substring("data:".length()).getBytes(StandardCharsets.UTF_8)))) {
+                        return true;
+                    }
+                }
+                return false;
+            } catch (IOException cutOff) {
+                return false;
+            } finally {
+                http.disconnect();
+            }
+        } catch (IOException failed) {
+            throw new CommandFailure(
+                    ExitCode.UNREACHABLE, "cannot reach the node at " + address.url() + ": " + why(failed), failed);
+        }
     }
 
     public JsonNode delete(String path) {

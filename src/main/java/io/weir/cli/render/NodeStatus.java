@@ -16,8 +16,10 @@ import java.util.List;
  * @param targets one row for each target of each proxy and route, with health, weight and traffic
  * @param circuits of all targets
  * @param drains of all targets
+ * @param failures counts of failed connections; nodes of earlier versions have none
  */
-public record NodeStatus(String url, JsonNode general, JsonNode targets, JsonNode circuits, JsonNode drains) {
+public record NodeStatus(
+        String url, JsonNode general, JsonNode targets, JsonNode circuits, JsonNode drains, JsonNode failures) {
 
     public static NodeStatus of(NodeClient node) {
         NodeClient.Pending general = node.ask("status");
@@ -29,7 +31,8 @@ public record NodeStatus(String url, JsonNode general, JsonNode targets, JsonNod
                 general.answer(),
                 TargetRows.of(health.answer(), traffic.answer()),
                 circuits.answer(),
-                node.get("drains"));
+                node.get("drains"),
+                traffic.answer().path("failures"));
     }
 
     /** The status as JSON, with the names of {@link io.weir.cli.StatusView} and the additional data of a node. */
@@ -41,6 +44,7 @@ public record NodeStatus(String url, JsonNode general, JsonNode targets, JsonNod
         json.set("targets", targets);
         json.set("circuits", circuits);
         json.set("drains", drains);
+        json.set("failures", failures.isArray() ? failures : json.arrayNode());
         json.set("verdicts", node.remove("verdicts"));
         json.set("hellos", node.has("hellos") ? node.remove("hellos") : json.arrayNode()); // earlier versions have none
         json.set("obstacles", node.remove("obstacles"));
@@ -65,6 +69,7 @@ public record NodeStatus(String url, JsonNode general, JsonNode targets, JsonNod
         printBgp(out);
         printSources(out);
         printTargets(out);
+        FailureRows.printCounts(failures, out);
         printCircuits(out);
         printDrains(out);
         printHellos(out);

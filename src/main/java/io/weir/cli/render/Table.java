@@ -40,7 +40,7 @@ public final class Table {
     }
 
     /** Prints the table with its last column wrapped, so that lines are not longer than {@link #WIDTH}. */
-    void printWrapped(PrintWriter out) {
+    public void printWrapped(PrintWriter out) {
         int last = rows.getFirst().size() - 1;
         int indent = 0;
         for (int column = 0; column < last; column++) {

@@ -41,12 +41,16 @@ public final class TargetRows {
     static ArrayNode of(JsonNode health, JsonNode traffic) {
         Map<List<String>, JsonNode> counts = new HashMap<>();
         traffic.path("targets").forEach(row -> counts.put(key(row), row));
+        Map<List<String>, Long> failed = new HashMap<>();
+        traffic.path("failures")
+                .forEach(row -> failed.merge(key(row), row.path("connections").asLong(), Long::sum));
         ArrayNode rows = of(health);
         for (JsonNode row : rows) {
             JsonNode counted = counts.get(key(row));
             if (counted != null) {
                 ((ObjectNode) row).set("opened", counted.path("opened"));
                 ((ObjectNode) row).set("volume", counted.path("volume"));
+                ((ObjectNode) row).put("failed", failed.getOrDefault(key(row), 0L));
             }
         }
         return rows;

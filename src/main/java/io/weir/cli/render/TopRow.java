@@ -12,6 +12,7 @@ import java.util.Comparator;
  * @param reason of this weight
  * @param active present connections through all proxies
  * @param opened new connections through this proxy
+ * @param failed connections through this proxy that did not come about
  * @param packets in both directions, through all proxies
  * @param bytesToTarget through all proxies
  * @param bytesToClient through all proxies
@@ -23,6 +24,7 @@ public record TopRow(
         String reason,
         long active,
         double opened,
+        double failed,
         double packets,
         double bytesToTarget,
         double bytesToClient) {
@@ -64,6 +66,7 @@ public record TopRow(
                 now.path("reason").asText(),
                 now.path("volume").path("active").asLong(),
                 rate(before.path("opened"), now.path("opened"), seconds),
+                rate(before.path("failed"), now.path("failed"), seconds),
                 rate(before, now, "packets-to-target", seconds) + rate(before, now, "packets-to-client", seconds),
                 rate(before, now, "bytes-to-target", seconds),
                 rate(before, now, "bytes-to-client", seconds));
@@ -74,7 +77,7 @@ public record TopRow(
     }
 
     /** The rate of a counter. If the counter has decreased, it has started again at 0. */
-    private static double rate(JsonNode before, JsonNode now, double seconds) {
+    static double rate(JsonNode before, JsonNode now, double seconds) {
         long more = now.asLong() - before.asLong();
         return (more < 0 ? now.asLong() : more) / seconds;
     }
@@ -92,6 +95,7 @@ public record TopRow(
                 .put("reason", reason)
                 .put("active", active)
                 .put("opened-per-sec", opened)
+                .put("failed-per-sec", failed)
                 .put("packets-per-sec", packets)
                 .put("bytes-to-target-per-sec", bytesToTarget)
                 .put("bytes-to-client-per-sec", bytesToClient);

@@ -98,6 +98,8 @@ public final class Cli {
         commands.put("drain", () -> new DrainCommand(services));
         commands.put("undrain", () -> new UndrainCommand(services));
         commands.put("connections", () -> new ConnectionsCommand(services));
+        commands.put("explain", () -> new ExplainCommand(services));
+        commands.put("trace", () -> new TraceCommand(services));
         commands.put("persistence", () -> new PersistenceCommand(services));
         commands.put("top", () -> new TopCommand(services));
         commands.put("cluster", () -> new ClusterCommand(services));

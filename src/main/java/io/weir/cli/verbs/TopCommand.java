@@ -5,6 +5,7 @@ import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.cli.Json;
 import io.weir.cli.client.NodeClient;
+import io.weir.cli.render.BackupNote;
 import io.weir.cli.render.Terminal;
 import io.weir.cli.render.TopFrame;
 import io.weir.cli.render.TopRow;
@@ -47,6 +48,7 @@ final class TopCommand extends NodeCommand {
 
     private TopRow.Order order = TopRow.Order.NEW;
     private boolean reversed;
+    private Optional<String> backup = Optional.empty();
 
     TopCommand(CommandServices services) {
         super(services);
@@ -68,7 +70,7 @@ final class TopCommand extends NodeCommand {
 
     @Override
     int call(NodeClient node) {
-        TopFrame.Sample first = TopFrame.Sample.at(node);
+        TopFrame.Sample first = sample(node);
         Optional<Terminal> terminal = isJson() ? Optional.empty() : Terminal.open();
         try {
             if (terminal.isPresent()) {
@@ -85,6 +87,11 @@ final class TopCommand extends NodeCommand {
         }
     }
 
+    private TopFrame.Sample sample(NodeClient node) {
+        backup = BackupNote.of(node);
+        return TopFrame.Sample.at(node);
+    }
+
     private Duration interval() {
         return Duration.ofNanos((long) (interval * 1e9));
     }
@@ -93,7 +100,7 @@ final class TopCommand extends NodeCommand {
         TopFrame.Sample before = first;
         for (int page = 0; page < (pages == null ? 1 : pages) && !out().checkError(); page++) {
             Thread.sleep(interval());
-            TopFrame.Sample now = TopFrame.Sample.at(node);
+            TopFrame.Sample now = sample(node);
             TopFrame frame = TopFrame.between(before, now);
             before = now;
             if (isJson()) {
@@ -107,7 +114,7 @@ final class TopCommand extends NodeCommand {
     }
 
     private String head(NodeClient node) {
-        return "weir at " + node.address() + ", by " + sort + (reversed ? ", reversed" : "");
+        return backup.orElse("weir at " + node.address() + ", by " + sort + (reversed ? ", reversed" : ""));
     }
 
     private void draw(NodeClient node, TopFrame.Sample first, Terminal terminal) throws InterruptedException {
@@ -117,7 +124,7 @@ final class TopCommand extends NodeCommand {
         for (int page = 0; page <= (pages == null ? UNLIMITED - 1 : pages); page++) {
             if (page > 0) {
                 try {
-                    TopFrame.Sample now = TopFrame.Sample.at(node);
+                    TopFrame.Sample now = sample(node);
                     frame = TopFrame.between(before, now);
                     before = now;
                     trouble = "";

@@ -18,6 +18,7 @@ public final class FlowAbi {
 
     public static final int MODE_NAT = 0;
     public static final int MODE_FULL_NAT = 1;
+    public static final int ANSWERED_UNPROVEN = 1;
     public static final int MODE_DSR = 2;
 
     public static final int MODE_PROXY_V1 = 8;

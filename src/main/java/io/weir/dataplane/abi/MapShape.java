@@ -54,6 +54,17 @@ public final class MapShape {
     public static final String ORDER_SCRATCH = "order_scratch";
     public static final String EVENTS = "events";
     public static final String EVENTS_LOST = "events_lost";
+    public static final String FAILURE_COUNTS = "failure_counts";
+    public static final String FAILURE_MARKS = "failure_marks";
+    public static final String BUDGETS = "budgets";
+    public static final String OMITTED = "omitted";
+    public static final String FAILURES = "failures";
+    public static final String TRACES = "traces";
+    public static final String TRACINGS = "tracings";
+    public static final String TRACE_FILTERS = "trace_filters";
+    public static final String QUESTIONS = "questions";
+    public static final String EXPLAIN_SCRATCH = "explain_scratch";
+    public static final String EXPIRY_SCRATCH = "expiry_scratch";
     public static final String HELLO_PROGRAM = "hello_program";
     public static final String HELLO_STATE = "hello_state";
     public static final String HELLO_SETS = "hello_sets";

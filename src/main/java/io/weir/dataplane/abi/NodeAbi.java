@@ -85,6 +85,7 @@ public final class NodeAbi {
         public static final Field SEED = LAYOUT.field("seed");
         public static final Field HIGH_WATERMARK = LAYOUT.field("high_watermark");
         public static final Field TCP_RETENTION = LAYOUT.field("tcp_retention");
+        public static final Field TRACE_UNTIL = LAYOUT.field("trace_until");
         public static final Field UDP_RETENTION = LAYOUT.field("udp_retention");
         public static final Field MAX_FLOWS = LAYOUT.field("max_flows");
         public static final Field NO_VIPS = LAYOUT.field("no_vips");

@@ -34,7 +34,7 @@ final class ShadowOwners {
         for (int number = 1; number < OrderAbi.SHADOW_OWNERS; number++) {
             if (held.applyAsLong(number) > 0) {
                 int found = number;
-                name(number).ifPresent(owner -> numbers.put(owner, found));
+                name(map, number).ifPresent(owner -> numbers.put(owner, found));
             }
         }
     }
@@ -102,7 +102,7 @@ final class ShadowOwners {
             return OptionalLong.empty();
         }
         try (Arena arena = Arena.ofConfined()) {
-            long table = OrderAbi.ShadowOwner.TABLE.get(read(number.getAsInt(), arena));
+            long table = OrderAbi.ShadowOwner.TABLE.get(read(map, number.getAsInt(), arena));
             return table == 0 ? OptionalLong.empty() : OptionalLong.of(table);
         }
     }
@@ -112,9 +112,9 @@ final class ShadowOwners {
         number(owner).ifPresent(number -> write(number, owner, table));
     }
 
-    private Optional<NodeId> name(int number) {
+    static Optional<NodeId> name(BpfMap map, int number) {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment entry = read(number, arena);
+            MemorySegment entry = read(map, number, arena);
             byte[] name = new byte[OrderAbi.ShadowOwner.NAME.size()];
             MemorySegment.copy(entry, ValueLayout.JAVA_BYTE, OrderAbi.ShadowOwner.NAME.offset(), name, 0, name.length);
             String text = new String(name, StandardCharsets.US_ASCII).replace("\0", "");
@@ -124,7 +124,7 @@ final class ShadowOwners {
         }
     }
 
-    private MemorySegment read(int number, Arena arena) {
+    private static MemorySegment read(BpfMap map, int number, Arena arena) {
         MemorySegment entry = OrderAbi.ShadowOwner.LAYOUT.allocate(arena);
         map.lookup(key(number, arena), entry);
         return entry;

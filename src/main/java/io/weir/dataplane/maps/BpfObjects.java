@@ -38,6 +38,7 @@ public final class BpfObjects implements AutoCloseable {
     public static final String INGRESS = "weir_ingress";
     public static final String EGRESS = "weir_egress";
     public static final String WAIT = "weir_wait";
+    public static final String EXPLAIN = "weir_explain";
     public static final String EXPIRE = "weir_expire";
     public static final String ORDER = "weir_order";
     public static final String HELLO = "weir_hello";
@@ -55,7 +56,7 @@ public final class BpfObjects implements AutoCloseable {
             XDP_OBJECT,
             List.of(XDP, XDP_LOCAL, XDP_GENERIC),
             "weir_tc",
-            List.of(INGRESS, EGRESS, WAIT),
+            List.of(INGRESS, EGRESS, WAIT, EXPLAIN),
             "weir_expire",
             List.of(EXPIRE),
             "weir_order",
@@ -134,6 +135,7 @@ public final class BpfObjects implements AutoCloseable {
         return files.elf().keySet().stream()
                 .filter(object -> !BY_NEED.contains(object))
                 .flatMap(object -> programs(object).stream())
+                .filter(program -> !program.equals(EXPLAIN))
                 .toList();
     }
 

@@ -68,6 +68,7 @@ public final class ConfigTables implements AutoCloseable {
         this.jiffies = settings.jiffies();
         this.connections = new ConnectionTable(
                 maps.apply(MapShape.CONNECTIONS),
+                maps.apply(MapShape.FAILURE_COUNTS),
                 services::proxies,
                 () -> targets.read().keySet());
     }

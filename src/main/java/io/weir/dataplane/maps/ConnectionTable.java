@@ -1,5 +1,6 @@
 package io.weir.dataplane.maps;
 
+import io.weir.dataplane.abi.DiagnosisAbi;
 import io.weir.dataplane.abi.TargetAbi;
 import io.weir.libbpf.BpfMap;
 import java.lang.foreign.Arena;
@@ -10,7 +11,7 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * The map {@code connections}, which programs fill: counts for each proxy and target. Counts of removed ones are deleted in one
+ * The maps {@code connections} and {@code failure_counts}, which programs fill: counts for each proxy and target. Counts of removed ones are deleted in one
  * walk for many of them, and always before an index is reused.
  */
 final class ConnectionTable {
@@ -19,6 +20,7 @@ final class ConnectionTable {
     private static final int GONE_BEFORE_A_WALK = 256;
 
     private final BpfMap connections;
+    private final BpfMap failures;
     private final Supplier<Set<Integer>> proxies;
     private final Supplier<Set<Integer>> targets;
 
@@ -26,8 +28,10 @@ final class ConnectionTable {
     private int gone = 1;
 
     /** @param proxies the numbers in use, at each call; the same for targets */
-    ConnectionTable(BpfMap connections, Supplier<Set<Integer>> proxies, Supplier<Set<Integer>> targets) {
+    ConnectionTable(
+            BpfMap connections, BpfMap failures, Supplier<Set<Integer>> proxies, Supplier<Set<Integer>> targets) {
         this.connections = connections;
+        this.failures = failures;
         this.proxies = proxies;
         this.targets = targets;
     }
@@ -58,6 +62,15 @@ final class ConnectionTable {
                 }
             });
             removed.forEach(connections::delete);
+            removed.clear();
+            failures.forEach((key, _) -> {
+                int target = DiagnosisAbi.FailureKey.TARGET.getInt(key);
+                if (!knownProxies.contains(DiagnosisAbi.FailureKey.PROXY.getInt(key))
+                        || (target != 0 && !knownTargets.contains(target))) {
+                    removed.add(DiagnosisAbi.FailureKey.LAYOUT.allocate(arena).copyFrom(key));
+                }
+            });
+            removed.forEach(failures::delete);
         }
         gone = 0;
     }

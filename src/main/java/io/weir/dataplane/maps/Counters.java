@@ -2,6 +2,7 @@ package io.weir.dataplane.maps;
 
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
+import io.weir.dataplane.abi.DiagnosisAbi;
 import io.weir.dataplane.abi.Field;
 import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.MapShape;
@@ -12,18 +13,23 @@ import io.weir.dataplane.abi.TargetAbi;
 import io.weir.engine.Tally;
 import io.weir.libbpf.BpfMap;
 import io.weir.libbpf.Cpus;
+import io.weir.stats.DataPathCounts;
 import io.weir.stats.DataPathCounts.Connections;
 import io.weir.stats.DataPathCounts.Place;
 import io.weir.stats.DataPathCounts.Table;
+import io.weir.stats.Failure;
 import io.weir.stats.HelloOutcome;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 
 /** The data path's counters, summed over all CPUs. */
 public final class Counters {
@@ -202,6 +208,34 @@ public final class Counters {
                     NodeAbi.Expiry.SLICES.get(value),
                     NodeAbi.Expiry.ROUNDS.get(value),
                     NodeAbi.Expiry.HALF_OPEN.get(value));
+        }
+    }
+
+    /** The connections that did not come about, without zeros. */
+    public List<DataPathCounts.Failures> failures() {
+        List<DataPathCounts.Failures> counts = new ArrayList<>();
+        BpfMap map = maps.apply(MapShape.FAILURE_COUNTS);
+        map.forEach((key, value) -> counts.add(new DataPathCounts.Failures(
+                new Place(DiagnosisAbi.FailureKey.PROXY.getInt(key), DiagnosisAbi.FailureKey.TARGET.getInt(key)),
+                Failure.values()[DiagnosisAbi.FailureKey.KIND.getInt(key)],
+                sum(map, value))));
+        return counts;
+    }
+
+    /** How many failed connections were only counted. */
+    public long failuresOmitted() {
+        return IntStream.range(0, Failure.values().length)
+                .mapToLong(this::omitted)
+                .sum();
+    }
+
+    /** The records for which a budget or its ring buffer had no room, by {@code enum budget_number}. */
+    public long omitted(int budget) {
+        BpfMap map = maps.apply(MapShape.OMITTED);
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment value = arena.allocate(map.valueSize(), 8);
+            map.lookup(arena.allocateFrom(JAVA_INT, budget), value);
+            return sum(map, value);
         }
     }
 

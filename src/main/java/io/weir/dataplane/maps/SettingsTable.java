@@ -87,6 +87,11 @@ public final class SettingsTable implements AutoCloseable {
                 now + (long) NodeAbi.EXPIRY_PAUSE_SECONDS * jiffies.hz() - 1 | 1); // never 0
     }
 
+    /** @param jiffies 0 ends the trace */
+    public void traceUntil(long jiffies) {
+        write(NodeAbi.Settings.TRACE_UNTIL, jiffies);
+    }
+
     public void resumeExpiry() {
         write(NodeAbi.Settings.EXPIRY_PAUSED_UNTIL, 0);
     }

@@ -62,7 +62,16 @@ final class Migration {
             MapShape.SHADOW_STATE,
             MapShape.SHADOW_OWNERS,
             MapShape.FLOW_ORDERS,
-            MapShape.ORDER_SCRATCH);
+            MapShape.ORDER_SCRATCH,
+            MapShape.FAILURE_MARKS,
+            MapShape.BUDGETS,
+            MapShape.FAILURES,
+            MapShape.TRACES,
+            MapShape.TRACINGS,
+            MapShape.TRACE_FILTERS,
+            MapShape.QUESTIONS,
+            MapShape.EXPLAIN_SCRATCH,
+            MapShape.EXPIRY_SCRATCH);
 
     /** Counters. They are copied last, so that few counts are lost. */
     private static final Set<String> COUNTS = Set.of(
@@ -70,7 +79,9 @@ final class Migration {
             MapShape.LOADS,
             MapShape.CONNECTIONS,
             MapShape.HELLO_COUNTS,
-            MapShape.EVENTS_LOST);
+            MapShape.EVENTS_LOST,
+            MapShape.FAILURE_COUNTS,
+            MapShape.OMITTED);
 
     /** Fields of counters that are not copied: the new data path counts the flows, and looks up the next hops again. */
     private static final Set<String> ANEW = Set.of("active", "ports", "half_open", "hop", "hop_checked", "hop_arrival");

@@ -8,11 +8,13 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.weir.admin.Rig;
 import io.weir.admin.routes.Route;
 import io.weir.admin.views.Json;
+import io.weir.stats.Failure;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -123,6 +125,9 @@ class ContractTest {
                 new Call("GET", api + "connections", api + "connections?limit=1", "", 200),
                 new Call("GET", api + "connections/count", api + "connections/count?protocol=tcp", "", 200),
                 new Call("GET", api + "connections/stats", api + "connections/stats", "", 200),
+                new Call("GET", api + "connections/failed", api + "connections/failed", "", 200),
+                new Call("GET", api + "explain", api + "explain?client=198.51.100.7&vip=192.0.2.80:80", "", 200),
+                new Call("POST", api + "trace", api + "trace", "", 409),
                 new Call("DELETE", api + "connections", api + "connections?client=198.51.100.0/24", "", 200),
                 new Call("GET", api + "lb", api + "lb", "", 200),
                 new Call("POST", api + "lb/update", api + "lb/update", "", 200),
@@ -225,6 +230,7 @@ class ContractTest {
     void every_route_is_described_and_every_answer_has_its_schema() {
         Set<String> unused = new HashSet<>(described());
         rig.flows.add(3);
+        rig.failures.add(Failure.REFUSED, 40_000, Instant.now());
         rig.routeByName();
         rig.cluster.join();
         for (Call call : CALLS) {

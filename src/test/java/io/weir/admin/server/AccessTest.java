@@ -84,6 +84,10 @@ class AccessTest {
             assertThat(Rig.json(refused).path("code").asText()).isEqualTo("read-only");
             assertThat(rig.operations.proxies().find("web")).isPresent();
             assertThat(mayChange(rig, "only-for-reading")).isFalse();
+            assertThat(rig.send("POST", "/api/v1/trace", Optional.empty(), "X-API-Key", "only-for-reading")
+                            .statusCode())
+                    .as("packets show payload")
+                    .isEqualTo(403);
             assertThat(mayChange(rig, KEY)).isTrue();
         }
     }

@@ -2,6 +2,7 @@ package io.weir.cli.render;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.node.MissingNode;
 import io.weir.cli.Json;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -20,7 +21,8 @@ class TopFrameTest {
 
     private static TopFrame.Sample look(long seconds, String... rows) throws IOException {
         String json = "[" + String.join(",", rows) + "]";
-        return new TopFrame.Sample(seconds * 1_000_000_000, Json.read(json.getBytes(StandardCharsets.UTF_8)));
+        return new TopFrame.Sample(
+                seconds * 1_000_000_000, Json.read(json.getBytes(StandardCharsets.UTF_8)), MissingNode.getInstance());
     }
 
     private static String row(String proxy, String target, int opened, int active, int packets, int bytes) {

@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/* What the data path tells an operator: failed connections, traced packets, and answers to questions. abi.h has the rules. */
+#ifndef WEIR_ABI_DIAGNOSIS_H
+#define WEIR_ABI_DIAGNOSIS_H
+
+#include "abi/base.h"
+#include "abi/hello.h"
+#include "abi/reason.h"
+
+/* clang-format off */
+
+#define NO_PROXY 0xffffffffu
+
+/* Who a connection is between, as far as that is known. */
+struct flow_ends {
+	__be32 client[4];
+	__be32 vip[4];
+	__be32 target[4];
+	__be16 client_port;
+	__be16 vip_port;
+	__be16 target_port;
+	__u8 protocol;
+	__u8 family;
+	__u32 proxy;	    /* NO_PROXY: there is no listener */
+	__u16 index;	    /* of the target; 0: it has none */
+	__u16 target_family;
+};
+WEIR_ASSERT_SIZE(struct flow_ends, 64);
+
+/* Why a connection did not come about. */
+enum failure_kind {
+	FAILURE_REFUSED = 0,	/* the target sent an RST or "unreachable" */
+	FAILURE_UNANSWERED = 1, /* no SYN-ACK passed; with MODE_DSR, no ACK of the client */
+	FAILURE_INCOMPLETE = 2, /* the target answered, but the handshake was not completed */
+	FAILURE_DENIED = 3,
+	FAILURE_LIMITED = 4,
+	FAILURE_NO_TARGET = 5,
+	FAILURE_NO_PORT = 6,
+	FAILURE_KINDS = 7,
+};
+
+struct failure_key {
+	__u32 proxy;
+	__u16 target; /* 0: none was chosen */
+	__u16 kind;
+};
+WEIR_ASSERT_SIZE(struct failure_key, 8);
+
+struct failure {
+	struct flow_ends ends;
+	__u64 time; /* in nanoseconds of the monotonic clock */
+	__u32 kind;
+	__u32 reason; /* an enum reason that says more, or REASON_NONE */
+};
+WEIR_ASSERT_SIZE(struct failure, 80);
+
+/* A failure that was counted lately, so that the client's retransmissions are not counted too. */
+struct failure_mark {
+	__u32 hash;
+	__u32 seen;
+};
+WEIR_ASSERT_SIZE(struct failure_mark, 8);
+
+/* How many records were written in one second. Once that is enough, CPUs only read this, so a flood moves no cache line. */
+struct budget {
+	__u32 second;
+	__u32 used;
+};
+WEIR_ASSERT_SIZE(struct budget, 8);
+
+/* The indices of budgets and of what they have left out. Each enum failure_kind has its own, so a flood hides no other kind. */
+enum budget_number {
+	BUDGET_TRACE = FAILURE_KINDS,
+	BUDGETS,
+};
+
+/* The packets that are traced. A part that is 0 or NO_PROXY takes all. */
+struct trace_filter {
+	__be32 client[4];
+	__be32 mask[4];
+	__be32 target[4];
+	__u32 proxy;
+	__be16 target_port;
+	__u8 family;
+	__u8 target_family;
+};
+WEIR_ASSERT_SIZE(struct trace_filter, 56);
+
+enum trace_hook {
+	TRACE_XDP = 0,
+	TRACE_INGRESS = 1,
+	TRACE_EGRESS = 2,
+};
+
+enum trace_verdict {
+	TRACE_SENT = 0,
+	TRACE_PASSED = 1, /* to the kernel */
+	TRACE_DROPPED = 2,
+};
+
+#define TRACE_BYTES 256
+
+/* A frame before and after the data path. */
+struct trace {
+	struct flow_ends ends;
+	__u64 time;
+	__u32 interface;
+	__u32 length_in; /* of the whole frame, of which this has the beginning */
+	__u32 length_out;
+	__u8 hook;	 /* enum trace_hook */
+	__u8 verdict;	 /* enum trace_verdict */
+	__u8 reason;	 /* enum reason */
+	__u8 direction;
+	__u8 in[TRACE_BYTES];
+	__u8 out[TRACE_BYTES];
+};
+WEIR_ASSERT_SIZE(struct trace, 600);
+
+/* The packet that a CPU is tracing. */
+struct tracing {
+	struct trace trace;
+	__u32 is_active;
+	__u32 verdicts[REASON_COUNT]; /* the low halves of the counters before the packet */
+};
+WEIR_ASSERT_SIZE(struct tracing, 864);
+
+/* How a new connection would get its target. */
+enum choice_by {
+	BY_HASH = 0,
+	BY_CLIENT = 1,
+	BY_STORED = 2,
+	BY_TURN = 3,
+	BY_LOAD = 4,
+};
+
+/* What would happen to a connection. The node writes the client, the VIP and the next three fields, and weir_explain the rest. */
+struct question {
+	struct flow_ends ends;
+	struct sni_key name;
+	struct sni_key wildcard;
+	__u32 interface;   /* by which it arrives */
+	__u32 reason;	   /* an enum reason: why it is refused, or how it leaves */
+	__u32 group_offset; /* this and the next: the Maglev table of its group */
+	__u32 group_size;
+	__u32 hop_interface;
+	__u32 age;	   /* this and the next three are of a record that it has already */
+	__u32 idle;
+	__u8 state;
+	__u8 owner;
+	__u8 mode;
+	__u8 choice;	   /* enum choice_by */
+	__be32 source[4];  /* with MODE_FULL_NAT */
+	__be32 next_hop[4];
+	__be16 source_port;
+	__u8 next_hop_family;
+	__u8 named;	   /* 1: name has a route; 2: wildcard has one */
+};
+WEIR_ASSERT_SIZE(struct question, 660);
+
+/* clang-format on */
+
+#endif

@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * Says what would happen to a connection, for "weir explain". It calls the functions that a packet would meet, but none that inserts a
+ * flow, takes a token or a turn, or counts anything.
+ */
+#ifndef WEIR_EXPLAIN_H
+#define WEIR_EXPLAIN_H
+
+#include "flow/failure.h"
+#include "open_flow.h"
+#include "output/send.h"
+
+#define SYN_BYTES 60
+
+static __always_inline struct question *question_find(void)
+{
+	__u32 zero = 0;
+
+	return bpf_map_lookup_elem(&questions, &zero);
+}
+
+/* Makes the first packet of the connection, as the parser would have left it. */
+static __always_inline void packet_from_question(struct packet *packet, const struct question *question)
+{
+	*packet = (struct packet){
+		.key.source_port = question->ends.client_port,
+		.key.destination_port = question->ends.vip_port,
+		.key.protocol = question->ends.protocol,
+		.bytes = SYN_BYTES,
+		.interface = question->interface,
+		.network = ETH_HLEN,
+		.transport = ETH_HLEN + sizeof(struct iphdr),
+		.family = question->ends.family,
+		.tcp_flags = question->ends.protocol == IPPROTO_TCP ? TCP_SYN : 0,
+		.ttl = 64,
+	};
+	__builtin_memcpy(packet->key.source, question->ends.client, sizeof(packet->key.source));
+	__builtin_memcpy(packet->key.destination, question->ends.vip, sizeof(packet->key.destination));
+}
+
+/* Copies the listener, with the group of the server name's route in place of its own. */
+__noinline bool explain_listener(struct scratch *scratch)
+{
+	const struct service *service = scratch ? listener_find(&scratch->packet) : NULL;
+	struct question *question = question_find();
+	const struct route *route;
+
+	if (!service || !question)
+		return false;
+	scratch->service = *service;
+	question->ends.proxy = question->name.proxy = question->wildcard.proxy = service->proxy;
+	if (!mode_proxies_listener(service))
+		return true;
+	route = bpf_map_lookup_elem(&sni_routes, &question->name);
+	question->named = route ? 1 : 2;
+	route = route ?: bpf_map_lookup_elem(&sni_routes, &question->wildcard);
+	if (!route) {
+		question->named = 0;
+		return true;
+	}
+	scratch->service.group = route->group;
+	scratch->service.flags = (service->flags & ~(SERVICE_ROUTES | SERVICE_PERSISTENT)) | route->flags;
+	return true;
+}
+
+static __always_inline enum choice_by choice_of(struct scratch *scratch)
+{
+	struct choice choice = scratch->choice;
+
+	if (scratch->service.flags & SERVICE_STORED &&
+	    persistent_target(&scratch->packet, &scratch->service, &choice) >= 0)
+		return BY_STORED;
+	if (scratch->choice.is_by_client)
+		return BY_CLIENT;
+	return scratch->service.flags & SERVICE_LEAST ? BY_LOAD : scratch->choice.has_turn ? BY_TURN : BY_HASH;
+}
+
+/* What open_flow() does before it changes anything. */
+__noinline enum reason explain_target(hook_context *context, struct scratch *scratch)
+{
+	const struct settings *settings = settings_find();
+	struct question *question = question_find();
+	enum reason reason;
+
+	if (!scratch || !settings || !question)
+		return REASON_NO_TARGET;
+	reason = assign_target(scratch, settings) ?: flow_begin(context, scratch, settings);
+	if (reason)
+		return reason;
+	question->choice = choice_of(scratch);
+	question->group_offset = scratch->choice.slice.offset;
+	question->group_size = scratch->choice.slice.size;
+	return REASON_NONE;
+}
+
+__noinline enum reason explain_limits(struct scratch *scratch)
+{
+	const struct settings *settings = settings_find();
+
+	if (!scratch || !settings)
+		return REASON_NONE;
+	if (settings->flags & SETTINGS_LIMIT_SOURCES && !limit_source(&scratch->entry, settings, LIMIT_PEEK))
+		return REASON_SOURCE_LIMITED;
+	if (settings->flags & SETTINGS_LIMIT_TARGETS && !limit_target(scratch->entry.flow.target, settings, LIMIT_PEEK))
+		return REASON_TARGET_LIMITED;
+	return REASON_NONE;
+}
+
+/* Returns the obstacle on the way to the target of scratch->entry. */
+__noinline enum reason explain_hop(hook_context *context, struct scratch *scratch)
+{
+	struct question *question = question_find();
+	struct bpf_fib_lookup fib = {};
+	long result;
+
+	if (!scratch || !question)
+		return REASON_NONE;
+	fib_parameters(&fib, &scratch->packet, &scratch->rewrite);
+	result = fib_lookup(context, &fib);
+	if (result == BPF_FIB_LKUP_RET_SUCCESS || result == BPF_FIB_LKUP_RET_NO_NEIGH) {
+		question->hop_interface = fib.ifindex;
+		question->next_hop_family = fib.family == ADDRESS_FAMILY_INET ? FAMILY_V4 : FAMILY_V6;
+		__builtin_memcpy(question->next_hop, fib.ipv6_dst, sizeof(question->next_hop));
+	}
+	return obstacle_of(context, &scratch->packet, &scratch->rewrite);
+}
+
+static __always_inline enum reason explain_new(hook_context *context, struct scratch *scratch)
+{
+	enum reason reason;
+
+	if (!explain_listener(scratch))
+		return REASON_NOT_SERVICE;
+	reason = explain_target(context, scratch) ?: explain_limits(scratch);
+	return reason ?: mode_finds_source(scratch) ? REASON_NONE : REASON_NO_SOURCE_PORT;
+}
+
+static __always_inline void explain(hook_context *context, struct scratch *scratch, struct question *question)
+{
+	struct flow_entry *entry = &scratch->entry;
+	struct flow *flow = &entry->flow;
+
+	packet_from_question(&scratch->packet, question);
+	entry_from_key(entry, scratch->packet.family, &scratch->packet.key, DIRECTION_FORWARD);
+	if (record_peek(entry, DIRECTION_FORWARD, CONFIRMED) ||
+	    record_peek(entry, DIRECTION_FORWARD, HALF_OPEN | SHADOWED)) {
+		question->ends.proxy = flow_proxy(flow);
+		question->state = flow->state;
+		question->owner = flow->owner;
+		question->age = elapsed(flow->created, jiffies());
+		question->idle = elapsed(flow->seen, jiffies());
+		question->source_port = flow->source_port;
+	} else {
+		question->reason = explain_new(context, scratch);
+	}
+	ends_from_entry(&question->ends, entry, question->ends.proxy);
+	if (question->reason)
+		return;
+	question->mode = flow->mode;
+	if (mode_translates_source(flow))
+		source_address(question->source, flow, entry->addresses.vip, 4);
+	mode_rewrite_entry(scratch, DIRECTION_FORWARD);
+	hop_lookup(context, scratch);
+	question->reason = explain_hop(context, scratch);
+}
+
+#endif

@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * Counts the connections that did not come about, and tells the node of a bounded number of them. Beyond that number a failure costs
+ * two lookups, so a flood makes nothing here expensive.
+ */
+#ifndef WEIR_FLOW_FAILURE_H
+#define WEIR_FLOW_FAILURE_H
+
+#include "abi/counters.h"
+#include "abi/diagnosis_maps.h"
+#include "flow/table.h"
+
+#define FAILURES_A_SECOND 100 /* of each kind */
+#define REPEAT_SECONDS 70 /* longer than the longest pause between two SYNs of a client */
+
+static __always_inline void count_omitted(__u32 number)
+{
+	__u64 *counter = bpf_map_lookup_elem(&omitted, &number);
+
+	if (counter)
+		(*counter)++;
+}
+
+/* Whether one more record may be written in this second. CPUs that race may write a few more. */
+static __always_inline bool budget_take(__u32 number, __u32 most, const struct settings *settings)
+{
+	struct budget *budget = bpf_map_lookup_elem(&budgets, &number);
+	__u32 second = jiffies() / settings->hz;
+
+	if (!budget)
+		return false;
+	if (budget->second != second)
+		*budget = (struct budget){ .second = second };
+	if (budget->used >= most)
+		return false;
+	budget->used++;
+	return true;
+}
+
+static __always_inline void ends_from_entry(struct flow_ends *ends, const struct flow_entry *entry, __u32 proxy)
+{
+	__builtin_memcpy(ends->client, entry->addresses.client, sizeof(ends->client));
+	__builtin_memcpy(ends->vip, entry->addresses.vip, sizeof(ends->vip));
+	__builtin_memcpy(ends->target, entry->addresses.target, sizeof(ends->target));
+	ends->client_port = entry->flow.client_port;
+	ends->vip_port = entry->flow.vip_port;
+	ends->target_port = entry->flow.port;
+	ends->protocol = entry->flow.protocol;
+	ends->family = entry->flow.family;
+	ends->proxy = proxy;
+	ends->index = entry->flow.target;
+	ends->target_family = target_family(&entry->flow);
+}
+
+/* Whether this attempt of the entry's client was counted lately. A flood can only make this cache forget. */
+static __always_inline bool is_counted(const struct flow_entry *entry, __u32 attempt, const struct settings *settings)
+{
+	const struct flow *flow = &entry->flow;
+	__u64 hash = hash_mix(hash_mix(settings->table_key, flow_word(flow) << 16 | flow->vip_port),
+			      (__u64)attempt << 32 | flow->vip);
+	__u32 index = (hash >> 20) % FAILURE_MARKS, now = jiffies();
+	struct failure_mark *mark = bpf_map_lookup_elem(&failure_marks, &index);
+	bool is_repeat;
+
+	if (!mark)
+		return false;
+	is_repeat = mark->hash == hash >> 32 && now - mark->seen < REPEAT_SECONDS * settings->hz;
+	*mark = (struct failure_mark){ .hash = hash >> 32, .seen = now };
+	return is_repeat;
+}
+
+static __always_inline void count_failure(struct failure_key key)
+{
+	__u64 *count = bpf_map_lookup_elem(&failure_counts, &key), first = 1;
+
+	if (count)
+		(*count)++;
+	else if (bpf_map_update_elem(&failure_counts, &key, &first, BPF_ANY))
+		count_reason(REASON_NO_MEMORY);
+}
+
+/* attempt is the same for all packets of one connection, and another for the next one of the client's port. */
+__noinline int report_failure(struct flow_entry *entry, __u32 proxy, enum failure_kind kind, enum reason reason,
+			      __u32 attempt)
+{
+	const struct settings *settings = settings_find();
+	struct failure *failure;
+
+	if (!entry || !settings || is_counted(entry, attempt, settings))
+		return 0;
+	count_failure((struct failure_key){ .proxy = proxy, .target = entry->flow.target, .kind = kind });
+	failure = budget_take(kind, FAILURES_A_SECOND, settings) ? bpf_ringbuf_reserve(&failures, sizeof(*failure), 0) :
+								   NULL;
+	if (!failure) {
+		count_omitted(kind);
+		return 0;
+	}
+	ends_from_entry(&failure->ends, entry, proxy);
+	failure->time = bpf_ktime_get_ns();
+	failure->kind = kind;
+	failure->reason = reason;
+	bpf_ringbuf_submit(failure, BPF_RB_NO_WAKEUP);
+	return 0;
+}
+
+/* The entry's half-open flow has failed at its target. */
+static __always_inline void report_failed_flow(struct flow_entry *entry, enum failure_kind kind, enum reason reason)
+{
+	report_failure(entry, flow_proxy(&entry->flow), kind, reason, entry->flow.created + entry->flow.target);
+}
+
+/* The entry's client got no flow. Reasons that the client's next packet overcomes are no failure. */
+static __always_inline void report_refusal(struct flow_entry *entry, __u32 proxy, enum reason reason, __u32 attempt)
+{
+	enum failure_kind kind = FAILURE_NO_TARGET;
+
+	if (reason == REASON_SYN_CHALLENGED || reason == REASON_FLOW_PENDING)
+		return;
+	if (reason == REASON_DENIED || reason == REASON_HELLO_REJECTED)
+		kind = FAILURE_DENIED;
+	if (reason == REASON_SOURCE_LIMITED || reason == REASON_TARGET_LIMITED || reason == REASON_TARGET_FULL ||
+	    reason == REASON_NO_ROOM)
+		kind = FAILURE_LIMITED;
+	if (reason == REASON_NO_SOURCE_PORT)
+		kind = FAILURE_NO_PORT;
+	if (reason == REASON_SOURCE_LIMITED ||
+	    reason == REASON_NO_ROOM) /* the target that was chosen has no part in these */
+		entry->flow.target = 0;
+	report_failure(entry, proxy, kind, reason, attempt);
+}
+
+#endif

@@ -1,0 +1,230 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * Copies packets for "weir trace", before and after the data path has handled them. While nothing is traced, a packet pays for one
+ * comparison. The node moves settings.trace_until on while its reader lives, so a trace also ends when the node dies.
+ */
+#ifndef WEIR_TRACE_H
+#define WEIR_TRACE_H
+
+#include <linux/pkt_cls.h>
+#include "flow/failure.h"
+#include "mode/mode.h"
+#ifndef HOOK_XDP
+#include "packet/icmp.h"
+#endif
+
+#define TRACES_A_SECOND 1000
+
+static __always_inline struct tracing *tracing_find(void)
+{
+	__u32 zero = 0;
+
+	return bpf_map_lookup_elem(&tracings, &zero);
+}
+
+static __always_inline bool is_tracing(void)
+{
+	const struct settings *settings = settings_find();
+
+	return settings && settings->trace_until;
+}
+
+/* Returns the length of the whole frame. Kernels before 5.18 cannot copy at XDP, and give only that. */
+static __always_inline __u32 frame_copy(hook_context *context, __u8 *copy)
+{
+	__u32 length = hook_length(context);
+	__u64 some = at_most(length - 1, TRACE_BYTES - 1) + 1;
+
+#ifdef HOOK_XDP
+	if (bpf_core_enum_value_exists(enum bpf_func_id, BPF_FUNC_xdp_load_bytes))
+		bpf_xdp_load_bytes(context, 0, copy, some);
+#else
+	bpf_skb_load_bytes(context, 0, copy, some);
+#endif
+	return length;
+}
+
+/* Describes the flow of the key in scratch->entry, if it has one. */
+__noinline bool trace_find_flow(struct scratch *scratch, enum direction direction)
+{
+	struct tracing *tracing = tracing_find();
+
+	if (!scratch || !tracing ||
+	    !(record_peek(&scratch->entry, direction, CONFIRMED) ||
+	      record_peek(&scratch->entry, direction, HALF_OPEN | SHADOWED)))
+		return false;
+	ends_from_entry(&tracing->trace.ends, &scratch->entry, flow_proxy(&scratch->entry.flow));
+	tracing->trace.direction = direction;
+	return true;
+}
+
+/* Describes the client and the listener of a request without a flow. */
+__noinline bool trace_find_listener(struct scratch *scratch)
+{
+	const struct service *service = scratch ? listener_find(&scratch->packet) : NULL;
+	struct tracing *tracing = tracing_find();
+
+	if (!service || !tracing)
+		return false;
+	ends_from_entry(&tracing->trace.ends, &scratch->entry, service->proxy);
+	tracing->trace.direction = DIRECTION_FORWARD;
+	return true;
+}
+
+/* Describes the connection of the parsed packet. False if it belongs to none of ours. Requests were traced before they reach egress. */
+static __always_inline bool trace_identify(struct scratch *scratch, bool egress)
+{
+	struct packet *packet = &scratch->packet;
+
+	entry_from_key(&scratch->entry, packet->family, &packet->key, DIRECTION_REPLY);
+	if (trace_find_flow(scratch, DIRECTION_REPLY))
+		return true;
+	entry_from_key(&scratch->entry, packet->family, &packet->key, DIRECTION_FORWARD);
+	return !egress && (trace_find_flow(scratch, DIRECTION_FORWARD) || trace_find_listener(scratch));
+}
+
+/* Whether the connection is wanted. Until the packet is handled, one without a target may still get the wanted one. */
+__noinline bool trace_matches(bool is_handled)
+{
+	const struct trace_filter *filter = bpf_map_lookup_elem(&trace_filters, &(__u32){ 0 });
+	const struct tracing *tracing = tracing_find();
+	const struct flow_ends *ends;
+	__u32 difference = 0;
+
+	if (!filter || !tracing)
+		return false;
+	ends = &tracing->trace.ends;
+	for (int i = 0; i < 4; i++)
+		difference |= (ends->client[i] ^ filter->client[i]) & filter->mask[i];
+	if (difference || (filter->family && filter->family != ends->family) ||
+	    (filter->proxy != NO_PROXY && filter->proxy != ends->proxy))
+		return false;
+	return !filter->target_family || (!ends->target_port && !is_handled) ||
+	       (same_address(filter->target, ends->target) &&
+		(!filter->target_port || filter->target_port == ends->target_port));
+}
+
+/* Whether a reason's counter has moved since the last call. So the untraced packets need not note their reasons anywhere. */
+__noinline bool trace_sample_reason(__u32 reason)
+{
+	const __u64 *counter = bpf_map_lookup_elem(&verdicts, &(__u32){ reason });
+	struct tracing *tracing = tracing_find();
+	__u32 *before;
+
+	if (!counter || !tracing)
+		return false;
+	before = &tracing->verdicts[at_most(reason, REASON_COUNT - 1)];
+	if (*before == (__u32)*counter)
+		return false;
+	*before = *counter;
+	if (!is_drop(tracing->trace.reason)) /* of several reasons, that for a drop says most */
+		tracing->trace.reason = reason;
+	return true;
+}
+
+__noinline int trace_sample_reasons(void)
+{
+#pragma clang loop unroll(disable)
+	for (__u32 reason = 1; reason < REASON_COUNT; reason++)
+		trace_sample_reason(reason);
+	return 0;
+}
+
+/* Gives an ICMP error the key of the connection that it is about. XDP leaves all of them to TC. */
+__noinline bool trace_unquote(hook_context *context, struct scratch *scratch)
+{
+#ifdef HOOK_XDP
+	(void)context;
+	(void)scratch;
+	return false;
+#else
+	if (!scratch)
+		return false;
+	__builtin_memset(&scratch->quote, 0, sizeof(scratch->quote));
+	if (!icmp_is_error(context, &scratch->packet) || parse_quote(context, &scratch->packet, &scratch->quote))
+		return false;
+	scratch->packet.key = scratch->quote.key;
+	return true;
+#endif
+}
+
+/* Ends a trace whose time is over, and returns whether it goes on. */
+static __always_inline bool trace_goes_on(void)
+{
+	struct settings *settings = (struct settings *)settings_find();
+
+	if (settings && (__s32)(settings->trace_until - jiffies()) < 0)
+		settings->trace_until = 0;
+	return settings && settings->trace_until;
+}
+
+/* Copies the packet as it has come, if it may be wanted. It uses the scratch memory, which the pipeline then fills anew. */
+__noinline bool trace_begin(hook_context *context, struct scratch *scratch, enum trace_hook hook)
+{
+	struct tracing *tracing = tracing_find();
+	enum step step;
+
+	if (!scratch || !tracing)
+		return false;
+	tracing->is_active = false;
+	if (!trace_goes_on())
+		return false;
+	step = hook_parse(context, scratch, hook == TRACE_EGRESS);
+	if ((step != STEP_FIND_CONFIRMED && (step != STEP_ICMP || !trace_unquote(context, scratch))) ||
+	    !trace_identify(scratch, hook == TRACE_EGRESS) || !trace_matches(false))
+		return false;
+	trace_sample_reasons();
+	tracing->trace.reason = REASON_NONE;
+	tracing->trace.hook = hook;
+	tracing->trace.interface = scratch->packet.interface;
+	tracing->trace.length_in = frame_copy(context, tracing->trace.in);
+	return tracing->is_active = true;
+}
+
+/* Hands the packet that trace_begin() has copied to the node, with what has become of it. */
+__noinline int trace_end(hook_context *context, struct scratch *scratch, enum trace_verdict verdict)
+{
+	const struct settings *settings = settings_find();
+	struct tracing *tracing = tracing_find();
+	struct trace *trace;
+
+	if (!scratch || !settings || !tracing || !tracing->is_active)
+		return 0;
+	tracing->is_active = false;
+	trace = &tracing->trace;
+	if (trace->direction == DIRECTION_FORWARD) { /* the packet may have opened its flow, or moved it */
+		entry_set_client(&scratch->entry, trace->ends.family, trace->ends.protocol, trace->ends.client,
+				 trace->ends.client_port);
+		entry_set_vip(&scratch->entry, trace->ends.vip, trace->ends.vip_port);
+		entry_locate(&scratch->entry, settings);
+		trace_find_flow(scratch, DIRECTION_FORWARD);
+	}
+	if (!trace_matches(true))
+		return 0;
+	if (!budget_take(BUDGET_TRACE, TRACES_A_SECOND, settings)) {
+		count_omitted(BUDGET_TRACE);
+		return 0;
+	}
+	trace_sample_reasons();
+	trace->time = bpf_ktime_get_ns();
+	trace->verdict = verdict;
+	trace->length_out = verdict == TRACE_DROPPED ? 0 : frame_copy(context, trace->out);
+	if (bpf_ringbuf_output(&traces, trace, sizeof(*trace), BPF_RB_NO_WAKEUP))
+		count_omitted(BUDGET_TRACE);
+	return 0;
+}
+
+#ifndef HOOK_XDP
+/* Ends the trace of a packet at TC, if there is one, and returns its verdict. */
+static __always_inline int traced(hook_context *context, struct scratch *scratch, int verdict)
+{
+	if (is_tracing())
+		trace_end(context, scratch,
+			  verdict == TC_ACT_REDIRECT ? TRACE_SENT :
+			  verdict == TC_ACT_SHOT     ? TRACE_DROPPED :
+						       TRACE_PASSED);
+	return verdict;
+}
+#endif
+
+#endif

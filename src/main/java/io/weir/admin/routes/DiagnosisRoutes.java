@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.admin.routes;
+
+import static io.weir.admin.routes.ConnectionRoutes.parsed;
+
+import io.weir.admin.ManagedNode;
+import io.weir.admin.Refusal;
+import io.weir.admin.views.Json;
+import io.weir.diagnosis.Explanation;
+import io.weir.diagnosis.Frame;
+import io.weir.diagnosis.Inspection;
+import io.weir.diagnosis.Question;
+import io.weir.diagnosis.TracedPacket;
+import io.weir.engine.Snapshot;
+import io.weir.model.Cidr;
+import io.weir.model.Endpoint;
+import io.weir.model.Flow;
+import io.weir.model.Protocol;
+import io.weir.model.SniRoute;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+
+/** What the data path would do with a connection, and what it does with packets. */
+record DiagnosisRoutes(ManagedNode node, EventStreams events) {
+
+    private static final Duration POLL = Duration.ofMillis(25);
+    /** Only a write shows that the reader has died. */
+    private static final int POLLS_TO_HEARTBEAT = 10;
+
+    /**
+     * @param text addresses, ports and flags
+     * @param head the first bytes of the Ethernet frame, in base64
+     * @param length of the whole frame
+     */
+    record FrameView(String text, String head, int length) {
+
+        static FrameView of(Frame frame) {
+            return new FrameView(frame.text(), frame.base64(), frame.length());
+        }
+    }
+
+    /**
+     * @param hook {@code xdp}, {@code tc} or {@code egress}
+     * @param verdict this and the reason as in {@code lb_verdicts_total}
+     * @param out null if it was dropped
+     */
+    record PacketView(
+            String time,
+            String hook,
+            String interfaceName,
+            Optional<String> proxy,
+            String client,
+            Optional<String> target,
+            String verdict,
+            Optional<String> reason,
+            FrameView in,
+            Optional<FrameView> out) {
+
+        static PacketView of(TracedPacket packet) {
+            return new PacketView(
+                    packet.time().truncatedTo(ChronoUnit.MICROS).toString(),
+                    packet.hook(),
+                    packet.interfaceName(),
+                    packet.proxy(),
+                    packet.client().toString(),
+                    packet.target().map(Object::toString),
+                    packet.verdict(),
+                    packet.reason(),
+                    FrameView.of(packet.in()),
+                    packet.out().map(FrameView::of));
+        }
+    }
+
+    List<Route> routes() {
+        return List.of(
+                Route.get("explain", "What would happen to a connection now, and why; it changes nothing")
+                        .needs(Route.Access.CLIENTS)
+                        .query("client", "an address, with or without a port", Shape.of(String.class))
+                        .query("vip", "the address and port that it calls", Shape.of(String.class))
+                        .query("udp", "true: it is UDP", Shape.of(boolean.class))
+                        .query("sni", "the server name of its TLS hello", Shape.of(String.class))
+                        .answers(Shape.of(Explanation.class))
+                        .by(request -> Answer.ok(node.diagnosis().explain(question(request), node.cluster()::nameOf))),
+                Route.post(
+                                "trace",
+                                "Packets as they pass, as server-sent events; an event 'omitted' counts those that were left out")
+                        .query("client", "only of clients in this prefix", Shape.of(String.class))
+                        .query("proxy", "only of this proxy", Shape.of(String.class))
+                        .query("target", "only of this target, with or without a port", Shape.of(String.class))
+                        .answers(new Shape.Events(Shape.of(PacketView.class)))
+                        .by(this::trace));
+    }
+
+    private static Endpoint withOrWithoutPort(String text) {
+        boolean hasPort = text.matches("\\[.*]:.*|[^:]*:[^:]*");
+        return hasPort ? Endpoint.parseTarget(text) : Endpoint.withoutPort(text.replaceAll("^\\[|]$", ""));
+    }
+
+    private static Question question(Request request) {
+        Endpoint client = parsed(request, "client", DiagnosisRoutes::withOrWithoutPort)
+                .orElseThrow(() -> Refusal.invalid("?client", "is missing; write the client's address"));
+        Endpoint vip = parsed(request, "vip", Endpoint::parse)
+                .orElseThrow(() -> Refusal.invalid("?vip", "is missing; write an address and a port"));
+        if (client.address().family() != vip.address().family()) {
+            throw Refusal.invalid(
+                    "?vip",
+                    "the client and the VIP are of different address families; name both in the one that the client uses");
+        }
+        return new Question(
+                request.flag("udp") ? Protocol.UDP : Protocol.TCP,
+                client.address(),
+                Optional.of(client.port()).filter(_ -> client.hasPort()),
+                new Flow.Peer(vip.address(), vip.port()),
+                parsed(request, "sni", SniRoute::normalised));
+    }
+
+    private Answer trace(Request request) {
+        Optional<String> proxy = request.query("proxy");
+        proxy.ifPresent(name -> ProxyRoutes.require(node, name));
+        Inspection.Filter filter = new Inspection.Filter(
+                parsed(request, "client", Cidr::parse),
+                proxy.flatMap(node.operations().status()::proxy).map(Snapshot.ProxyStatus::number),
+                parsed(request, "target", DiagnosisRoutes::withOrWithoutPort));
+        return Answer.ok((Answer.Stream) response -> {
+            try (Inspection.Trace trace = node.diagnosis()
+                    .inspection()
+                    .trace(filter)
+                    .orElseThrow(
+                            () -> new Refusal(409, "not-now", "another trace runs on this node; end that one first"))) {
+                response.setContentType("text/event-stream");
+                response.setHeader("X-Accel-Buffering", "no");
+                pump(trace, response.getOutputStream());
+            } catch (IOException gone) {
+                // The reader has ended, which ends the trace.
+            } catch (InterruptedException stopped) {
+                Thread.currentThread().interrupt();
+            }
+        });
+    }
+
+    private void pump(Inspection.Trace trace, OutputStream out) throws IOException, InterruptedException {
+        BooleanSupplier mayGoOn = events.admitted();
+        for (int polls = 0; mayGoOn.getAsBoolean(); polls++) {
+            for (TracedPacket packet : trace.read()) {
+                out.write(("event: packet\ndata: "
+                                + new String(Json.bytes(PacketView.of(packet)), StandardCharsets.UTF_8) + "\n\n")
+                        .getBytes(StandardCharsets.UTF_8));
+            }
+            if (polls % POLLS_TO_HEARTBEAT == 0) {
+                out.write(("event: omitted\ndata: {\"omitted\":" + trace.omitted() + "}\n\n")
+                        .getBytes(StandardCharsets.UTF_8));
+            }
+            out.flush();
+            Thread.sleep(POLL);
+        }
+    }
+}

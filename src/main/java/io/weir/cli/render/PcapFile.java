@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cli.render;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Arrays;
+import java.util.Set;
+
+/** Writes Ethernet frames with comments as pcapng (draft-ietf-opsawg-pcapng). Each is written whole, so the file can be read at any time. */
+public final class PcapFile implements AutoCloseable {
+
+    private static final int SECTION = 0x0a0d0d0a;
+    private static final int INTERFACE = 1;
+    private static final int PACKET = 6;
+    private static final int BYTE_ORDER = 0x1a2b3c4d;
+    private static final short ETHERNET = 1;
+    private static final short COMMENT = 1;
+    private static final short FLAGS = 2;
+
+    private final FileChannel file;
+
+    /** Only its owner may read a new file, because frames hold the first bytes of what clients send. */
+    public PcapFile(Path path) throws IOException {
+        this.file = FileChannel.open(
+                path,
+                Set.of(StandardOpenOption.WRITE, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING),
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        block(
+                SECTION,
+                ByteBuffer.allocate(16)
+                        .putInt(BYTE_ORDER)
+                        .putShort((short) 1)
+                        .putShort((short) 0)
+                        .putLong(-1));
+        block(
+                INTERFACE,
+                ByteBuffer.allocate(8).putShort(ETHERNET).putShort((short) 0).putInt(0));
+    }
+
+    /** @param length of the whole frame, of which the head is the beginning */
+    public void write(Instant time, byte[] head, int length, boolean isInbound, String comment) throws IOException {
+        byte[] text = comment.getBytes(StandardCharsets.UTF_8);
+        ByteBuffer body = ByteBuffer.allocate(20 + padded(head) + 4 + padded(text) + 8 + 4)
+                .putInt(0)
+                .putLong(ChronoUnit.MICROS.between(Instant.EPOCH, time))
+                .putInt(head.length)
+                .putInt(length)
+                .put(Arrays.copyOf(head, padded(head)));
+        body.putShort(COMMENT).putShort((short) text.length).put(Arrays.copyOf(text, padded(text)));
+        block(
+                PACKET,
+                body.putShort(FLAGS)
+                        .putShort((short) 4)
+                        .putInt(isInbound ? 1 : 2)
+                        .putInt(0));
+    }
+
+    private static int padded(byte[] bytes) {
+        return (bytes.length + 3) & ~3;
+    }
+
+    private void block(int type, ByteBuffer body) throws IOException {
+        int length = body.capacity() + 12;
+        ByteBuffer block = ByteBuffer.allocate(length)
+                .putInt(type)
+                .putInt(length)
+                .put(body.flip())
+                .putInt(length)
+                .flip();
+        while (block.hasRemaining()) {
+            file.write(block);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        file.close();
+    }
+}

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.dataplane.flows;
+
+import io.weir.dataplane.abi.DiagnosisAbi;
+import io.weir.dataplane.abi.FlowAbi;
+import io.weir.dataplane.abi.FlowState;
+import io.weir.dataplane.abi.Jiffies;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.Reason;
+import io.weir.dataplane.abi.StoredFlow;
+import io.weir.dataplane.maps.Counters;
+import io.weir.libbpf.BpfMap;
+import io.weir.libbpf.RingBuffer;
+import io.weir.model.Protocol;
+import io.weir.stats.FailedConnection;
+import io.weir.stats.Failure;
+import io.weir.stats.FailureSource;
+import io.weir.stats.IndexLookup;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/** Reads the failed connections of {@code bpf/flow/failure.h}. */
+public final class KernelFailures implements FailureSource, AutoCloseable {
+
+    /** A client has sent its SYN again by then. */
+    private static final Duration PATIENCE = Duration.ofMillis(1500);
+
+    private final Function<String, BpfMap> maps;
+    private final Jiffies jiffies;
+    private final IndexLookup names;
+    private final RingBuffer ring;
+
+    /** @param maps the maps by name; the caller closes them after this */
+    public KernelFailures(Function<String, BpfMap> maps, Jiffies jiffies, IndexLookup names) {
+        this.maps = maps;
+        this.jiffies = jiffies;
+        this.names = names;
+        this.ring = new RingBuffer(maps.apply(MapShape.FAILURES));
+    }
+
+    @Override
+    public void read(Consumer<FailedConnection> reader) {
+        ring.consume(record -> reader.accept(failure(record)), Integer.MAX_VALUE);
+    }
+
+    private FailedConnection failure(MemorySegment record) {
+        FlowEnds ends = new FlowEnds(record);
+        return new FailedConnection(
+                ends.time(DiagnosisAbi.Failure.TIME),
+                ends.protocol(),
+                ends.client(),
+                ends.vip(),
+                ends.proxy().flatMap(names::proxy),
+                ends.target().filter(_ -> DiagnosisAbi.FlowEnds.INDEX.getInt(record) != 0),
+                Failure.values()[DiagnosisAbi.Failure.KIND.getInt(record)],
+                ends.reason(DiagnosisAbi.Failure.REASON).map(Reason::text),
+                false);
+    }
+
+    @Override
+    public long omitted() {
+        return new Counters(maps).failuresOmitted();
+    }
+
+    @Override
+    public List<FailedConnection> pending(Predicate<FailedConnection> wanted, int limit) {
+        List<FailedConnection> found = new ArrayList<>();
+        long now = Counters.jiffies(maps.apply(MapShape.EXPIRY));
+        FlowTable.walkRecords(maps.apply(MapShape.FLOWS), stored -> {
+            if (isWaiting(stored)) {
+                Duration age = jiffies.since(stored.get(FlowAbi.Flow.CREATED), now);
+                Optional.of(pending(stored, age))
+                        .filter(_ -> age.compareTo(PATIENCE) > 0)
+                        .filter(wanted)
+                        .ifPresent(found::add);
+            }
+            return found.size() < limit;
+        });
+        return found;
+    }
+
+    /** The same handshakes that expiry will count, see {@code has_failed()}. */
+    private static boolean isWaiting(StoredFlow stored) {
+        return (stored.state() == FlowState.SYN_SENT || stored.state() == FlowState.SYN_RECEIVED)
+                && ((stored.get(FlowAbi.Flow.ANSWERED) & FlowAbi.ANSWERED_UNPROVEN) == 0
+                        || (stored.get(FlowAbi.Flow.MODE) & FlowAbi.MODE_DSR) != 0);
+    }
+
+    private FailedConnection pending(StoredFlow stored, Duration age) {
+        return new FailedConnection(
+                Instant.now().minus(age),
+                Protocol.TCP,
+                stored.client(),
+                stored.vip(),
+                names.proxy(stored.proxy()),
+                Optional.of(stored.target()),
+                stored.state() == FlowState.SYN_SENT ? Failure.UNANSWERED : Failure.INCOMPLETE,
+                Optional.empty(),
+                true);
+    }
+
+    @Override
+    public void close() {
+        ring.close();
+    }
+}

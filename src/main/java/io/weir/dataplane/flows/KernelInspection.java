@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.dataplane.flows;
+
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+
+import io.weir.dataplane.abi.Addresses;
+import io.weir.dataplane.abi.DiagnosisAbi;
+import io.weir.dataplane.abi.FlowState;
+import io.weir.dataplane.abi.Jiffies;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.Reason;
+import io.weir.dataplane.abi.ServiceAbi;
+import io.weir.dataplane.host.KernelErrors;
+import io.weir.dataplane.maps.BpfObjects;
+import io.weir.diagnosis.Inspection;
+import io.weir.diagnosis.Prediction;
+import io.weir.diagnosis.Question;
+import io.weir.libbpf.BpfMap;
+import io.weir.libbpf.Interfaces;
+import io.weir.libbpf.MappedArray;
+import io.weir.libbpf.RoutingTable;
+import io.weir.model.IpAddress;
+import io.weir.stats.IndexLookup;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.logging.Filter;
+import java.util.stream.IntStream;
+
+/** Asks {@code weir_explain} of {@code bpf/explain.h}, and starts traces. */
+public final class KernelInspection implements Inspection, AutoCloseable {
+
+    private static final int LOOPBACK = 1;
+
+    private final BpfObjects objects;
+    private final FlowOrders orders;
+    private final Jiffies jiffies;
+    private final IndexLookup names;
+    private Optional<KernelTrace> trace = Optional.empty();
+
+    /** @param objects closed after this, as are the orders */
+    public KernelInspection(BpfObjects objects, FlowOrders orders, Jiffies jiffies, IndexLookup names) {
+        this.objects = objects;
+        this.orders = orders;
+        this.jiffies = jiffies;
+        this.names = names;
+    }
+
+    @Override
+    public synchronized Prediction predict(Question question, int interfaceIndex) {
+        return KernelErrors.translate(() -> {
+            BpfMap questions = objects.map(MapShape.QUESTIONS);
+            try (Arena arena = Arena.ofConfined()) {
+                questions.update(arena.allocateFrom(JAVA_INT, 0), asked(question, interfaceIndex, arena));
+                objects.program(BpfObjects.EXPLAIN).run(BpfObjects.RUN);
+                return prediction(question, questions.element(arena));
+            }
+        });
+    }
+
+    /** Without a port it is asked for port 0, which no connection has. */
+    private static MemorySegment asked(Question question, int interfaceIndex, Arena arena) {
+        MemorySegment struct = DiagnosisAbi.Question.LAYOUT.allocate(arena);
+        Addresses.write(struct, DiagnosisAbi.FlowEnds.CLIENT, question.client());
+        Addresses.write(struct, DiagnosisAbi.FlowEnds.VIP, question.vip().address());
+        DiagnosisAbi.FlowEnds.CLIENT_PORT.set(struct, question.clientPort().orElse(0));
+        DiagnosisAbi.FlowEnds.VIP_PORT.set(struct, question.vip().port());
+        DiagnosisAbi.FlowEnds.PROTOCOL.set(struct, question.protocol().number());
+        DiagnosisAbi.FlowEnds.FAMILY.set(
+                struct, Addresses.number(question.client().family()));
+        DiagnosisAbi.FlowEnds.PROXY.set(struct, DiagnosisAbi.NO_PROXY);
+        DiagnosisAbi.Question.INTERFACE.set(struct, interfaceIndex);
+        int text = ServiceAbi.SniKey.NAME.offset();
+        question.serverName().ifPresent(name -> struct.setString(DiagnosisAbi.Question.NAME.offset() + text, name));
+        question.wildcard().ifPresent(name -> struct.setString(DiagnosisAbi.Question.WILDCARD.offset() + text, name));
+        return struct;
+    }
+
+    private Prediction prediction(Question question, MemorySegment answer) {
+        FlowEnds ends = new FlowEnds(answer);
+        Optional<Reason> reason = ends.reason(DiagnosisAbi.Question.REASON);
+        int named = DiagnosisAbi.Question.NAMED.getInt(answer);
+        int leaves = DiagnosisAbi.Question.HOP_INTERFACE.getInt(answer);
+        return new Prediction(
+                ends.proxy(),
+                ends.target(),
+                reason.map(Reason::text),
+                reason.filter(why -> why.verdict() == Reason.Verdict.DROPPED
+                                || why == Reason.NOT_SERVICE
+                                || why == Reason.NO_ROUTE
+                                || why == Reason.FORWARDING_OFF)
+                        .isPresent(),
+                named == 0 ? Optional.empty() : named == 1 ? question.serverName() : question.wildcard(),
+                Prediction.Choice.values()[DiagnosisAbi.Question.CHOICE.getInt(answer)],
+                question.clientPort().isPresent()
+                        ? Map.of()
+                        : slots(
+                                DiagnosisAbi.Question.GROUP_OFFSET.getInt(answer),
+                                DiagnosisAbi.Question.GROUP_SIZE.getInt(answer)),
+                Optional.of(ends.peer(DiagnosisAbi.Question.SOURCE, DiagnosisAbi.Question.SOURCE_PORT, ends.family()))
+                        .filter(source -> !source.address().isUnspecified()),
+                Optional.of(leaves)
+                        .filter(index -> index != 0)
+                        .map(index -> new Prediction.Hop(
+                                Addresses.read(
+                                        answer,
+                                        DiagnosisAbi.Question.NEXT_HOP,
+                                        Addresses.family(DiagnosisAbi.Question.NEXT_HOP_FAMILY.getInt(answer))),
+                                Interfaces.name(index).orElse("interface " + index))),
+                record(answer));
+    }
+
+    private Map<Integer, Integer> slots(int offset, int size) {
+        Map<Integer, Integer> counts = new HashMap<>();
+        try (MappedArray slots = objects.map(MapShape.SLOTS).map()) {
+            IntStream.range(offset, offset + size)
+                    .forEach(slot -> counts.merge(slots.readShort(slot) & 0xffff, 1, Integer::sum));
+        }
+        return counts;
+    }
+
+    private Optional<Prediction.Recorded> record(MemorySegment answer) {
+        int owner = DiagnosisAbi.Question.OWNER.getInt(answer);
+        return Optional.of(FlowState.of(DiagnosisAbi.Question.STATE.getInt(answer)))
+                .filter(state -> state != FlowState.NONE)
+                .map(state -> new Prediction.Recorded(
+                        state.name().toLowerCase(Locale.ROOT),
+                        jiffies.duration(DiagnosisAbi.Question.AGE.get(answer)),
+                        jiffies.duration(DiagnosisAbi.Question.IDLE.get(answer)),
+                        owner == 0 ? Optional.empty() : ShadowOwners.name(objects.map(MapShape.SHADOW_OWNERS), owner)));
+    }
+
+    @Override
+    public OptionalInt interfaceTo(IpAddress address) {
+        try (RoutingTable routes = new RoutingTable()) {
+            return routes.isOwn(address.bytes()) ? OptionalInt.of(LOOPBACK) : routes.interfaceTo(address.bytes());
+        }
+    }
+
+    @Override
+    public synchronized Optional<Trace> trace(Filter filter) {
+        if (trace.filter(KernelTrace::isOpen).isPresent()) {
+            return Optional.empty();
+        }
+        trace = Optional.of(KernelErrors.translate(() -> new KernelTrace(objects::map, filter, orders::now, names)));
+        return trace.map(Trace.class::cast);
+    }
+
+    @Override
+    public synchronized void close() {
+        trace.ifPresent(KernelTrace::close);
+    }
+}

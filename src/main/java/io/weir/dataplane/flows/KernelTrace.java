@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.dataplane.flows;
+
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+
+import io.weir.dataplane.abi.Addresses;
+import io.weir.dataplane.abi.DiagnosisAbi;
+import io.weir.dataplane.abi.Field;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.Reason;
+import io.weir.dataplane.maps.Counters;
+import io.weir.dataplane.maps.SettingsTable;
+import io.weir.diagnosis.Frame;
+import io.weir.diagnosis.Inspection;
+import io.weir.diagnosis.TracedPacket;
+import io.weir.engine.RefusedException;
+import io.weir.libbpf.BpfMap;
+import io.weir.libbpf.Interfaces;
+import io.weir.libbpf.RingBuffer;
+import io.weir.model.Cidr;
+import io.weir.model.IpAddress;
+import io.weir.stats.IndexLookup;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+
+/** A running trace of {@code bpf/trace.h}. */
+final class KernelTrace implements Inspection.Trace {
+
+    /** The data path stops by itself when the node has not read for so long. */
+    private static final Duration LEASE = Duration.ofSeconds(3);
+    /** In the order of {@code enum trace_hook}. */
+    private static final List<String> HOOKS = List.of("xdp", "tc", "egress");
+
+    private static final int SENT = 0;
+    private static final int DROPPED = 2;
+
+    private final RingBuffer ring;
+    private final SettingsTable settings;
+    private final Counters counters;
+    private final LongSupplier clock;
+    private final IndexLookup names;
+    private final long omittedBefore;
+    private final Map<Integer, String> interfaces = new HashMap<>();
+    private boolean isOpen = true;
+
+    /** @param clock jiffies */
+    KernelTrace(Function<String, BpfMap> maps, Inspection.Filter filter, LongSupplier clock, IndexLookup names) {
+        this.ring = new RingBuffer(maps.apply(MapShape.TRACES));
+        this.settings = new SettingsTable(maps.apply(MapShape.SETTINGS));
+        this.counters = new Counters(maps);
+        this.clock = clock;
+        this.names = names;
+        settings.traceUntil(0); // A node that was killed may have left its trace running.
+        ring.consume(_ -> {}, Integer.MAX_VALUE);
+        this.omittedBefore = counters.omitted(DiagnosisAbi.BUDGET_TRACE);
+        write(filter, maps.apply(MapShape.TRACE_FILTERS));
+        renew();
+    }
+
+    private static void write(Inspection.Filter filter, BpfMap filters) {
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment struct = DiagnosisAbi.TraceFilter.LAYOUT.allocate(arena);
+            filter.client().ifPresent(prefix -> {
+                byte[] ones = prefix.address().bytes();
+                Arrays.fill(ones, (byte) -1);
+                Addresses.write(struct, DiagnosisAbi.TraceFilter.CLIENT, prefix.address());
+                Addresses.write(
+                        struct,
+                        DiagnosisAbi.TraceFilter.MASK,
+                        new Cidr(IpAddress.ofBytes(ones), prefix.prefixLength()).address());
+                DiagnosisAbi.TraceFilter.FAMILY.set(
+                        struct, Addresses.number(prefix.address().family()));
+            });
+            filter.target().ifPresent(target -> {
+                Addresses.write(struct, DiagnosisAbi.TraceFilter.TARGET, target.address());
+                DiagnosisAbi.TraceFilter.TARGET_PORT.set(struct, target.port());
+                DiagnosisAbi.TraceFilter.TARGET_FAMILY.set(
+                        struct, Addresses.number(target.address().family()));
+            });
+            DiagnosisAbi.TraceFilter.PROXY.set(struct, filter.proxy().orElse(DiagnosisAbi.NO_PROXY));
+            filters.update(arena.allocateFrom(JAVA_INT, 0), struct);
+        }
+    }
+
+    private void renew() {
+        settings.traceUntil((clock.getAsLong() + settings.jiffies().of(LEASE)) | 1);
+    }
+
+    synchronized boolean isOpen() {
+        return isOpen;
+    }
+
+    @Override
+    public synchronized List<TracedPacket> read() {
+        requireOpen();
+        renew();
+        List<TracedPacket> packets = new ArrayList<>();
+        ring.consume(record -> packets.add(packet(record)), Integer.MAX_VALUE);
+        return packets;
+    }
+
+    private void requireOpen() {
+        if (!isOpen) {
+            throw new RefusedException(RefusedException.Reason.CLOSED, "the node is being stopped");
+        }
+    }
+
+    private TracedPacket packet(MemorySegment record) {
+        FlowEnds ends = new FlowEnds(record);
+        int verdict = DiagnosisAbi.Trace.VERDICT.getInt(record);
+        Optional<Reason> reason = ends.reason(DiagnosisAbi.Trace.REASON);
+        int hook = DiagnosisAbi.Trace.HOOK.getInt(record);
+        // An answer in a packet's place is sent too, and at egress the kernel sends what is passed to it.
+        Reason.Verdict plain = verdict == DROPPED
+                ? Reason.Verdict.DROPPED
+                : verdict == SENT || hook == HOOKS.size() - 1 ? Reason.Verdict.FORWARDED : Reason.Verdict.PASSED;
+        return new TracedPacket(
+                ends.time(DiagnosisAbi.Trace.TIME),
+                HOOKS.get(hook),
+                interfaces.computeIfAbsent(
+                        DiagnosisAbi.Trace.INTERFACE.getInt(record),
+                        index -> Interfaces.name(index).orElse("interface " + index)),
+                ends.proxy().flatMap(names::proxy),
+                ends.client(),
+                ends.target(),
+                reason.map(Reason::verdict)
+                        .filter(named -> named != Reason.Verdict.FORWARDED
+                                && (named != Reason.Verdict.PASSED_REWRITTEN || verdict != SENT))
+                        .orElse(plain)
+                        .text(),
+                reason.map(Reason::text),
+                frame(record, DiagnosisAbi.Trace.IN, DiagnosisAbi.Trace.LENGTH_IN),
+                verdict == DROPPED
+                        ? Optional.empty()
+                        : Optional.of(frame(record, DiagnosisAbi.Trace.OUT, DiagnosisAbi.Trace.LENGTH_OUT)));
+    }
+
+    private static Frame frame(MemorySegment record, Field bytes, Field length) {
+        return new Frame(
+                record.asSlice(bytes.offset(), bytes.size()).toArray(ValueLayout.JAVA_BYTE), length.getInt(record));
+    }
+
+    @Override
+    public synchronized long omitted() {
+        requireOpen();
+        return counters.omitted(DiagnosisAbi.BUDGET_TRACE) - omittedBefore;
+    }
+
+    @Override
+    public synchronized void close() {
+        if (isOpen) {
+            isOpen = false;
+            settings.traceUntil(0);
+            settings.close();
+            ring.close();
+        }
+    }
+}

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.stats;
+
+import java.util.Locale;
+
+/** Why a connection did not come about, in the order of {@code enum failure_kind}. */
+public enum Failure {
+    REFUSED("the target refused it: nothing listens on its port, or its firewall rejects"),
+    UNANSWERED(
+            "no answer came: the target is down, drops the client, has no route back through this host, or in direct return lacks the VIP"),
+    INCOMPLETE(
+            "the target answered, but the client did not complete the handshake: the answer does not reach it, or its address is forged"),
+    DENIED(":allow, :deny or :when-no-name keeps the client out"),
+    LIMITED("a rate limit, :max-connections or a full flow table has refused it"),
+    NO_TARGET("no target could take it: all are drained, unhealthy, of another family, or without a route"),
+    NO_PORT("the source ports towards the target are used up: add an address to :source-addresses");
+
+    private final String meaning;
+
+    Failure(String meaning) {
+        this.meaning = meaning;
+    }
+
+    /** The name in metrics, status and the access log. */
+    public String text() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+
+    public String meaning() {
+        return meaning;
+    }
+}

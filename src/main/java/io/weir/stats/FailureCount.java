@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.stats;
+
+import io.weir.model.Endpoint;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The failed connections of a proxy, of one kind.
+ *
+ * @param target empty for those that got none
+ */
+public record FailureCount(String proxy, Optional<Endpoint> target, Failure failure, long connections) {
+
+    /** Those of present proxies and targets, in a fixed order. */
+    public static List<FailureCount> of(
+            DataPathCounts counts, Map<Integer, String> proxies, Map<Integer, Endpoint> targets) {
+        return counts.failures().stream()
+                .filter(one -> proxies.containsKey(one.place().proxy())
+                        && (one.place().target() == 0
+                                || targets.containsKey(one.place().target())))
+                .map(one -> new FailureCount(
+                        proxies.getOrDefault(one.place().proxy(), ""),
+                        Optional.ofNullable(targets.get(one.place().target())),
+                        one.failure(),
+                        one.connections()))
+                .sorted(Comparator.comparing(FailureCount::proxy)
+                        .thenComparing(
+                                count -> count.target().map(Endpoint::toString).orElse(""))
+                        .thenComparing(FailureCount::failure))
+                .toList();
+    }
+}

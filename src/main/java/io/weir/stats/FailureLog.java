@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.stats;
+
+import io.weir.model.Feed;
+import io.weir.model.Subscription;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Keeps the latest failed connections, and hands them to the access log. */
+public final class FailureLog implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(FailureLog.class);
+
+    /** Of each kind, so that a flood of one kind pushes no other out. */
+    static final int KEPT = 1000;
+
+    private static final long POLL_MS = 100;
+
+    /** A line of the access log. */
+    sealed interface Entry {}
+
+    record Failed(FailedConnection connection) implements Entry {}
+
+    /** So many failed connections have no line of their own. */
+    record Omitted(Instant time, long connections) implements Entry {}
+
+    private final FailureSource source;
+    private final Map<Failure, Deque<FailedConnection>> latest = new EnumMap<>(Failure.class);
+    private final Feed<Entry> entries = new Feed<>();
+    private final ScheduledExecutorService reader = Executors.newSingleThreadScheduledExecutor(
+            Thread.ofPlatform().name("weir-failures").daemon().factory());
+    private long omitted;
+
+    public FailureLog(FailureSource source) {
+        this.source = source;
+        this.omitted = source.omitted();
+    }
+
+    public FailureLog start() {
+        var _ = reader.scheduleWithFixedDelay(() -> guarded(this::read), POLL_MS, POLL_MS, TimeUnit.MILLISECONDS);
+        var _ = reader.scheduleWithFixedDelay(() -> guarded(this::tellOmitted), 1, 1, TimeUnit.SECONDS);
+        return this;
+    }
+
+    /** An exception would end the schedule. */
+    private static void guarded(Runnable work) {
+        try {
+            work.run();
+        } catch (RuntimeException failed) {
+            LOG.warn("failed connections could not be read: {}", failed.toString());
+        }
+    }
+
+    private synchronized void read() {
+        source.read(connection -> {
+            Deque<FailedConnection> kept = latest.computeIfAbsent(connection.failure(), _ -> new ArrayDeque<>());
+            if (kept.size() == KEPT) {
+                kept.removeFirst();
+            }
+            kept.addLast(connection);
+            entries.tell(new Failed(connection));
+        });
+    }
+
+    void tellOmitted() {
+        long now = source.omitted();
+        if (now > omitted) {
+            entries.tell(new Omitted(Instant.now(), now - omitted));
+        }
+        omitted = now;
+    }
+
+    Subscription<Entry> subscribe(int capacity) {
+        return entries.subscribe(capacity);
+    }
+
+    /** The newest first, with the handshakes that are still waiting. */
+    public List<FailedConnection> latest(ConnectionFilter filter, int limit) {
+        List<FailedConnection> all =
+                new ArrayList<>(source.pending(connection -> connection.matches(filter), Math.min(limit, KEPT)));
+        synchronized (this) {
+            read();
+            latest.values()
+                    .forEach(kept -> kept.stream()
+                            .filter(connection -> connection.matches(filter))
+                            .forEach(all::add));
+        }
+        return all.stream()
+                .sorted(Comparator.comparing(FailedConnection::time).reversed())
+                .limit(limit)
+                .toList();
+    }
+
+    @Override
+    public void close() {
+        reader.close();
+    }
+}

@@ -1,0 +1,329 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.testing.LabTest;
+import java.io.IOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** One node with a proxy for each way in which a connection can fail. */
+@LabTest
+class DiagnosisTest {
+
+    private static final String STRANGER = "192.0.2.11";
+    private static final String PROXIES = """
+            {:name "web" :listen {:addresses ["192.0.2.80" "2001:db8::80"] :port 80} :deny ["192.0.2.11"]
+             :default-target [{:ip "10.80.1.2" :port 80 :weight 3} {:ip "10.80.2.2" :port 80 :weight 1} {:ip "fd80:1::2" :port 80 :weight 1}]}
+            {:name "closed" :listen {:address "192.0.2.80" :port 81} :default-target "10.80.1.2:81"}
+            {:name "lost" :listen {:address "192.0.2.80" :port 82} :default-target "10.80.2.2:82"}
+            {:name "forged" :listen {:address "192.0.2.80" :port 83} :default-target "10.80.1.2:83"}
+            {:name "small" :listen {:address "192.0.2.80" :port 84} :default-target [{:ip "10.80.1.2" :port 84 :max-connections 1}]}
+            {:name "empty" :listen {:address "192.0.2.80" :port 85} :default-target "10.80.1.2:85"}
+            {:name "turns" :listen {:address "192.0.2.80" :port 86} :algorithm :round-robin :mode :full-nat :default-target ["10.80.1.2:80" "10.80.2.2:80"]}
+            {:name "names" :listen {:address "192.0.2.80" :port 87} :default-target "10.80.1.2:80"
+             :sni-routes [{:sni-hostname "*.shop.test" :target "10.80.2.2:80"}]}
+            {:name "flooded" :listen {:address "192.0.2.80" :port 88} :allow ["203.0.113.0/24"] :default-target "10.80.1.2:80"}
+            """;
+
+    private static Site site;
+    private static Weir weir;
+    private static Console console;
+
+    @BeforeAll
+    static void start() {
+        site = Site.twoArm(2, Site.Frames.WHOLE);
+        weir = new Weir(site.balancer(), "weir");
+        console = new Console(site.balancer());
+        site.client().address("eth0", STRANGER + "/24", "192.0.2.12/24");
+        List.of(80, 83, 84).forEach(port -> Backend.start(site.serverHost(1), "web1", port));
+        List.of(80, 82).forEach(port -> Backend.start(site.serverHost(2), "web2", port));
+        weir.begin(configuration("native")).await(line -> line.contains(" ready: "));
+    }
+
+    private static String configuration(String mode) {
+        return """
+                {:proxies [%s]
+                 :settings {:pin-path "%s" :xdp-mode :%s :admin-api {:enabled true} :syn-timeout-sec 1 :vrrp-notify-fifo "%s"
+                            :access-log {:enabled true :path "%s"}}}
+                """.formatted(
+                PROXIES, weir.pins(), mode, site.lab().file("vrrp"), site.lab().file("access.log"));
+    }
+
+    @AfterAll
+    static void stop() {
+        site.close();
+    }
+
+    @Test
+    void each_kind_of_failure_is_counted_once_and_is_listed_and_logged() throws IOException {
+        site.serverHost(2).run("ip route add unreachable 192.0.2.12");
+        site.client()
+                .run(
+                        "nft 'add table inet deaf; add chain inet deaf in { type filter hook input priority 0; }; add rule inet deaf in tcp sport 83 drop'");
+        console.post("drains", "{\"proxy\":\"empty\",\"target\":\"10.80.1.2:85\"}");
+        site.lab().closes(Conversation.tcp(site.client(), Site.VIP_V4, 84)).ask();
+
+        fail(STRANGER, 80);
+        fail("192.0.2.12", 82);
+        List.of(81, 83, 84, 85).forEach(port -> fail(Site.CLIENT_V4, port));
+
+        List<String> expected = List.of(
+                "closed 10.80.1.2:81 refused 1",
+                "empty - no_target 1",
+                "forged 10.80.1.2:83 incomplete 1",
+                "lost 10.80.2.2:82 unanswered 1",
+                "small - limited 1",
+                "web - denied 1");
+        Await.until("the handshakes have timed out", () -> counts().size() == expected.size());
+        assertThat(counts()).isEqualTo(expected);
+        assertThat(weir.start(List.of(), "status").finish())
+                .anyMatch(line -> line.matches("lost +10.80.2.2:82 +unanswered +1"));
+        assertThat(weir.start(List.of(), "connections", "--failed", "--client", "192.0.2.12")
+                        .finish())
+                .hasSize(4)
+                .anyMatch(
+                        line -> line.matches(".* tcp +192.0.2.12:\\d+ +192.0.2.80:82 +lost +10.80.2.2:82 +unanswered"))
+                .anyMatch(line -> line.contains("has no route back"));
+        for (String count : expected) {
+            String[] words = count.split(" ");
+            Await.until(
+                    count + " is logged",
+                    () -> log().anyMatch(line -> line.contains("\"proxy\":\"" + words[0] + "\"")
+                            && line.contains("\"ended\":\"" + words[2] + "\"")));
+        }
+    }
+
+    @Test
+    void a_flood_is_counted_whole_and_logged_at_a_bounded_rate() {
+        int clients = 3000;
+        long began = System.nanoTime();
+        flood(clients);
+        long seconds = 2 + Duration.ofNanos(System.nanoTime() - began).toSeconds();
+
+        Await.until("all are counted", () -> counts("flooded").equals(List.of("flooded - denied " + clients)));
+        long omitted = console.get("connections/failed?limit=1").path("omitted").asLong();
+        assertThat(clients - omitted)
+                .as("100 a second, and a few of processors that race")
+                .isBetween(90L, 110 * seconds);
+        Await.until(
+                "the log has each, or says how many it lacks",
+                () -> log().filter(line -> line.contains("\"flooded\"")).count() == clients - omitted
+                        && log().filter(line -> line.contains("\"omitted\""))
+                                        .mapToLong(line -> Long.parseLong(line.replaceAll(".*:|}", "")))
+                                        .sum()
+                                == omitted);
+    }
+
+    @Test
+    void explain_names_the_target_that_each_connection_then_gets() throws IOException {
+        Set<String> servers = new HashSet<>();
+        for (int port = 20_000; port < 20_024; port++) {
+            String target =
+                    explain(Site.CLIENT_V4 + ":" + port, "80").path("target").asText();
+            try (Conversation made = Conversation.tcp(
+                    site.client(), new InetSocketAddress(Site.CLIENT_V4, port), Site.VIP_V4, 80, 5000)) {
+                servers.add(made.ask());
+                assertThat(target).isEqualTo(made.ask().equals("web1") ? "10.80.1.2:80" : "10.80.2.2:80");
+                JsonNode existing = explain(Site.CLIENT_V4 + ":" + port, "80");
+                assertThat(List.of(
+                                existing.path("state").asText(),
+                                existing.path("target").asText()))
+                        .containsExactly("established", target);
+            }
+        }
+        assertThat(servers).hasSize(2);
+    }
+
+    @Test
+    void explain_takes_no_turn_and_makes_no_record() throws IOException {
+        for (int round = 0; round < 3; round++) {
+            long before =
+                    console.get("connections/count?proxy=turns").path("count").asLong();
+            JsonNode answer = explain(Site.CLIENT_V4 + ":30000", "86");
+            assertThat(explain(Site.CLIENT_V4 + ":30000", "86").path("target")).isEqualTo(answer.path("target"));
+            assertThat(console.get("connections/count?proxy=turns")
+                            .path("count")
+                            .asLong())
+                    .isEqualTo(before);
+
+            Conversation.Seen seen = site.lab()
+                    .closes(Conversation.tcp(site.client(), Site.VIP_V4, 86))
+                    .seen();
+            String number = seen.server().substring("web".length());
+            assertThat(answer.path("target").asText()).isEqualTo("10.80." + number + ".2:80");
+            assertThat(answer.path("source").asText()).isEqualTo("10.80." + number + ".1");
+            assertThat(answer.path("interface-name").asText()).isEqualTo("back" + number);
+        }
+    }
+
+    @Test
+    void explain_gives_shares_routes_and_the_step_that_refuses() {
+        assertThat(explain(Site.CLIENT_V4, "80").path("shares").toString())
+                .isEqualTo(
+                        "[{\"target\":\"10.80.1.2:80\",\"percent\":75.0},{\"target\":\"10.80.2.2:80\",\"percent\":25.0}]");
+        assertThat(console.get("'explain?client=%5B2001:db8::10%5D:9&vip=%5B2001:db8::80%5D:80'")
+                        .path("target")
+                        .asText())
+                .isEqualTo("[fd80:1::2]:80");
+        assertThat(explain(Site.CLIENT_V4 + ":9", "87&sni=a.shop.test")
+                        .path("target")
+                        .asText())
+                .isEqualTo("10.80.2.2:80");
+        assertThat(explain(Site.CLIENT_V4 + ":9", "87&sni=shop.test")
+                        .path("target")
+                        .asText())
+                .isEqualTo("10.80.1.2:80");
+        assertThat(explain(Site.CLIENT_V4, "99").path("reason").asText()).isEqualTo("not_service");
+        assertThat(explain(STRANGER + ":9", "80").path("target").isNull()).isTrue();
+        assertThat(weir.start(List.of(), "explain", STRANGER, "192.0.2.80:80").finish())
+                .anyMatch(line -> line.matches("rule +:deny 192.0.2.11.*"))
+                .anyMatch(line -> line.matches("refused +denied: .*"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"tc", "generic", "native"})
+    void trace_shows_both_sides_of_each_packet_and_wireshark_reads_them(String mode) throws IOException {
+        weir.write(configuration(mode));
+        console.post("reload", "");
+        assertThat(console.get("interfaces").findValuesAsText("mode")).containsOnly(mode);
+        Path file = site.lab().file(mode + ".pcapng");
+        Program trace = trace("--proxy", "web", "--client", "2001:db8::10", "-n", "3", "--pcap", file.toString());
+
+        site.lab().closes(Conversation.tcp(site.client(), Site.VIP_V4, 80)).ask();
+        site.lab().closes(Conversation.tcp(site.client(), Site.VIP_V6, 80)).ask();
+
+        List<String> lines = trace.finish();
+        assertThat(lines)
+                .hasSize(3)
+                .allMatch(line -> line.contains(" web ") && line.contains(" => ") && !line.contains("192.0.2"));
+        assertThat(lines.getFirst()).matches(".* front .*\\[2001:db8::80]:80.* => .*\\[fd80:1::2]:80.* forwarded.*");
+        assertThat(site.balancer()
+                        .run(
+                                "tshark -Qr " + file
+                                        + " -P -c 4 -T fields -e ipv6.src -e ipv6.dst -e tcp.flags -e frame.comment 2>/dev/null")
+                        .lines())
+                .map(line -> line.replace('\t', ' ').replaceAll(" \\(.*", ""))
+                .containsExactly(
+                        "2001:db8::10 2001:db8::80 0x0002 in: forwarded",
+                        "2001:db8::10 fd80:1::2 0x0002 out: forwarded",
+                        "fd80:1::2 2001:db8::10 0x0012 in: forwarded",
+                        "2001:db8::80 2001:db8::10 0x0012 out: forwarded");
+    }
+
+    @Test
+    void one_trace_runs_at_a_time_is_bounded_and_ends_when_its_reader_dies() {
+        Program first = trace("--client", STRANGER);
+        Program.End second = weir.start(List.of(), "trace").end();
+        assertThat(second.errors().toString()).contains("another trace runs");
+        assertThat(Crowd.ask(200, () -> Conversation.tcp(site.client(), Site.VIP_V4, 80)))
+                .as("others are not disturbed")
+                .containsOnlyKeys("web1", "web2");
+
+        site.client().in(() -> {
+            try (DatagramSocket socket = new DatagramSocket(new InetSocketAddress(STRANGER, 0))) {
+                for (int i = 0; i < 20_000; i++) {
+                    socket.send(new DatagramPacket(new byte[1], 1, new InetSocketAddress(Site.VIP_V4, 88)));
+                }
+            }
+            return null;
+        });
+        first.await(line -> line.contains("packets were left out"));
+        first.kill();
+
+        awaitNoTrace();
+    }
+
+    @Test
+    void a_backup_says_where_the_traffic_is() throws IOException {
+        Files.writeString(site.lab().file("vrrp"), "INSTANCE \"clients\" BACKUP 100\n", StandardOpenOption.WRITE);
+        Await.until(
+                "it is the backup",
+                () -> console.get("status").findValuesAsText("role").contains("backup"));
+
+        for (String[] words : List.of(new String[] {"connections"}, new String[] {"top", "-n", "1"})) {
+            Program.End end = weir.start(List.of(), words).end();
+            assertThat(end.output() + " " + end.errors()).contains("the traffic is on the other node");
+        }
+        Files.writeString(site.lab().file("vrrp"), "INSTANCE \"clients\" MASTER 100\n", StandardOpenOption.WRITE);
+    }
+
+    private static Program trace(String... options) {
+        awaitNoTrace();
+        Program trace = weir.start(
+                List.of(), Stream.concat(Stream.of("trace"), Stream.of(options)).toArray(String[]::new));
+        trace.await(line -> line.contains("tracing"));
+        return trace;
+    }
+
+    /** The data path traces while its settings name a time in the future. */
+    private static void awaitNoTrace() {
+        Await.until(
+                "the trace has ended",
+                () -> site.balancer()
+                        .run("bpftool map dump pinned " + weir.pins() + "/*/settings")
+                        .contains("\"trace_until\": 0"));
+    }
+
+    /** One datagram from each of so many ports. */
+    private static void flood(int ports) {
+        site.client().in(() -> {
+            for (int port = 2000; port < 2000 + ports; port++) {
+                try (DatagramSocket socket = new DatagramSocket(port)) {
+                    socket.send(new DatagramPacket(new byte[1], 1, new InetSocketAddress(Site.VIP_V4, 88)));
+                }
+            }
+            return null;
+        });
+    }
+
+    private static void fail(String client, int port) {
+        assertThatThrownBy(() -> Conversation.tcp(site.client(), InetAddress.ofLiteral(client), Site.VIP_V4, port, 200))
+                .isInstanceOf(IOException.class);
+    }
+
+    private static JsonNode explain(String client, String port) {
+        return console.get("'explain?client=" + client + "&vip=192.0.2.80:" + port + "'");
+    }
+
+    /** Without those of the tests that flood. */
+    private static List<String> counts() {
+        return counts("(?!flooded).*");
+    }
+
+    private static List<String> counts(String proxies) {
+        return console.get("traffic")
+                .path("failures")
+                .valueStream()
+                .filter(row -> row.path("proxy-name").asText().matches(proxies))
+                .map(row -> String.join(
+                        " ",
+                        row.path("proxy-name").asText(),
+                        row.path("target-id").asText("-"),
+                        row.path("failure").asText(),
+                        row.path("connections").asText()))
+                .toList();
+    }
+
+    private static Stream<String> log() {
+        return site.balancer().run("cat " + site.lab().file("access.log")).lines();
+    }
+}

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.stats;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.model.AccessLog;
+import io.weir.model.Subscription;
+import io.weir.testing.FakeFailures;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class FailureLogTest {
+
+    private final FakeFailures source = new FakeFailures();
+    private final FailureLog log = new FailureLog(source);
+
+    @Test
+    void a_flood_of_one_kind_pushes_only_its_own_kind_out() {
+        source.add(Failure.REFUSED, 1, Instant.EPOCH);
+        IntStream.rangeClosed(2, 5000).forEach(port -> source.add(Failure.DENIED, port, Instant.ofEpochMilli(port)));
+
+        List<FailedConnection> latest = log.latest(ConnectionFilter.ALL, 10_000);
+
+        assertThat(latest).hasSize(FailureLog.KEPT + 1);
+        assertThat(latest.getFirst().client().port()).isEqualTo(5000);
+        assertThat(latest.getLast().failure()).isEqualTo(Failure.REFUSED);
+    }
+
+    @Test
+    void what_was_left_out_is_told_once() {
+        try (Subscription<FailureLog.Entry> lines = log.subscribe(10)) {
+            source.omitted = 7;
+            log.tellOmitted();
+            log.tellOmitted();
+            source.omitted = 9;
+            log.tellOmitted();
+
+            assertThat(lines.take(10)).extracting("connections").containsExactly(7L, 2L);
+        }
+    }
+
+    @Test
+    void a_failed_connection_has_the_fields_of_the_others_in_the_common_log_format() {
+        source.add(Failure.UNANSWERED, 40_000, Instant.EPOCH);
+
+        assertThat(LogFormat.ofFailures(AccessLog.Format.CLF, ZoneOffset.UTC)
+                        .apply(new FailureLog.Failed(source.waiting.remove())))
+                .isEqualTo(
+                        "198.51.100.7 - web [01/Jan/1970:00:00:00 +0000] \"TCP 192.0.2.80:80 10.0.0.1:8080\" unanswered 0 0 0 0 0");
+    }
+}

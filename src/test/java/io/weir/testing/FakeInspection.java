@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.testing;
+
+import io.weir.diagnosis.Inspection;
+import io.weir.diagnosis.Prediction;
+import io.weir.diagnosis.Question;
+import io.weir.model.IpAddress;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.logging.Filter;
+
+/** A data path that knows no listener, and in which a trace is running already. */
+public final class FakeInspection implements Inspection {
+
+    @Override
+    public Prediction predict(Question question, int interfaceIndex) {
+        return new Prediction(
+                Optional.empty(),
+                Optional.empty(),
+                Optional.of("not_service"),
+                true,
+                Optional.empty(),
+                Prediction.Choice.HASH,
+                Map.of(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty());
+    }
+
+    @Override
+    public OptionalInt interfaceTo(IpAddress address) {
+        return OptionalInt.empty();
+    }
+
+    @Override
+    public Optional<Trace> trace(Filter filter) {
+        return Optional.empty();
+    }
+}
