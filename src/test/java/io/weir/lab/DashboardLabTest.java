@@ -53,9 +53,11 @@ class DashboardLabTest {
 
             control.site().server(2).close();
             browser.await("its death is told", "document.querySelector('#problems').innerText.includes('refused')");
-            assertThat(browser.text("#target-table"))
-                    .contains("unhealthy: connection refused", "took over from unhealthy");
-            assertThat(browser.text("#event-list")).contains("drain draining", "drain completed", "health unhealthy");
+            browser.await("it is out", "document.querySelector('#target-table').innerText.includes('Unhealthy')");
+            browser.click("#events summary");
+            browser.click("#path summary");
+            assertThat(browser.text("#target-table")).contains(": connection refused", "took over from unhealthy");
+            assertThat(browser.text("#event-list")).contains("drain started", "drain completed", "target unhealthy");
             assertThat(browser.text("#path-facts")).contains("front", "Flow table");
             browser.keep("lab");
             assertThat(browser.complaints()).isEmpty();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.admin.Rig;
 import io.weir.api.ClusterNode;
+import io.weir.engine.Snapshot;
 import io.weir.engine.facts.Event.CircuitAction;
 import io.weir.engine.facts.Event.ForceCircuit;
 import io.weir.engine.facts.Event.HealthChanged;
@@ -13,9 +14,12 @@ import io.weir.engine.facts.Event.StartDrain;
 import io.weir.model.AdminApi;
 import io.weir.model.Endpoint;
 import io.weir.model.Group;
+import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
 import io.weir.model.SniRoute;
 import io.weir.policy.HealthTrack.Status;
+import io.weir.stats.DataPathCounts;
+import io.weir.stats.Failure;
 import io.weir.testing.Browser;
 import io.weir.testing.BrowserTest;
 import io.weir.testing.CannedCluster;
@@ -25,6 +29,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -70,9 +75,14 @@ class DashboardTest {
         rig.close();
     }
 
-    private void openPage() {
+    private void openFirstScreen() {
         browser.go(rig.admin.url() + "/");
         browser.await("the targets are there", "document.querySelector('#target-table tbody tr:not(.empty)')");
+    }
+
+    private void openPage() {
+        openFirstScreen();
+        browser.run("document.querySelectorAll('details').forEach(one => one.open = true)");
     }
 
     private AdminApi withKeys() throws Exception {
@@ -109,20 +119,89 @@ class DashboardTest {
     void what_is_wrong_stands_first_with_its_reason_and_the_weights_with_theirs() {
         openPage();
         assertThat(browser.text("#problems"))
-                .contains("1 thing to watch, nothing is down", "app.example does not resolve", "timeout");
+                .contains("1 warning, nothing is down", "app.example does not resolve", "timeout");
 
         fails("10.0.0.1:8080", "connection refused");
 
         browser.await("the failure is told", "document.querySelector('#problems').innerText.includes('refused')");
         assertThat(browser.text("#problems"))
-                .contains("1 thing wrong, 1 to watch", "10.0.0.1:8080 in web: unhealthy", "connection refused");
+                .contains("1 problem, 1 warning", "10.0.0.1:8080 in web: unhealthy", "connection refused");
         assertThat(browser.run("return " + row("10.0.0.1") + ".innerText").asText())
-                .contains("Unhealthy", "configured 70", "unhealthy: connection refused");
+                .contains("Unhealthy", "configured 70", ": connection refused");
         assertThat(browser.run("return " + row("10.0.0.2") + ".innerText").asText())
                 .contains("Serving", "100", "configured 30", "took over from unhealthy targets");
-        assertThat(browser.text("#event-list")).contains("health unhealthy", "10.0.0.1:8080 in web");
+        assertThat(browser.text("#event-list")).contains("target unhealthy", "10.0.0.1:8080 in web");
         assertThat(browser.text("#verdict-table")).contains("no_target", "dropped");
         assertThat(browser.complaints()).isEmpty();
+    }
+
+    @Test
+    void the_first_screen_has_the_host_its_problems_and_seven_targets_with_their_errors_and_buttons() {
+        restart(new Rig(Rig.OPEN, """
+                {:proxies [{:name "web" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 443 :protocols [:tcp]}
+                            :default-target ["10.0.0.1:8080" "10.0.0.2:8080" "10.0.0.3:8080"]}
+                           {:name "db" :listen {:interfaces ["eth0"] :address "192.0.2.81" :port 5432 :protocols [:tcp]}
+                            :default-target [{:ip "10.0.1.1" :port 5432 :name "primary"} {:ip "10.0.1.2" :port 5432 :backup true}]}
+                           {:name "dns" :listen {:interfaces ["eth0"] :address "192.0.2.53" :port 53}
+                            :default-target ["10.0.2.1:53" "10.0.2.2:53"]}]}
+                """));
+        rig.cluster.become(CannedCluster.of(ClusterNode.State.DEAD));
+        fails("10.0.0.1:8080", "connection refused");
+        browser.look(1440, 900, false);
+        openFirstScreen();
+        Snapshot now = rig.operations.status();
+        int index = now.targets().entrySet().stream()
+                .filter(one -> one.getValue().toString().equals("10.0.0.2:8080"))
+                .findFirst()
+                .orElseThrow()
+                .getKey();
+        rig.counted.failures.add(new DataPathCounts.Failures(
+                new DataPathCounts.Place(now.proxy("web").orElseThrow().number(), index), Failure.UNANSWERED, 12));
+        rig.failures.add(Failure.UNANSWERED, 40_000, Instant.now());
+
+        browser.await(
+                "the failures are a problem", "document.querySelector('#problems').innerText.includes('unanswered')");
+        browser.keep("first-screen");
+        assertThat(browser.text("header"))
+                .contains(Rig.json(rig.get("/api/v1/status")).path("host").asText(), "master", "A failover");
+        assertThat(browser.run("return " + row("10.0.0.2") + ".innerText").asText())
+                .contains("12\u00a0unanswered", "Drain", "Weight");
+        assertThat(browser.text("#target-table")).contains("192.0.2.81:5432 tcp", "primary");
+        assertThat(browser.number("#target-table tbody tr")).isEqualTo(7);
+        assertThat(browser.run("return document.documentElement.scrollHeight").asInt())
+                .isLessThanOrEqualTo(900);
+
+        browser.click("#failed summary");
+        browser.await(
+                "the latest are listed", "document.querySelector('#failed').innerText.includes('198.51.100.7:40000')");
+        assertThat(browser.complaints()).isEmpty();
+    }
+
+    @Test
+    void a_weight_is_changed_in_the_group_of_its_row_alone() {
+        Group shared = rig.operations.status().proxies().getFirst().proxy().defaultGroup();
+        rig.operations.sniRoutes("web").add(new SniRoute("api.example.com", shared, false));
+        openPage();
+
+        weigh("10.0.0.2", "5");
+        weigh("server name", "6");
+        weigh("clients of", "7");
+
+        Proxy web = rig.operations.status().proxies().getFirst().proxy();
+        assertThat(web.defaultGroup().targets()).extracting("weight").containsExactly(70, 5);
+        assertThat(web.sniRoutes().getFirst().group().targets())
+                .extracting("weight")
+                .containsExactly(6, 30);
+        assertThat(web.sourceRoutes().getFirst().group().targets())
+                .extracting("weight")
+                .containsExactly(7);
+    }
+
+    private static void weigh(String text, String weight) {
+        browser.run(row(text)
+                + ".querySelector('button:last-child').click(); document.querySelector('#confirm-weight').value = ''");
+        browser.type("#confirm-weight", weight + ENTER);
+        browser.await("it is done", "!document.querySelector('#confirm').open");
     }
 
     @Test
@@ -132,8 +211,8 @@ class DashboardTest {
         fails("10.0.0.1:8080", "connection refused");
         openPage();
         browser.await("the failure is told", "document.querySelector('#problems').innerText.includes('refused')");
-        assertThat(browser.text("#target-table")).contains("web, server name api.example.com");
-        assertThat(browser.text("#problems")).contains("1 thing wrong", "10.0.0.1:8080 in web: unhealthy");
+        assertThat(browser.text("#target-table")).contains("server name api.example.com");
+        assertThat(browser.text("#problems")).contains("1 problem", "10.0.0.1:8080 in web: unhealthy");
     }
 
     @Test
@@ -144,10 +223,11 @@ class DashboardTest {
         assertThat(browser.text("#cluster"))
                 .contains(
                         "this node",
-                        "40 connections of it held ready here",
+                        "40 of its connections replicated here",
                         "dead",
-                        "60 connections told, 3 connections not held by a peer yet");
+                        "57 of 60 connections replicated to a peer");
         assertThat(browser.text("#problems")).contains("lb-3 is dead", "was at 10.0.0.3:7946");
+        assertThat(browser.text("#failover")).isEqualTo("A failover now would lose 3 of 60 connections");
         assertThat(browser.complaints()).isEmpty();
     }
 
@@ -158,7 +238,7 @@ class DashboardTest {
         browser.press(ENTER);
         browser.await("it asks", "document.querySelector('#confirm').open");
         assertThat(browser.text("#confirm"))
-                .contains("Drain 10.0.0.3:8080 in web?", "Nobody else of web for clients of 192.168.0.0/16");
+                .contains("Drain 10.0.0.3:8080 in web?", "No other target of web for clients of 192.168.0.0/16");
         assertThat(browser.run("return document.activeElement.id").asText()).isEqualTo("confirm-no");
         assertThat(rig.operations.status().conditions().drains()).isEmpty();
 
@@ -188,7 +268,7 @@ class DashboardTest {
         browser.click("#confirm-yes");
         browser.await("both are drained", "document.querySelectorAll('#drain-list li').length === 2");
         assertThat(rig.operations.status().conditions().drains()).hasSize(2);
-        assertThat(browser.text("#problems")).contains("web: nobody takes new connections");
+        assertThat(browser.text("#problems")).contains("web: no target takes new connections");
 
         browser.run("document.querySelector('#drain-list button').focus()");
         browser.press(ENTER + TAB + ENTER);
@@ -214,7 +294,7 @@ class DashboardTest {
 
         browser.type("#key", READ_ONLY + ENTER);
         browser.await("the targets are there", "document.querySelector('#target-table tbody tr:not(.empty)')");
-        assertThat(browser.text("#rights")).isEqualTo("may only read");
+        assertThat(browser.text("#rights")).isEqualTo("Read-only");
         assertThat(browser.number("#target-table tbody button")).isZero();
         assertThat(browser.run(
                                 "return [sessionStorage['weir-key'], localStorage.length, document.cookie, location.href]")
@@ -227,7 +307,7 @@ class DashboardTest {
                 .isTrue();
         browser.type("#key", KEY + ENTER);
         browser.await("the targets are there", "document.querySelector('#target-table tbody tr:not(.empty)')");
-        assertThat(browser.number("#target-table tbody button")).isEqualTo(3);
+        assertThat(browser.number("#target-table tbody button")).isEqualTo(6);
     }
 
     @Test
@@ -237,7 +317,7 @@ class DashboardTest {
         rig.admin.close();
         browser.await("it is lost", "document.querySelector('#pulse').innerText.includes('last seen')");
         assertThat(browser.text("#lost")).contains("does not answer");
-        assertThat(browser.text("#problems-title")).startsWith("It said last: ");
+        assertThat(browser.text("#problems-title")).startsWith("Last known: ");
         assertThat(browser.run(
                                 "return [...document.querySelectorAll('.tile .value')].map(one => one.innerText).join('')")
                         .asText())
@@ -277,7 +357,7 @@ class DashboardTest {
             assertThat(stop.get(1).asDouble()).as(stop.toString()).isGreaterThanOrEqualTo(2);
             assertThat(stop.get(2).asBoolean()).as(stop.toString()).isTrue();
         }
-        assertThat(stops).startsWith("Skip to the targets").contains("web", "find", "order", "Drain");
+        assertThat(stops).startsWith("Skip to the targets").contains("find", "order", "Drain", "Weight");
     }
 
     @Test
@@ -350,8 +430,7 @@ class DashboardTest {
         browser.await("the hellos are shown", "!document.querySelector('#hellos').hidden");
 
         assertThat(browser.text("#problems")).contains("web, server name api.example.com: all targets fail");
-        assertThat(browser.text("#target-table"))
-                .contains("web, server name api.example.com", "web, clients of 192.168.0.0/16");
+        assertThat(browser.text("#target-table")).contains("server name api.example.com", "clients of 192.168.0.0/16");
         assertThat(browser.text("#hello-table")).contains("routed", "41", "No route has the name.");
         browser.keep("sni-routes");
         assertThat(browser.complaints()).isEmpty();
@@ -367,7 +446,7 @@ class DashboardTest {
         browser.await(
                 "the last route is listed", "document.querySelector('#event-list').innerText.includes('n100.example')");
         assertThat(browser.text("#event-list"))
-                .contains("health unhealthy", "n81.example")
+                .contains("target unhealthy", "n81.example")
                 .doesNotContain("n80.example");
     }
 }

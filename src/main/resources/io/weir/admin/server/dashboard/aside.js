@@ -36,7 +36,7 @@ function drainItem(row, act) {
   return item;
 }
 
-const ENDS = { completed: 'drained', timeout: 'time is over' };
+const ENDS = { completed: 'drained', timeout: 'timed out' };
 
 function fillDrain(element, row, aged, isLive, nodes) {
   const drain = row.drain;

@@ -1,7 +1,7 @@
 // The nodes of the cluster, and which VIPs this one has. Not there while there is neither.
 
 import { byId, keep, make, mark, say, show } from './dom.js';
-import { NOTHING, plural, span } from './words.js';
+import { NOTHING, count, plural, span } from './words.js';
 
 const TONES = { alive: 'good', suspected: 'warn', dead: 'bad', left: 'none' };
 const ROLES = { master: 'good', backup: 'note', fault: 'bad', stopped: 'warn' };
@@ -12,16 +12,39 @@ export function render(seen) {
   const vips = [...seen.status.vips.map(role), ...seen.status.announcements.map(announcement), ...seen.status['bgp-sessions'].map(session)];
   const isOn = seen.cluster !== null && seen.cluster.status !== 'disabled';
   show(byId('cluster'), isOn || vips.length > 0);
-  say(byId('cluster-text'), isOn ? summary(seen.cluster) : '');
+  say(byId('cluster-text'), isOn ? summary(seen.cluster.sync) : '');
+  badge(byId('role'), roleOf(seen.status));
+  badge(byId('failover'), failoverOf(isOn ? seen.cluster : null));
   keep(byId('node-list'), nodes, (node) => node.id, nodeItem, (element, node) => fillNode(element, node, aged));
   keep(byId('vip-list'), vips, (vip) => vip.title, vipItem, fillVip);
 }
 
-function summary(cluster) {
+function badge(element, [tone, text]) {
+  show(element, true);
+  mark(element, 'data-tone', tone);
+  say(element, text);
+}
+
+function roleOf(status) {
+  const roles = [...new Set(status.vips.map((vip) => vip.role))];
+  if (status.outages.some((outage) => outage.kind === 'standby')) return ['warn', 'standby'];
+  if (roles.length) return [roles.length === 1 ? (ROLES[roles[0]] ?? 'none') : 'note', roles.join(' and ')];
+  if (status.announcements.length) return status.announcements.some((vip) => vip.announced) ? ['good', 'active by BGP'] : ['warn', 'withdrawn from BGP'];
+  return ['none', 'no VRRP or BGP'];
+}
+
+/** @param cluster null without one */
+function failoverOf(cluster) {
+  if (cluster === null) return ['none', 'Single node: no failover'];
   const sync = cluster.sync;
-  const protection = sync.unprotected ? `${plural(sync.unprotected, 'connection')} not held by a peer yet` : 'every connection is held by a peer';
-  const alone = cluster['cluster-size'] < 2 ? 'no peer: nobody holds these connections' : protection;
-  return `${plural(sync.own, 'connection')} told, ${alone}; ${plural(sync.promoted, 'connection')} taken over; lag ${sync['lag-p99-ms'].toFixed(1)} ms (p99)`;
+  if (cluster['cluster-size'] < 2) return ['bad', 'No peer: if this node fails, all connections are lost'];
+  if (sync.capacity === 0) return ['warn', 'Connections are not replicated: a failover can lose them'];
+  if (!sync['in-sync']) return ['warn', 'Still synchronising: a failover can lose connections'];
+  return sync.unprotected ? ['note', `A failover now would lose ${count(sync.unprotected)} of ${plural(sync.own, 'connection')}`] : ['good', 'A failover would lose nothing'];
+}
+
+function summary(sync) {
+  return `${count(sync.own - sync.unprotected)} of ${plural(sync.own, 'connection')} replicated to a peer; ${count(sync.promoted)} taken over from peers; replication lag ${sync['lag-p99-ms'].toFixed(1)} ms (p99)`;
 }
 
 function nodeItem() {
@@ -34,7 +57,7 @@ function fillNode(element, node, aged) {
   mark(element, 'data-tone', node.state === 'alive' && !node['in-sync'] ? 'warn' : TONES[node.state]);
   say(head.firstChild, node.name);
   say(head.lastChild, node.self ? 'this node' : `${node.state}${isPresent && !node['in-sync'] ? ', not in sync' : ''}`);
-  say(held, node.self ? NOTHING : `${plural(node.shadows, 'connection')} of it held ready here`);
+  say(held, node.self ? NOTHING : `${count(node.shadows)} of its connections replicated here`);
   say(where, `${node.address}, for ${span(node['since-ms'] + aged)}`);
 }
 

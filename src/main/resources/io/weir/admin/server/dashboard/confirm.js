@@ -1,9 +1,9 @@
 // Nothing is changed without a question, which says what will come of it.
 
 import { byId, say, show } from './dom.js';
-import { call } from './api.js';
+import { call, get } from './api.js';
 import { isLast } from './model.js';
-import { plural } from './words.js';
+import { count, plural } from './words.js';
 
 let asked = null;
 
@@ -18,6 +18,42 @@ export function start(done) {
 
 export function ask(row, action, rows) {
   asked = { row, action };
+  const isWeigh = action === 'weigh';
+  show(byId('confirm-weigh'), isWeigh);
+  byId('confirm-weight').disabled = !isWeigh;
+  byId('confirm-everywhere').checked = false;
+  say(byId('confirm-error'), '');
+  if (isWeigh) askWeight(row, rows);
+  else askDrain(row, action, rows);
+  byId('confirm').showModal();
+  byId(isWeigh ? 'confirm-weight' : 'confirm-no').focus();
+}
+
+function askWeight(row, rows) {
+  const others = new Map(rows.filter((other) => other.group === row.group && other.destination !== row.destination).map((other) => [other.destination, other.configured]));
+  const sum = [...others.values()].reduce((all, weight) => all + weight, 0);
+  say(byId('confirm-title'), `Weight of ${row.destination} in ${row.where}`);
+  say(byId('confirm-text'), `The other targets have ${count(sum)} together. Open connections stay where they are. Unless the node keeps revisions, the weight holds on this node until the next reload.`);
+  byId('confirm-weight').value = row.configured;
+  show(byId('confirm-caution'), false);
+  show(byId('confirm-wide'), false);
+  say(byId('confirm-yes'), 'Set weight');
+}
+
+/** The API replaces a group as a whole, so it is read anew just before. */
+async function weigh(row, weight) {
+  const path = `proxies/${encodeURIComponent(row.proxy)}`;
+  const proxy = await get(path);
+  const route = row.hostname ? proxy['sni-routes'].find((one) => one['sni-hostname'] === row.hostname) : proxy['source-routes'].find((one) => one.source === row.source);
+  const part = row.hostname ? `/sni-routes/${encodeURIComponent(row.hostname)}` : row.source ? `/routes/${encodeURIComponent(row.source)}` : '';
+  const group = part ? route : proxy;
+  const index = [...new Set(group?.targets.map((one) => one['target-id']))].indexOf(row.destination);
+  if (index < 0) throw new Error('the target has been removed meanwhile');
+  const targets = group.config[part ? 'targets' : 'default-target'];
+  await call('PUT', `${path}${part}/targets`, targets.with(index, { ...targets[index], weight }));
+}
+
+function askDrain(row, action, rows) {
   const isDrain = action === 'drain';
   const elsewhere = new Set(rows.filter((other) => other.target === row.target && other.proxy !== row.proxy).map((other) => other.proxy));
   say(byId('confirm-title'), `${isDrain ? 'Drain' : 'Undrain'} ${row.target} in ${row.proxy}?`);
@@ -29,14 +65,10 @@ export function ask(row, action, rows) {
   );
   const caution = byId('confirm-caution');
   show(caution, isDrain && isLast(row, rows));
-  say(caution, `Nobody else of ${row.route ? `${row.proxy} for ${row.route}` : row.proxy} takes new connections: they will be dropped.`);
+  say(caution, `No other target of ${row.route ? `${row.proxy} for ${row.route}` : row.proxy} takes new connections: they will be dropped.`);
   show(byId('confirm-wide'), elsewhere.size > 0);
   say(byId('confirm-wide').lastElementChild, `also in ${[...elsewhere].join(', ')}`);
-  byId('confirm-everywhere').checked = false;
-  say(byId('confirm-error'), '');
   say(byId('confirm-yes'), isDrain ? 'Drain' : 'Undrain');
-  byId('confirm').showModal();
-  byId('confirm-no').focus();
 }
 
 async function carryOut(done) {
@@ -45,7 +77,9 @@ async function carryOut(done) {
   const button = byId('confirm-yes');
   button.disabled = true;
   try {
-    if (action === 'drain') {
+    if (action === 'weigh') {
+      await weigh(row, byId('confirm-weight').valueAsNumber);
+    } else if (action === 'drain') {
       await call('POST', 'drains', everywhere ? { target: row.target } : { target: row.target, proxy: row.proxy });
     } else {
       const only = everywhere ? '' : `?proxy=${encodeURIComponent(row.proxy)}`;

@@ -79,6 +79,12 @@ async function read(reader, told) {
   }
 }
 
+function titleOf(event) {
+  if (event.route) return `route ${event.state}`;
+  if (event.kind === 'drain') return { draining: 'drain started', timeout: 'drain timed out' }[event.state] ?? `drain ${event.state}`;
+  return `${{ health: 'target', cluster: 'node', vip: 'VRRP' }[event.kind] ?? event.kind} ${event.state}`;
+}
+
 /** Puts an event at the top of the list. */
 export function add(event) {
   const list = byId('event-list');
@@ -91,7 +97,7 @@ export function add(event) {
       'li',
       { 'data-tone': TONES[event.state] ?? 'none', 'data-of': of },
       make('time', { datetime: event.time }, clock(event.time)),
-      make('span', {}, make('span', { class: 'what' }, `${event.route ? 'route' : event.kind} ${event.state}`), ` ${about}`),
+      make('span', {}, make('span', { class: 'what' }, titleOf(event)), ` ${about}`),
       make('span', { class: 'detail' }, detail ?? ''),
     ),
   );

@@ -7,14 +7,15 @@ const STATES = {
   unreachable: ['bad', '✕', 'No interface'],
   unhealthy: ['bad', '✕', 'Unhealthy'],
   open: ['bad', '✕', 'Circuit open'],
-  trial: ['warn', '▲', 'On trial'],
+  trial: ['warn', '▲', 'Circuit half-open'],
   recovering: ['warn', '▲', 'Recovering'],
-  heldUp: ['warn', '▲', 'Held up'],
+  heldUp: ['warn', '▲', 'Forced up'],
   draining: ['note', '◐', 'Draining'],
   drained: ['note', '◌', 'Drained'],
-  heldOpen: ['note', '◌', 'Cut off by hand'],
-  down: ['note', '◌', 'Set down'],
+  heldOpen: ['note', '◌', 'Circuit forced open'],
+  down: ['note', '◌', 'Forced down'],
   serving: ['good', '●', 'Serving'],
+  spare: ['good', '○', 'Standing by'],
 };
 
 const RANKS = Object.fromEntries(Object.keys(STATES).map((name, index) => [name, index]));
@@ -37,7 +38,7 @@ function stateOf(target, drain, circuit) {
   if (isFailing) return state('heldUp');
   if (target.reason.startsWith('unresolved')) return state('unresolved');
   if (target.reason.startsWith('no interface')) return state('unreachable');
-  return state('serving');
+  return state(target['effective-weight'] === 0 ? 'spare' : 'serving');
 }
 
 const pair = (proxy, target) => `${proxy}|${target}`;
@@ -57,6 +58,7 @@ export function rowsOf(seen) {
   const drains = byPair(seen.drains);
   const circuits = byPair(seen.circuits);
   const traffic = byPair(seen.traffic.targets);
+  const failures = Map.groupBy(seen.traffic.failures, (one) => pair(one['proxy-name'], one['target-id'] ?? ''));
   const rows = [];
   for (const proxy of seen.health) {
     const name = proxy['proxy-name'];
@@ -73,7 +75,13 @@ export function rowsOf(seen) {
         route,
         where: route ? `${name}, ${route}` : name,
         target: target['target-id'],
-        name: target.destination === target['target-id'] ? '' : target.destination,
+        destination: target.destination,
+        name: [target.name, target.destination === target['target-id'] ? '' : target.destination].filter(Boolean).join(', '),
+        source: target.source,
+        hostname: target['sni-hostname'],
+        listen: seen.listeners.get(name) ?? '',
+        failures: failures.get(key) ?? [],
+        unserved: failures.get(pair(name, '')) ?? [],
         weight: target['effective-weight'],
         configured: target['original-weight'],
         reason: target.reason,
@@ -83,7 +91,7 @@ export function rowsOf(seen) {
         since: target['since-ms'],
         drain,
         circuit,
-        active: traffic.get(key)?.volume.active ?? null,
+        active: traffic.get(key)?.volume.open ?? null,
         state: stateOf(target, drain, circuit),
         order: rows.length,
       });

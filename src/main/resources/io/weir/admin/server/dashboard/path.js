@@ -56,7 +56,7 @@ function build() {
     caption: 'Packets that were not plainly forwarded, by reason',
     columns: [
       lines('Reason', 'wide', (row) => row.reason, meaningOf),
-      lines('Became', '', (row) => OUTCOMES[row.verdict] ?? row.verdict),
+      lines('Verdict', '', (row) => OUTCOMES[row.verdict] ?? row.verdict),
       lines('Packets', 'number', (row) => count(row.packets)),
       now,
     ],

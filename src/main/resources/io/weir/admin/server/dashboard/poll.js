@@ -16,6 +16,9 @@ const SLOW_MS = 10000;
 /** The configuration is large and seldom another. */
 const CONFIG_MS = 30000;
 
+/** Failures that are a problem of the target. The others are common on the Internet, or have a reason among the packets. */
+export const TARGETS_FAULTS = ['refused', 'unanswered'];
+
 /** What the node said last. */
 export const seen = {
   status: null,
@@ -36,7 +39,7 @@ export const seen = {
   /** When the targets were last asked for, by the same clock. */
   targetsAt: 0,
   targetRates: new Rates(),
-  proxyRates: new Rates(),
+  failureRates: new Rates(),
   verdictRates: new Rates(),
 };
 
@@ -115,19 +118,17 @@ async function askListeners(now) {
 }
 
 function listenerOf(listen) {
-  const address = listen.address ?? 'any address';
-  const ports = listen.port ?? (listen.ports ?? []).join(', '); // one, or ranges and several
-  const place = address.includes(':') ? `[${address}]:${ports}` : listen.address ? `${address}:${ports}` : `${address}, port ${ports}`;
-  const protocols = (listen.protocols ?? ['tcp', 'udp']).join(' and ').toUpperCase().replace(' AND ', ' and ');
-  return `${place} ${protocols}, on ${(listen.interfaces ?? []).join(', ')}`;
+  const ports = listen.port ?? (listen.ports ?? []).join(','); // one, or ranges and several
+  const places = (listen.addresses ?? [listen.address ?? '*']).map((address) => (address.includes(':') ? `[${address}]:${ports}` : `${address}:${ports}`));
+  return `${places.join(' ')} ${(listen.protocols ?? ['tcp', 'udp']).join('+')}`;
 }
 
+export const failureKey = (one) => `${one['proxy-name']}|${one['target-id']}|${one.failure}`;
+
 function count(now) {
-  const proxies = new Map();
-  for (const target of seen.traffic.targets) {
-    proxies.set(target['proxy-name'], (proxies.get(target['proxy-name']) ?? 0) + target.opened);
-  }
-  seen.proxyRates.count(proxies, now);
+  // A counter is absent until its first failure, which would else be missed.
+  const none = seen.traffic.targets.flatMap((target) => TARGETS_FAULTS.map((failure) => ({ ...target, failure, connections: 0 })));
+  seen.failureRates.count(new Map([...none, ...seen.traffic.failures].map((one) => [failureKey(one), one.connections])), now);
   seen.targetRates.count(seen.traffic.targets.map((target) => [`${target['proxy-name']}|${target['target-id']}`, target.opened]), now);
   seen.verdictRates.count(seen.status.verdicts.map((verdict) => [verdict.reason, verdict.packets]), now);
 }

@@ -2,10 +2,11 @@
 
 import { byId, keep, make, mark, say, show } from './dom.js';
 import { groupsOf } from './model.js';
+import { TARGETS_FAULTS, failureKey } from './poll.js';
 import { OUTCOMES, REASONS, meaningOf, toneOf } from './reasons.js';
 import { plural, short, span } from './words.js';
 
-const SHOWN = 6;
+const SHOWN = 4;
 const CAUSES = 3;
 const RANKS = { bad: 0, warn: 1, note: 2 };
 const MARKS = { bad: '✕', warn: '▲', note: '◌' };
@@ -15,27 +16,27 @@ const OUTAGES = {
   forwarding_off: 'Forwarding is switched off',
   program_refused: 'The kernel refuses a program',
   no_source_port: 'Source ports have run out',
-  bgp_down: 'A router is not told of the VIPs',
+  bgp_down: 'A BGP session is down',
   standby: 'This node is in standby',
   traffic_on_backup: 'This backup carries traffic',
-  role_unknown: 'keepalived is not heard',
+  role_unknown: 'No VRRP state from keepalived',
   health_disputed: 'Nodes disagree about a target',
   state_not_stored: 'Drains would not outlive a restart',
   access_log_loss: 'The access log loses lines',
   reload_failed: 'The last reload failed',
-  config_differs: 'Nodes serve different things',
+  config_differs: 'The nodes’ configurations differ',
   config_unsaved: 'Changes are not in the file',
   revision_refused: 'This node runs an earlier revision',
-  revision_fork: 'A split has left a change aside',
+  revision_fork: 'A revision was discarded after a split',
   revision_unconfirmed: 'A revision waits for its confirmation',
 };
 
 function* ofNode(seen) {
   const status = seen.status;
   if (!status.synchronised) {
-    yield problem('bad', 'node', 'The data path does not hold all that is wanted', status['last-error'] ?? 'a change is under way');
+    yield problem('bad', 'node', 'The configuration is not fully applied', status['last-error'] ?? 'a change is under way');
   } else if (status['last-error']) {
-    yield problem('warn', 'node', 'Something went wrong and has not come right', status['last-error']);
+    yield problem('warn', 'node', 'An error persists', status['last-error']);
   }
   for (const hook of status.interfaces.filter((one) => one.mode === null)) {
     const isBad = hook.purposes.includes('listen');
@@ -93,7 +94,7 @@ function* ofGroups(seen) {
   for (const rows of groupsOf(seen.rows)) {
     const { proxy, where } = rows[0];
     if (rows.every((row) => row.weight === 0)) {
-      yield { ...problem('bad', `none ${rows[0].group}`, `${where}: nobody takes new connections`, rows.length === 1 ? 'the one target is out' : `all ${plural(rows.length, 'target')} are out`), find: proxy };
+      yield { ...problem('bad', `none ${rows[0].group}`, `${where}: no target takes new connections`, rows.length === 1 ? 'the one target is out' : `all ${plural(rows.length, 'target')} are out`), find: proxy };
     } else if (rows.some((row) => row.state.name === 'failing')) {
       const causes = [...new Set(rows.map(causeOf).filter(Boolean))].slice(0, CAUSES).join('; ');
       const title = `${where}: all targets fail, and keep their weights because none is better`;
@@ -120,6 +121,16 @@ function* ofTargets(seen) {
   }
 }
 
+/** Checks can pass while clients fail, as when a server has no route back to some of them. */
+function* ofFailures(seen) {
+  const lately = seen.traffic.failures.filter((one) => TARGETS_FAULTS.includes(one.failure) && seen.failureRates.of(failureKey(one))?.peak > 0);
+  for (const [key, alike] of Map.groupBy(lately, (one) => `${one['proxy-name']}|${one.failure}`)) {
+    const { 'proxy-name': proxy, 'target-id': target, failure, meaning } = alike[0];
+    const what = alike.length === 1 ? `${target} in ${proxy}` : `${plural(alike.length, 'target')} of ${proxy}`;
+    yield { ...problem('warn', `failed ${key}`, `${what}: connections ${failure} in the last two minutes`, meaning), find: proxy };
+  }
+}
+
 function causeOf(row) {
   const isCutOff = row.circuit !== undefined && row.circuit.state !== 'closed';
   if (row.state.name === 'open' || row.state.name === 'trial' || (row.state.name === 'failing' && isCutOff)) return row.circuit.why;
@@ -138,7 +149,7 @@ function problem(tone, key, title, why) {
 }
 
 function problemsOf(seen) {
-  return [...ofOutages(seen), ...ofNode(seen), ...ofCluster(seen), ...ofGroups(seen), ...ofPackets(seen), ...ofTargets(seen)].sort(
+  return [...ofOutages(seen), ...ofNode(seen), ...ofCluster(seen), ...ofGroups(seen), ...ofPackets(seen), ...ofTargets(seen), ...ofFailures(seen)].sort(
     (one, other) => RANKS[one.tone] - RANKS[other.tone],
   );
 }
@@ -146,11 +157,11 @@ function problemsOf(seen) {
 function headline(problems, rows) {
   const bad = problems.filter((one) => one.tone === 'bad').length;
   const warn = problems.filter((one) => one.tone === 'warn').length;
-  if (bad) return ['bad', `${plural(bad, 'thing')} wrong${warn ? `, ${warn} to watch` : ''}`];
-  if (warn) return ['warn', `${plural(warn, 'thing')} to watch, nothing is down`];
+  if (bad) return ['bad', `${plural(bad, 'problem')}${warn ? `, ${plural(warn, 'warning')}` : ''}`];
+  if (warn) return ['warn', `${plural(warn, 'warning')}, nothing is down`];
   const aside = rows.filter((row) => row.state.tone === 'note').length;
-  if (aside) return ['good', `Nothing is wrong; ${plural(aside, 'target is', 'targets are')} out by an operator’s word`];
-  return ['good', rows.length === 1 ? 'Nothing is wrong: the one target serves' : `Nothing is wrong: all ${plural(rows.length, 'target')} serve`];
+  if (aside) return ['good', `No problems; ${plural(aside, 'target is', 'targets are')} in maintenance`];
+  return ['good', rows.length === 1 ? 'No problems: the target is up' : `No problems: all ${plural(rows.length, 'target')} are up`];
 }
 
 let all = false;
@@ -160,7 +171,7 @@ export function render(seen, isLive, find) {
   const problems = problemsOf(seen);
   const [tone, title] = headline(problems, seen.rows);
   mark(byId('problems'), 'data-tone', tone);
-  say(byId('problems-title'), isLive ? title : `It said last: ${title}`);
+  say(byId('problems-title'), isLive ? title : `Last known: ${title}`);
   const aged = performance.now() - seen.targetsAt;
   const shown = all ? problems : problems.slice(0, SHOWN);
   keep(byId('problem-list'), shown, (one) => one.key, (one) => item(one, find), (element, one) => fill(element, one, aged));

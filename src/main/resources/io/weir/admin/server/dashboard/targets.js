@@ -5,16 +5,18 @@ import { textOf } from './model.js';
 import { Table, lines, pace, showPace } from './table.js';
 import { NOTHING, count, rate, span } from './words.js';
 
+const PER_PAGE = 25;
+
 const CHIPS = [
   ['', 'All'],
-  ['bad', 'Out of order'],
-  ['warn', 'To watch'],
-  ['note', 'Out by hand'],
-  ['good', 'Serving'],
+  ['bad', 'Down'],
+  ['warn', 'Warning'],
+  ['note', 'Maintenance'],
+  ['good', 'Up'],
 ];
 
 const ORDERS = [
-  ['worst', 'worst first', (one, other) => one.state.rank - other.state.rank],
+  ['worst', 'worst first', (one, other) => one.proxyRank - other.proxyRank || one.state.rank - other.state.rank],
   ['config', 'as configured', () => 0],
   ['active', 'most connections', (one, other) => (other.active ?? -1) - (one.active ?? -1)],
   ['rate', 'most new connections', (one, other) => (other.rate?.last ?? -1) - (one.rate?.last ?? -1)],
@@ -26,13 +28,13 @@ let table = null;
 let latest = null;
 let chips = [];
 
-/** @param act is called with a row and 'drain' or 'undrain'; null: nothing can be changed */
+/** @param act is called with a row and 'drain', 'undrain' or 'weigh'; null: nothing can be changed */
 export function start(act) {
   table = new Table(byId('target-table'), {
     caption: 'Targets',
     columns: columns(act),
-    perPage: 25,
-    empty: 'No target is so.',
+    perPage: PER_PAGE,
+    empty: 'No target matches.',
     className: 'target-rows',
     keyOf: (row) => row.key,
     toneOf: (row) => row.state.tone,
@@ -72,11 +74,17 @@ export function render(seen, isLive) {
     say(chips[index].lastChild, count(tone ? found.filter((row) => row.state.tone === tone).length : found.length));
   });
   const order = ORDERS.find(([name]) => name === wanted.order)[2];
+  // The targets of a proxy stay together, and the proxy with the worst one comes first.
+  for (const rows of Map.groupBy(found, (row) => row.proxy).values()) {
+    const proxyRank = rows.reduce((worst, row) => Math.min(worst, row.state.rank), Infinity) * seen.rows.length + rows[0].order;
+    for (const row of rows) row.proxyRank = proxyRank;
+  }
   const aged = performance.now() - seen.targetsAt;
   const rows = found
     .filter((row) => !wanted.tone || row.state.tone === wanted.tone)
     .sort((one, other) => order(one, other) || one.order - other.order);
-  rows.forEach((row) => {
+  rows.forEach((row, index) => {
+    row.isFirst = index % PER_PAGE === 0 || rows[index - 1].proxy !== row.proxy;
     row.aged = aged;
     row.isLive = isLive;
   });
@@ -96,31 +104,38 @@ function columns(act) {
       say(cell.lastChild, since === null ? '' : `for ${span(since + row.aged)}`);
     },
   };
-  const target = lines('Target', 'where wide bare', (row) => row.target, (row) => row.name, (row) => row.where);
+  const first = (text) => (row) => (row.isFirst ? text(row) : '');
+  const proxy = lines('Proxy', 'proxy wide bare', first((row) => row.proxy), first((row) => row.listen), first((row) => kindsOf(row.unserved)));
+  const target = lines('Target', 'where wide bare', (row) => row.target, (row) => [row.name, row.route].filter(Boolean).join(', '));
   const weight = lines('Weight', 'number', (row) => count(row.weight), (row) => (row.weight === row.configured ? '' : `configured ${count(row.configured)}`));
+  const failed = lines('Failed', 'failed', (row) => kindsOf(row.failures) || '0');
   const rates = {
-    title: 'New connections',
+    title: 'New',
     className: '',
     create: pace,
     update: (cell, row) => {
       showPace(cell, rate(row.isLive ? (row.rate?.last ?? null) : null, ' /s'), row.rate);
     },
   };
-  const open = lines('Connections', 'number', (row) => (row.active === null || !row.isLive ? NOTHING : count(row.active)));
-  const reason = lines('Reason for the weight', 'why wide', (row) => row.reason);
-  const health = lines('Health', 'well wide', healthOf, errorOf);
-  return [target, state, weight, reason, health, open, rates, ...(act ? [actions(act)] : [])];
+  const open = lines('Open', 'number', (row) => (row.active === null || !row.isLive ? NOTHING : count(row.active)));
+  const health = lines('Health, and why this weight', 'why wide', (row) => [healthOf(row), errorOf(row)].filter(Boolean).join(': '), reasonOf);
+  return [proxy, target, state, weight, open, rates, failed, health, ...(act ? [actions(act)] : [])];
 }
+
+const kindsOf = (failures) => failures.map((one) => `${count(one.connections)}\u00a0${one.failure}`).join(', ');
+
+/** Left out where the other columns say it. */
+const reasonOf = (row) => (row.reason === 'as configured' || row.reason === `unhealthy: ${row.error}` ? '' : row.reason);
 
 function healthOf(row) {
   const word = row.status === 'unknown' ? 'not checked' : row.status;
   const since = row.since === null ? '' : ` for ${span(row.since + row.aged)}`;
-  return row.forced === null ? word + since : `set ${row.forced ? 'up' : 'down'} by hand; checks say ${word}`;
+  return row.forced === null ? word + since : `forced ${row.forced ? 'up' : 'down'}; checks say ${word}`;
 }
 
 function errorOf(row) {
   if (!row.error) return '';
-  return row.status === 'unhealthy' ? row.error : `last error: ${row.error}`;
+  return row.status === 'unhealthy' ? row.error : `last error was ${row.error}`;
 }
 
 /** A drain that is over still keeps the target from its weight, until it is undone. */
@@ -133,14 +148,17 @@ function actions(act) {
     create: (cell) => {
       const button = make('button', { type: 'button' });
       button.addEventListener('click', () => act(cell.row, isDrained(cell.row) ? 'undrain' : 'drain'));
-      cell.append(button);
+      const weigh = make('button', { type: 'button' }, 'Weight');
+      weigh.addEventListener('click', () => act(cell.row, 'weigh'));
+      cell.append(button, weigh);
     },
     update: (cell, row) => {
       cell.row = row;
       const word = isDrained(row) ? 'Undrain' : 'Drain';
       say(cell.firstChild, word);
       mark(cell.firstChild, 'aria-label', `${word} ${row.target} in ${row.proxy}`);
-      cell.firstChild.disabled = !row.isLive;
+      mark(cell.lastChild, 'aria-label', `Weight of ${row.target} in ${row.proxy}`);
+      for (const button of cell.children) button.disabled = !row.isLive;
     },
   };
 }

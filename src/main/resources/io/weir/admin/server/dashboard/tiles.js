@@ -13,7 +13,7 @@ const packetsToClient = new Rate();
 
 export function sample(traffic, now) {
   opened.count(traffic.opened, now);
-  active.add(traffic.volume.active);
+  active.add(traffic.volume.open);
   toTarget.count(traffic.volume['bytes-to-target'], now);
   toClient.count(traffic.volume['bytes-to-client'], now);
   packetsToTarget.count(traffic.volume['packets-to-target'], now);
@@ -32,7 +32,7 @@ let parts = [];
 function build() {
   parts = TILES.map(([title]) => {
     const part = { value: make('p', { class: 'value' }), note: make('p', { class: 'note' }), graph: graph() };
-    part.element = make('article', { class: 'tile' }, make('h3', {}, title), part.value, part.note, part.graph);
+    part.element = make('article', { class: 'tile' }, make('h3', {}, title), part.note, part.value, part.graph);
     return part;
   });
   byId('tiles').append(...parts.map((part) => part.element));
