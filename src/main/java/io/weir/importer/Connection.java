@@ -19,7 +19,7 @@ record Connection(Listener listener, Cidr clients, String name) {
 
     /** The most specific of these prefixes that has its client. */
     Optional<Cidr> within(Set<Cidr> prefixes) {
-        return Distinctions.enclosing(clients, clients.prefixLength(), prefixes);
+        return MatchKeys.enclosing(clients, clients.prefixLength(), prefixes);
     }
 
     int port() {

@@ -40,6 +40,9 @@ final class Draft {
     /** The name of each command line. */
     final Map<List<String>, String> commands = new LinkedHashMap<>();
 
+    /** Whether nginx may also serve HTTP, so that it must go on running. */
+    boolean mayHaveSites;
+
     private final Map<String, Integer> serviceNames = new HashMap<>();
     private final Map<String, Integer> commandNames = new HashMap<>();
 
@@ -69,7 +72,7 @@ final class Draft {
                 groups.computeIfAbsent(alike, _ -> new ArrayList<>()).add(listener);
             });
         }
-        groups.forEach((alike, group) -> rectangles(group, alike.routing())
+        groups.forEach((alike, group) -> listenerGroups(group, alike.routing())
                 .forEach(some -> services.add(
                         new Service(origin, Forms.unique(name, serviceNames), some, alike.routing(), options, lists))));
     }
@@ -87,7 +90,7 @@ final class Draft {
     }
 
     /** A proxy listens on every combination of its addresses, ports and protocols, so it must not get listeners that lack one. */
-    private static Collection<List<Listener>> rectangles(List<Listener> listeners, Routing routing) {
+    private static Collection<List<Listener>> listenerGroups(List<Listener> listeners, Routing routing) {
         boolean mapsPorts = routing.pools().stream()
                 .flatMap(pool -> pool.servers.stream())
                 .anyMatch(server -> server.portOffset != 0);

@@ -21,7 +21,7 @@ final class HaproxyConditions {
     private static final Pattern SERVER_NAME = Pattern.compile("req[._]ssl_sni(,lower)?");
     private static final Pattern HAS_HELLO = Pattern.compile("req[._]ssl_hello_type (eq )?1|req[._]ssl_ver gt 0");
 
-    final Distinctions distinctions = new Distinctions();
+    final MatchKeys matchKeys = new MatchKeys();
 
     private final Draft draft;
     /** An ACL is understood only when a rule uses it, because one that no rule uses loses nothing. */
@@ -33,6 +33,7 @@ final class HaproxyConditions {
         this.draft = draft;
     }
 
+    /** A line of an ACL also counts for the rules above it, so all are declared before the first rule is read. */
     void declare(Directive acl) {
         acl.word(2);
         declared.computeIfAbsent(acl.word(1), _ -> new ArrayList<>()).add(acl);
@@ -81,7 +82,7 @@ final class HaproxyConditions {
 
     private Predicate<Connection> named(Directive rule, String name) {
         List<Directive> lines = declared.get(name);
-        if (lines != null) {
+        if (lines != null && lines.getFirst().line.number() < rule.line.number()) {
             return any(lines.stream()
                     .map(acl -> understood.computeIfAbsent(acl, _ -> test(acl, acl.from(2))))
                     .toList());
@@ -125,11 +126,11 @@ final class HaproxyConditions {
         }
         if (fetch.matches("src|dst") && method.matches("|ip")) {
             Set<Cidr> prefixes = new LinkedHashSet<>();
-            patterns.forEach(pattern -> prefixes.add(Distinctions.prefix(origin, pattern)));
+            patterns.forEach(pattern -> prefixes.add(MatchKeys.prefix(origin, pattern)));
             if (fetch.equals("dst")) {
                 return connection -> prefixes.stream().anyMatch(prefix -> prefix.contains(connection.vip()));
             }
-            distinctions.prefixes.addAll(prefixes);
+            matchKeys.prefixes.addAll(prefixes);
             return connection -> connection.within(prefixes).isPresent();
         }
         if (fetch.equals("dst_port")
@@ -172,7 +173,7 @@ final class HaproxyConditions {
                     yield NamePattern.suffix(text);
                 }
             };
-            distinctions.add(pattern);
+            matchKeys.add(pattern);
             if (pattern.below()) {
                 draft.remarks.differs(origin, NamePattern.ONE_LABEL);
                 ends.add(pattern);
@@ -187,7 +188,13 @@ final class HaproxyConditions {
     /** In place of a missing list stands an address that no client has, so that the proxy is written and its list can be filled in. */
     private List<String> clients(Directive origin, String name) {
         try {
-            return patterns(origin, name);
+            List<String> clients = patterns(origin, name);
+            if (clients.isEmpty()) {
+                draft.remarks.breaks(
+                        origin,
+                        "this list is empty, so later entries would have no effect; name it as :allow or :deny {:file …} by hand");
+            }
+            return clients;
         } catch (Unsupported missing) {
             draft.remarks.breaks(origin, missing.getMessage() + "; 0.0.0.0 stands in its place");
             return List.of("0.0.0.0");
@@ -201,7 +208,7 @@ final class HaproxyConditions {
                 .filter(line -> !line.isEmpty() && !line.startsWith("#"))
                 .toList();
         try {
-            distinctions.files.put(path, patterns.stream().map(Cidr::parse).collect(Collectors.toSet()));
+            matchKeys.files.put(path, patterns.stream().map(Cidr::parse).collect(Collectors.toSet()));
         } catch (IllegalArgumentException otherFormat) {
             // Weir could not read this file, so its entries are copied.
         }

@@ -117,7 +117,10 @@ final class HaproxyFile {
 
     /** Whether a section only serves pages of HAProxy's own. */
     private boolean isStatistics(Directive section, int depth) {
-        if (section.block.stream().anyMatch(line -> Patterns.matches(line.keyword(), "server(-template)?|dispatch"))) {
+        if (section.block.stream()
+                .anyMatch(line -> Patterns.matches(line.keyword(), "server(-template)?|dispatch|redirect")
+                        || (line.keyword().equals("http-request")
+                                && line.wordOr(1, "").matches("redirect|return")))) {
             return false;
         }
         List<Directive> all = effective.getOrDefault(section, List.of());

@@ -273,8 +273,8 @@ final class HaproxyPool {
         if (mask.find()) {
             keys.put(
                     "prefix-v4",
-                    String.valueOf(Distinctions.prefix(rule, "0.0.0.0/" + mask.group(1))
-                            .prefixLength()));
+                    String.valueOf(
+                            MatchKeys.prefix(rule, "0.0.0.0/" + mask.group(1)).prefixLength()));
         }
         keys.put(
                 "group",

@@ -34,7 +34,7 @@ final class HaproxyReader {
     private enum Branch {
         TAKEN,
         NOT_YET,
-        PAST
+        SKIPPED
     }
 
     private final Remarks remarks;
@@ -71,7 +71,7 @@ final class HaproxyReader {
         if (Patterns.matches(directive.keyword(), "\\.(if|elif|else|endif)")) {
             branch(directive);
         } else if (branches.contains(Branch.NOT_YET)
-                || branches.contains(Branch.PAST)
+                || branches.contains(Branch.SKIPPED)
                 || Patterns.matches(directive.keyword(), "\\.(diag|notice|warning)")) {
             remarks.meaningless(directive);
         } else if (directive.keyword().equals(".alert")) {
@@ -106,7 +106,7 @@ final class HaproxyReader {
         if (!directive.keyword().equals(".endif")) {
             branches.push(
                     before != Branch.NOT_YET
-                            ? Branch.PAST
+                            ? Branch.SKIPPED
                             : directive.keyword().equals(".else") || holds(directive) ? Branch.TAKEN : Branch.NOT_YET);
         }
     }
@@ -123,7 +123,12 @@ final class HaproxyReader {
                 ? (Objects.toString(parts.group("arguments"), "") + ",").split(",", -1)
                 : new String[] {"", ""};
         boolean holds = switch (name) {
-            case "defined" -> value(arguments[0]).isPresent();
+            case "defined" -> {
+                if (value(arguments[0]).isEmpty()) {
+                    unset.add(arguments[0]);
+                }
+                yield value(arguments[0]).isPresent();
+            }
             case "streq" -> arguments[0].equals(arguments[1]);
             case "strneq" -> !arguments[0].equals(arguments[1]);
             case "version_before", "0", "" -> false;
@@ -135,6 +140,14 @@ final class HaproxyReader {
                 yield true;
             }
         };
+        if (!unset.isEmpty()) {
+            remarks.breaks(
+                    condition,
+                    "the variable " + unset.getFirst()
+                            + " is not set here; if HAProxy has it, set it and import again, else keep only the lines that apply");
+        } else if (name.matches("version_.*|feature")) {
+            remarks.differs(condition, "it is decided as by the newest HAProxy with all features");
+        }
         return holds != term.startsWith("!");
     }
 

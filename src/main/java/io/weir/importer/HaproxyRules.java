@@ -32,16 +32,25 @@ final class HaproxyRules {
         this.conditions = new HaproxyConditions(draft);
     }
 
+    void declareAcls(List<Directive> lines) {
+        remarks.each(lines.stream().filter(line -> line.keyword().equals("acl")).toList(), conditions::declare);
+    }
+
     /** Returns whether the directive is a rule. */
     boolean take(Directive line, boolean isHttp) {
         switch (line.keyword()) {
-            case "acl" -> conditions.declare(line);
+            case "acl" -> {}
             case "default_backend" -> defaultBackend = Optional.of(file.declared(line, line.word(1)));
             case "use_backend" -> {
                 Directive backend = file.declared(line, line.word(1));
                 backends.add(new Rule<>(conditions.of(line, 2), backend));
             }
-            case "use-server" -> servers.add(new Rule<>(conditions.of(line, 2), line.word(1)));
+            case "use-server" -> {
+                servers.add(new Rule<>(conditions.of(line, 2), line.word(1)));
+                remarks.differs(
+                        line,
+                        "while this server is down, its clients are refused and not balanced; give its route a :backup if you want that");
+            }
             case "tcp-request" -> ofTcp(line);
             case "tcp-response" -> {
                 if (!line.word(1).equals("inspect-delay") && !line.word(2).equals("accept")) {
@@ -130,8 +139,8 @@ final class HaproxyRules {
         return Stream.concat(backends.stream().map(Rule::result), defaultBackend.stream());
     }
 
-    Distinctions distinctions() {
-        return conditions.distinctions;
+    MatchKeys matchKeys() {
+        return conditions.matchKeys;
     }
 
     OptionalLong inspectDelay() {

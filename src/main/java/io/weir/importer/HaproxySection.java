@@ -64,6 +64,7 @@ final class HaproxySection {
         if (section.words.size() > 2 && section.word(2).contains(":")) {
             remarks.read(section, () -> bind(section, 2));
         }
+        rules.declareAcls(directives);
         remarks.each(directives, this::take);
         httpOptions.values().forEach(this::ofHttp);
         if (!section.keyword().equals("frontend")) {
@@ -229,11 +230,11 @@ final class HaproxySection {
         }
         Map<Directive, HaproxySection> backends = new HashMap<>();
         rules.backends().forEach(declared -> backends.put(declared, file.backend(declared)));
-        Distinctions distinctions = new Distinctions();
+        MatchKeys matchKeys = new MatchKeys();
         long idle = timeouts.getOrDefault("client", 0L);
         for (HaproxySection part :
                 Stream.concat(Stream.of(this), backends.values().stream()).toList()) {
-            distinctions.addAll(part.rules.distinctions());
+            matchKeys.addAll(part.rules.matchKeys());
             idle = Math.max(
                     idle, Math.max(part.timeouts.getOrDefault("server", 0L), part.timeouts.getOrDefault("tunnel", 0L)));
         }
@@ -250,9 +251,9 @@ final class HaproxySection {
                 section,
                 section.word(1),
                 listeners,
-                listener -> Routing.of(listener, distinctions, all, loss -> remarks.breaks(section, loss)),
+                listener -> Routing.of(listener, matchKeys, all, loss -> remarks.breaks(section, loss)),
                 options,
-                distinctions.files);
+                matchKeys.files);
     }
 
     private void remark(String keyword, Directive line) {

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /** Another balancer's configuration as Weir's, with all that differs. */
 public final class Import {
@@ -118,6 +119,11 @@ public final class Import {
         return keepalived;
     }
 
+    /** Whether the program may also serve web sites, which stay with it. */
+    public boolean mayHaveSites() {
+        return draft.mayHaveSites;
+    }
+
     public boolean breaks() {
         return draft.remarks.anyBreaks();
     }
@@ -128,7 +134,7 @@ public final class Import {
         draft.remarks
                 .all()
                 .forEach(remark ->
-                        lines.add(remark.about().line + ": " + remark.severity().word() + ": " + remark.saying()));
+                        lines.add(remark.about().line + ": " + remark.severity().word() + ": " + remark.message()));
         List<String> meaningless = draft.remarks.meaningless().stream()
                 .map(Import::title)
                 .distinct()
@@ -141,7 +147,9 @@ public final class Import {
 
     /** Values are left out, because some are passwords. */
     private static String title(Directive directive) {
-        boolean hasTwoWords = directive.keyword().matches("option|timeout|listen|frontend|backend");
-        return hasTwoWords ? (directive.keyword() + " " + directive.wordOr(1, "")).strip() : directive.keyword();
+        int words = directive.keyword().matches("tcp-re(quest|sponse)")
+                ? 3
+                : directive.keyword().matches("option|timeout|listen|frontend|backend") ? 2 : 1;
+        return directive.words.stream().limit(words).collect(Collectors.joining(" "));
     }
 }

@@ -142,7 +142,7 @@ final class ImportedText {
             String severity = first.severity() == Remarks.Severity.BREAKS ? "BREAKS" : "Differs";
             wrap(
                     severity + ", " + (file.equals(source) ? "" : file + " ")
-                            + (numbers.contains(",") ? "lines " : "line ") + numbers + ": " + first.saying(),
+                            + (numbers.contains(",") ? "lines " : "line ") + numbers + ": " + first.message(),
                     indent,
                     comments);
         }

@@ -20,10 +20,10 @@ final class KeepalivedCheck {
             Remarks.keywords("delay_loop connect_timeout retry nb_get_retry delay_before_retry virtualhost");
 
     private static final Set<String> MEANINGLESS = Remarks.keywords("""
-            alpha warmup log_all_failures http_protocol fast_recovery enable_sni tls_compliant bindto bind_if bind_port fwmark user type regex_stack
+            alpha warmup log_all_failures http_protocol fast_recovery enable_sni tls_compliant bindto bind_if bind_port fwmark user regex_stack
             min_reply_length max_reply_length""");
     private static final Set<String> READ = Remarks.keywords("""
-            connect_ip connect_port url path status_code regex helo_name name misc_path misc_timeout payload require_reply host""");
+            connect_ip connect_port url path status_code regex helo_name name misc_path misc_timeout payload require_reply host type""");
     private static final Map<String, String> TYPES = Map.of(
             "TCP_CHECK",
             ":tcp",
@@ -156,11 +156,17 @@ final class KeepalivedCheck {
                 with.accept("regex", line -> keys.put("expect", Forms.regex(line.word(1))));
             }
             case "SMTP_CHECK" -> with.accept("helo_name", line -> keys.put("host", Forms.string(line.word(1))));
-            case "DNS_CHECK" ->
+            case "DNS_CHECK" -> {
                 with.accept(
                         "name",
                         line -> keys.compute(
                                 "query", (_, _) -> line.word(1).equals(".") ? null : Forms.string(line.word(1))));
+                with.accept(
+                        "type",
+                        line -> remarks.differs(
+                                line,
+                                "Weir's query has a fixed type; for this one, write a check of :type :udp with :send"));
+            }
             case "UDP_CHECK" -> {
                 with.accept("payload", line -> keys.put("send", bytes(line)));
                 with.accept(

@@ -125,14 +125,14 @@ final class KeepalivedFile {
         boolean isPrefix = Patterns.matches(text, "[0-9a-fA-F.:]+/[0-9]+")
                 && !entry.keyword().equals("virtual_server");
         IpAddress first = isPrefix
-                ? Distinctions.prefix(entry, text).address()
+                ? MatchKeys.prefix(entry, text).address()
                 : entry.address(ends[0].replaceFirst("/[0-9]+$", ""));
         long count = 1;
         if (isPrefix) {
             count = 1L
                     << Math.min(
                             first.family().bits()
-                                    - Distinctions.prefix(entry, text).prefixLength(),
+                                    - MatchKeys.prefix(entry, text).prefixLength(),
                             32);
         } else if (ends.length == 2) {
             count = entry.address(ends[1].matches(".*[.:].*") ? ends[1] : ends[0].replaceFirst("[^.:]*$", ends[1]))

@@ -249,7 +249,7 @@ final class KeepalivedPool {
         last("persistence_granularity")
                 .ifPresent(mask -> remarks.read(mask, () -> {
                     if (mask.word(1).contains(".")) {
-                        keys.put("prefix-v4", String.valueOf(Distinctions.maskLength(mask, mask.word(1))));
+                        keys.put("prefix-v4", String.valueOf(MatchKeys.maskLength(mask, mask.word(1))));
                     } else {
                         keys.put("prefix-v6", String.valueOf(mask.number(1)));
                     }

@@ -80,8 +80,7 @@ final class KeepalivedReader {
             InputFiles.matching(InputFiles.beside(include.line.file(), include.word(1), include), include)
                     .forEach(file -> files.put(file, draft.files.named(file)));
             if (files.isEmpty()) {
-                draft.remarks.differs(
-                        include, "no file on this host matches; import on the host that has them, if there are any");
+                draft.remarks.differs(include, Remarks.NO_MATCH);
             }
         });
         if (!files.isEmpty()) {

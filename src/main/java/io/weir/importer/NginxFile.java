@@ -56,6 +56,7 @@ final class NginxFile {
                     "Weir does not read HTTP, so these sites are not carried over; keep nginx running for this block");
         } else if (http.all("include")
                 .anyMatch(include -> !include.wordOr(1, "").endsWith("mime.types"))) {
+            draft.mayHaveSites = true;
             remarks.differs(
                     http, "the files that it includes were not read; if they have sites, keep nginx running for them");
         } else {
@@ -87,6 +88,13 @@ final class NginxFile {
                 default -> inherited.add(directive);
             }
         });
+        if (servers.size() > 1) {
+            servers.stream()
+                    .flatMap(server -> server.all("server_name"))
+                    .forEach(name -> remarks.differs(
+                            name,
+                            "it chooses no proxy; for several servers on one port, write one proxy with :sni-routes"));
+        }
         remarks.each(servers, server -> new NginxServer(draft, server, upstreams, variables).read(inherited));
         upstreams
                 .unused()

@@ -26,11 +26,16 @@ final class NginxReader {
         return directives;
     }
 
-    private void include(Directive include, List<Directive> into, int depth) {
+    private void include(Directive include, List<Directive> into, int depth, Optional<Directive> owner) {
         List<Path> files = InputFiles.matching(InputFiles.beside(main, include.word(1), include), include);
-        if (files.isEmpty() && !include.word(1).contains("modules")) {
-            draft.remarks.differs(
-                    include, "no file on this host matches; import on the host that has them, if there are any");
+        if (files.isEmpty()
+                && owner.filter(block -> block.keyword().matches("server|geo|map"))
+                        .isPresent()) {
+            draft.remarks.breaks(
+                    include,
+                    "no file on this host matches, and such files may keep clients out; import on the host that has them, or remove this line");
+        } else if (files.isEmpty() && !include.word(1).contains("modules")) {
+            draft.remarks.differs(include, Remarks.NO_MATCH);
         }
         files.forEach(file -> new Text(file, draft.files.named(file)).block(into, depth + 1, Optional.empty()));
     }
@@ -59,7 +64,7 @@ final class NginxReader {
                 if (next() == '{') {
                     body(directive, depth);
                 } else if (directive.keyword().equals("include") && !isInHttp) {
-                    draft.remarks.read(directive, () -> include(directive, into, depth));
+                    draft.remarks.read(directive, () -> include(directive, into, depth, owner));
                     continue;
                 }
                 into.add(directive);

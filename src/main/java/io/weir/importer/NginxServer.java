@@ -170,11 +170,11 @@ final class NginxServer {
         List<Cidr> prefixes = switch (rule.word(1)) {
             case "all" -> List.of(new Cidr(Listener.ANY_V4, 0), new Cidr(Listener.ANY_V6, 0));
             case "unix:" -> List.of();
-            default -> List.of(Distinctions.prefix(rule, rule.word(1)));
+            default -> List.of(MatchKeys.prefix(rule, rule.word(1)));
         };
         prefixes.forEach(prefix -> firstRule.putIfAbsent(prefix, allows.size()));
         allows.add(rule.keyword().equals("allow"));
-        variables.distinctions.prefixes.addAll(prefixes);
+        variables.matchKeys.prefixes.addAll(prefixes);
     }
 
     /** The first rule that names the client decides. */
@@ -210,7 +210,7 @@ final class NginxServer {
                 server,
                 name,
                 listeners,
-                listener -> Routing.of(listener, variables.distinctions, rules, loss -> remarks.breaks(pass, loss)),
+                listener -> Routing.of(listener, variables.matchKeys, rules, loss -> remarks.breaks(pass, loss)),
                 options,
                 Map.of());
     }

@@ -23,7 +23,7 @@ final class NginxVariables {
     private static final Pattern VARIABLE = Pattern.compile("\\$(?:\\{(\\w+)}|(\\w+))");
     private static final String SERVER_NAME = "ssl_preread_server_name";
 
-    final Distinctions distinctions = new Distinctions();
+    final MatchKeys matchKeys = new MatchKeys();
 
     private final Remarks remarks;
     private final Map<String, Directive> definitions;
@@ -117,9 +117,9 @@ final class NginxVariables {
             } else if (entry.keyword().matches("ranges|delete|.*-.*")) {
                 throw new Unsupported("Weir takes prefixes of clients, not ranges; write them so");
             } else {
-                Cidr prefix = Distinctions.prefix(entry, entry.keyword());
+                Cidr prefix = MatchKeys.prefix(entry, entry.keyword());
                 values.put(prefix, entry.word(1));
-                distinctions.prefixes.add(prefix);
+                matchKeys.prefixes.add(prefix);
             }
         });
         return connection -> connection.within(values.keySet()).map(values::get).orElse("");
@@ -148,7 +148,7 @@ final class NginxVariables {
                 exact.put(text.toLowerCase(Locale.ROOT), value);
             } else if (isByName) {
                 NamePattern pattern = pattern(entry, hasWildcards);
-                distinctions.add(pattern);
+                matchKeys.add(pattern);
                 if (pattern.below()) {
                     patterns.add(Map.entry(pattern, value));
                 } else {
@@ -159,7 +159,7 @@ final class NginxVariables {
                         "Weir matches no regular expressions; list the values, or for clients write a geo block");
             } else {
                 Cidr client = Cidr.of(entry.address(text));
-                distinctions.prefixes.add(client);
+                matchKeys.prefixes.add(client);
                 exact.put(client.toString(), value);
             }
         });

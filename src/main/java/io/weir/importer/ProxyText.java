@@ -61,7 +61,10 @@ final class ProxyText {
         this.commonCheck = isChecked ? common(checks) : Map.of();
     }
 
-    /** A check that names its type inherits nothing of that type, and a timeout must come with its interval. */
+    /**
+     * The keys that all checks share, which the proxy can then hold. A target's check that names its type inherits no dialogue from the proxy,
+     * and the timeout is only valid beside its interval, so such keys move only together.
+     */
     private static Map<String, String> common(List<Map<String, String>> checks) {
         Map<String, String> common = new LinkedHashMap<>(checks.getFirst());
         checks.forEach(check -> common.entrySet().retainAll(check.entrySet()));
@@ -83,7 +86,7 @@ final class ProxyText {
         keys.put("listen", listen());
         keys.putAll(options());
         clients("allow", routing.allow(), keys);
-        clients("deny", routing.deny(), keys);
+        clients("deny", denied(), keys);
         if (routing.needsHello()) {
             keys.put("when-no-name", ":reject");
         }
@@ -92,7 +95,7 @@ final class ProxyText {
         }
         // The other programs refuse clients while no server is up, whereas Weir's default is to try the failed ones.
         if (isChecked
-                || routing.fallback().isEmpty()
+                || routing.defaultPool().isEmpty()
                 || Stream.of(routing.bySource(), routing.byName())
                         .anyMatch(routes -> routes.containsValue(Optional.<Pool>empty()))) {
             keys.put("when-no-target", ":reject");
@@ -102,7 +105,7 @@ final class ProxyText {
         }
         routes("sni-routes", "sni-hostname", routing.byName(), keys);
         routes("source-routes", "source", routing.bySource(), keys);
-        keys.put("default-target", targets(routing.fallback(), INDENT + " ".repeat(":default-target [".length())));
+        keys.put("default-target", targets(routing.defaultPool(), INDENT + " ".repeat(":default-target [".length())));
         return keys.entrySet().stream()
                 .map(key -> ":" + key.getKey() + (key.getValue().startsWith("\n") ? "" : " ") + key.getValue())
                 .collect(Collectors.joining(INDENT, "{", "}"));
@@ -138,10 +141,35 @@ final class ProxyText {
         return Forms.map(keys);
     }
 
+    /** Weir's {@code :local} has both families. An IPv6 client that the original never saw would get past a list of denied IPv4 clients. */
+    private List<Cidr> denied() {
+        List<Cidr> denied = routing.deny();
+        Cidr allOfIpv6 = new Cidr(Listener.ANY_V6, 0);
+        if (denied.contains(allOfIpv6)
+                || !service.listeners().stream()
+                        .allMatch(listener -> listener.address().equals(Listener.ANY_V4))
+                || routing.pools().stream()
+                        .flatMap(pool -> pool.servers.stream())
+                        .noneMatch(server -> server.isNamed() || server.host.contains(":"))) {
+            return denied;
+        }
+        Directive bind = service.listeners().getFirst().origin();
+        String text =
+                "Weir also takes this port on the host's IPv6 addresses, for servers that have one; name the :address, or add ::/0 to :deny";
+        if (denied.isEmpty()) {
+            remarks.differs(bind, text);
+        } else if (service.files().containsValue(Set.copyOf(denied))) {
+            remarks.breaks(bind, text);
+        } else {
+            return Stream.concat(denied.stream(), Stream.of(allOfIpv6)).toList();
+        }
+        return denied;
+    }
+
     /** Weir has most keys once for a proxy, where the other programs have them for each pool. */
     private Map<String, String> options() {
         List<Pool> pools = routing.pools();
-        Pool leading = routing.fallback()
+        Pool leading = routing.defaultPool()
                 .filter(pool -> pool.servers.size() > 1)
                 .orElseGet(() -> Collections.max(pools, Comparator.comparingInt(pool -> pool.servers.size())));
         Map<String, String> options = new LinkedHashMap<>();
@@ -158,11 +186,11 @@ final class ProxyText {
                     leading.origin,
                     "with routes by server name a client's server is computed, not stored, so some clients move when servers change");
         }
-        // The key of a proxy is that of its default group, unless it stores clients.
+        // Computed persistence on a proxy applies only to its default group, because each route has its own key.
         if (!isStored(leading) || !routing.byName().isEmpty()) {
             options.compute(
                     "session-persistence",
-                    (_, _) -> routing.fallback().filter(this::isComputed).isPresent() ? "true" : null);
+                    (_, _) -> routing.defaultPool().filter(this::isComputed).isPresent() ? "true" : null);
         }
         return options;
     }

@@ -22,11 +22,12 @@ final class Remarks {
 
     record Remark(Directive about, Severity severity, String text) {
 
-        String saying() {
+        String message() {
             return about.excerpt() + ": " + text;
         }
     }
 
+    static final String NO_MATCH = "no file on this host matches; import on the host that has them, if there are any";
     static final String NO_HTTP = "Weir does not read HTTP; do this on the servers, or leave this service where it is";
     static final String NO_TLS =
             "Weir neither ends nor begins TLS; let the servers do that, or leave this service where it is";

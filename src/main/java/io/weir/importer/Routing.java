@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  * @param needsHello whether connections without a TLS hello are refused
  */
 record Routing(
-        Optional<Pool> fallback,
+        Optional<Pool> defaultPool,
         Map<Cidr, Optional<Pool>> bySource,
         Map<String, Optional<Pool>> byName,
         List<Cidr> allow,
@@ -41,16 +41,16 @@ record Routing(
     }
 
     /** @param loss is told what Weir cannot do in the same way */
-    static Routing of(Listener listener, Distinctions distinctions, Rules rules, Consumer<String> loss) {
-        if ((long) distinctions.prefixes.size() * distinctions.names.size() > MAX_KINDS) {
+    static Routing of(Listener listener, MatchKeys matchKeys, Rules rules, Consumer<String> loss) {
+        if ((long) matchKeys.prefixes.size() * matchKeys.names.size() > MAX_KINDS) {
             throw new Unsupported("it has too many prefixes and server names together; split the service");
         }
-        return new Trial(listener, distinctions, rules, loss).routing();
+        return new Trial(listener, matchKeys, rules, loss).routing();
     }
 
     /** The default pool comes first. */
     List<Pool> pools() {
-        return Stream.of(Stream.of(fallback), bySource.values().stream(), byName.values().stream())
+        return Stream.of(Stream.of(defaultPool), bySource.values().stream(), byName.values().stream())
                 .flatMap(pools -> pools)
                 .flatMap(Optional::stream)
                 .distinct()
@@ -68,15 +68,15 @@ record Routing(
 
         private final Set<Cidr> served = new LinkedHashSet<>();
 
-        Trial(Listener listener, Distinctions distinctions, Rules rules, Consumer<String> loss) {
+        Trial(Listener listener, MatchKeys matchKeys, Rules rules, Consumer<String> loss) {
             this.listener = listener;
             this.rules = rules;
             this.loss = loss;
-            this.names = List.copyOf(distinctions.names);
+            this.names = List.copyOf(matchKeys.names);
             // A listener of Weir on all addresses has both families, so the rules must hold for both.
             Stream.concat(
                             Stream.of(new Cidr(Listener.ANY_V4, 0), new Cidr(Listener.ANY_V6, 0)),
-                            distinctions.prefixes.stream().sorted(Comparator.comparingInt(Cidr::prefixLength)))
+                            matchKeys.prefixes.stream().sorted(Comparator.comparingInt(Cidr::prefixLength)))
                     .filter(prefix -> listener.address().isUnspecified()
                             || prefix.address().family() == listener.address().family())
                     .forEach(clients::add);
@@ -92,17 +92,17 @@ record Routing(
         }
 
         private static Optional<Cidr> parent(Cidr prefix, Set<Cidr> among) {
-            return Distinctions.enclosing(prefix, prefix.prefixLength() - 1, among);
+            return MatchKeys.enclosing(prefix, prefix.prefixLength() - 1, among);
         }
 
         Routing routing() {
-            Optional<Pool> fallback =
+            Optional<Pool> defaultPool =
                     served.stream().findFirst().flatMap(prefix -> pool(prefix, Connection.OTHER_NAME));
             Map<Cidr, Optional<Pool>> bySource = new LinkedHashMap<>();
             for (Cidr prefix : served) {
                 Optional<Pool> pool = pool(prefix, Connection.OTHER_NAME);
                 if (!pool.equals(
-                        parent(prefix, bySource.keySet()).map(bySource::get).orElse(fallback))) {
+                        parent(prefix, bySource.keySet()).map(bySource::get).orElse(defaultPool))) {
                     bySource.put(prefix, pool);
                 }
             }
@@ -117,7 +117,7 @@ record Routing(
                             != parent(prefix, clients).map(served::contains).orElse(!hasAllow))
                     .collect(Collectors.partitioningBy(served::contains));
             return new Routing(
-                    fallback,
+                    defaultPool,
                     bySource,
                     byName,
                     lists.getOrDefault(true, List.of()),
@@ -142,6 +142,14 @@ record Routing(
                                         + " depends on the client too, but in Weir a name has one route for all; give it an address of its own");
                     }
                     byName.put(name, pools.contains(Optional.<Pool>empty()) ? Optional.empty() : pools.getFirst());
+                    if (name.startsWith("*.")
+                            && served.stream()
+                                    .anyMatch(prefix -> pool(prefix, name).isEmpty()
+                                            && pool(prefix, Connection.OTHER_NAME)
+                                                    .isPresent())) {
+                        loss.accept("names with more labels than " + name
+                                + " would not be refused; route the names that are allowed, and refuse all others");
+                    }
                 }
             }
             return byName;

@@ -7,6 +7,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /** keepalived's file without its virtual servers, and with the lines by which Weir and VRRP know of each other. */
 final class VrrpText {
@@ -44,11 +46,7 @@ final class VrrpText {
         if (instances.isEmpty()) {
             return Optional.empty();
         }
-        top.stream().filter(KeepalivedFile::isOfIpvs).forEach(this::remove);
-        top.stream()
-                .flatMap(directive -> directive.block.stream())
-                .filter(line -> line.keyword().matches("lvs_(sync_daemon|flush|timeouts|notify_fifo).*"))
-                .forEach(this::remove);
+        removeIpvs(top);
         globals(top);
         if (top.stream().noneMatch(directive -> directive.words.equals(List.of("vrrp_script", "weir_ready")))) {
             insertions.merge(span(instances.getFirst()).first(), SCRIPT + "\n", String::concat);
@@ -70,6 +68,23 @@ final class VrrpText {
         return Optional.of(text.toString().replaceAll("\n{3,}", "\n\n").strip() + "\n");
     }
 
+    /** If something breaks, the virtual servers that were not carried over stay, with all that they may need. */
+    private void removeIpvs(List<Directive> top) {
+        Set<Directive> carried =
+                draft.services.stream().map(Draft.Service::origin).collect(Collectors.toSet());
+        carried.forEach(this::remove);
+        if (draft.remarks.anyBreaks()
+                && top.stream()
+                        .anyMatch(block -> block.keyword().equals("virtual_server") && !carried.contains(block))) {
+            return;
+        }
+        top.stream().filter(KeepalivedFile::isOfIpvs).forEach(this::remove);
+        top.stream()
+                .flatMap(directive -> directive.block.stream())
+                .filter(line -> line.keyword().matches("lvs_(sync_daemon|flush|timeouts|notify_fifo).*"))
+                .forEach(this::remove);
+    }
+
     private void globals(List<Directive> top) {
         List<Directive> globals = top.stream()
                 .filter(directive -> directive.keyword().equals("global_defs"))
@@ -85,12 +100,26 @@ final class VrrpText {
                     "another program reads this FIFO, so Weir does not know which node has the VIPs; see :vrrp-notify-fifo");
         }
         String lines = (fifo == null ? "    vrrp_notify_fifo " + FIFO + "\n" : "")
-                + (present.containsKey("vrrp_garp_master_refresh") ? "" : "    vrrp_garp_master_refresh 2\n");
+                + (present.containsKey("vrrp_garp_master_refresh") ? "" : "    vrrp_garp_master_refresh 2\n")
+                + (hasScripts(top)
+                                || present.containsKey("enable_script_security")
+                                || present.containsKey("script_user")
+                        ? ""
+                        : "    enable_script_security\n    script_user root\n");
         if (globals.isEmpty()) {
             insertions.put(0, "global_defs {\n" + lines + "}\n\n");
         } else if (!lines.isEmpty()) {
             append(globals.getFirst(), lines);
         }
+    }
+
+    /** keepalived wants its script security for Weir's script, but that could switch off those that the file has already. */
+    private static boolean hasScripts(List<Directive> top) {
+        return top.stream()
+                .filter(block -> !KeepalivedFile.isOfIpvs(block))
+                .flatMap(block -> block.block.stream())
+                .anyMatch(line -> line.keyword().matches("notify(_.*)?|(.*_)?script")
+                        && !line.keyword().equals("track_script"));
     }
 
     private KeepalivedReader.Span span(Directive directive) {

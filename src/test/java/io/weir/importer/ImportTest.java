@@ -49,7 +49,7 @@ class ImportTest {
             H bind ":${PORT}" => :ports [80 5432]
             H bind :$PORT => :ports [80 5432]
             H bind ":${OTHER-99}" => :ports [80 99]
-            H .if defined(OTHER)¶bind :1¶.elif streq("$PORT",5432)¶bind :2¶.else¶bind :3¶.endif => :ports [80 2]
+            H .if !defined(PORT)¶bind :1¶.elif streq("$PORT",5432)¶bind :2¶.else¶bind :3¶.endif => :ports [80 2]
             H server c 10.0.0.3 "${OPTIONS[*]}" => {:name "c" :ip "10.0.0.3" :port 80 :backup true}
             H server c 10.0.0.3:+1000 check => {:name "c" :ip "10.0.0.3" :port 1080}
             H server c 2001:db8::3:443 check disabled => {:name "c" :ip "2001:db8::3" :port 443 :weight 0}
@@ -66,6 +66,7 @@ class ImportTest {
             H option httpchk¶option mysql-check user probe => :type :mysql :user "probe"
             H acl a req_ssl_sni -i A.example.com¶use-server b if a => {:sni-hostname "a.example.com" :targets [{:name "b"
             H tcp-request content reject if { src 10.1.0.0/255.255.0.0 } !{ src 10.1.2.3 } => :allow ["0.0.0.0/0" "::/0" "10.1.2.3"] :deny ["10.1.0.0/16"]
+            H acl bad src 10.1.1.1¶tcp-request connection reject if bad¶acl bad src 10.2.2.2 => :deny ["10.1.1.1" "10.2.2.2"]
             H mode http¶http-request deny unless { src 10.0.0.0/8 } => :allow ["10.0.0.0/8"]
             - defaults d¶default-server weight 3¶defaults¶listen s from d¶bind :80¶server a 10.0.0.1:1¶server b 10.0.0.2:1 weight 1 => :port 1 :weight 3}
             - listen s :80¶server a db.example.com => {:name "a" :host "db.example.com" :port 80}
@@ -74,7 +75,7 @@ class ImportTest {
             N proxy_bind $remote_addr transparent; => :mode :nat
             N listen 80 udp; proxy_timeout 1m; => :protocols [:tcp :udp]
             N allow 10.0.0.0/8; deny 10.1.0.0/16; deny all; => :allow ["10.0.0.0/8"] :default
-            - stream{deny 10.0.0.1;server{listen 1;proxy_pass a:1;}} => :deny ["10.0.0.1"]
+            - stream{deny 10.0.0.1;server{listen 1;proxy_pass a:1;}} => :deny ["10.0.0.1" "::/0"]
             - map $server_port $to { 1 a:1; default "b:${server_port}"; } server { listen 1; listen 2; proxy_pass $to; } => :port 2 :protocols [:tcp]} :mode :full-nat :default-target ["b:2"]
             - map $ssl_preread_server_name $to { ~^a\\.example\\.com$ a:1; default b:1; } server { listen 1; ssl_preread on; proxy_pass $to; } => {:sni-hostname "a.example.com" :targets ["a:1"]}
             - map $ssl_preread_server_name $to { a.example.com a:1; default b:1; } server { listen 1; proxy_pass $to; } => :full-nat :default-target ["b:1"]
@@ -119,6 +120,8 @@ class ImportTest {
             K lvs_method DR => one way
             K FILE_CHECK {¶} => unknown
             V quorum_down /bin/true => quorum
+            H .if defined(OTHER)¶tcp-request connection reject¶.endif => the variable OTHER is not set here
+            N include deny.d/*.conf; => may keep clients out
             V blklst_group_name bad => unknown
             """)
     void what_would_break_is_named_with_its_line_on_stderr_and_in_the_file(String input, String cause)
@@ -174,6 +177,31 @@ class ImportTest {
                 .contains(":deny {:file \"" + list + "\"}");
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiterString = " => ", quoteCharacter = '`', textBlock = """
+        H tcp-request connection reject if { src -f empty } => this list is empty
+        H tcp-request content reject if { req.ssl_sni -m end .internal.example.com } => names with more labels
+        H tcp-request connection reject if { src -f bad }¶server c 2001:db8::3:81 => IPv6
+        - defaults¶mode http¶stats enable¶frontend old¶bind :80¶redirect scheme https¶listen s¶bind :81¶server a 10.0.0.1 => does not read HTTP
+        """)
+    void what_would_let_more_clients_in_or_lose_a_service_breaks(String input, String cause) throws Exception {
+        Files.createFile(directory.resolve("empty"));
+        Files.writeString(directory.resolve("bad"), "10.0.0.0/8\n");
+
+        assertThat(imported(input).remarks())
+                .anySatisfy(line -> assertThat(line).contains("breaks: ", cause));
+    }
+
+    @Test
+    void a_virtual_server_that_is_not_carried_over_stays_with_keepalived() throws Exception {
+        String text = imported("- vrrp_instance one {¶}¶virtual_server 192.0.2.80 80 {¶real_server 10.0.0.1 80¶}"
+                        + "¶virtual_server 192.0.2.80 99 {¶protocol SCTP¶real_server 10.0.0.1 99¶}")
+                .keepalived()
+                .orElseThrow();
+
+        assertThat(text).contains("protocol SCTP").doesNotContain("192.0.2.80 80");
+    }
+
     @Test
     void a_proxy_that_weir_would_refuse_becomes_a_comment_and_the_rest_stays() throws Exception {
         Import imported =
@@ -215,7 +243,7 @@ class ImportTest {
 
         assertThat(text.replaceAll("\\s+", " "))
                 .startsWith("global_defs { vrrp_notify_fifo /run/weir/vrrp")
-                .contains("vrrp_script weir_ready {")
+                .contains("enable_script_security script_user root", "vrrp_script weir_ready {")
                 .endsWith("virtual_ipaddress { 192.0.2.80 } track_script { weir_ready } } ");
     }
 }

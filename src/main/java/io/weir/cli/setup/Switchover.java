@@ -8,6 +8,7 @@ import io.weir.importer.Dialect;
 import io.weir.importer.Import;
 import io.weir.model.Cluster;
 import io.weir.model.IpAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -63,23 +64,32 @@ public final class Switchover {
                         "Give the other host the key, and set it up in the same way with this one as its --peer:",
                         "  scp -p " + etc.resolve("weir/keyring") + " root@" + other.beforePort() + ":/etc/weir/")),
                 () -> steps.add(
-                        "If this host is one of a pair, add --peer ADDRESS, so that connections outlive a failover."));
+                        "If this host is one of a pair, " + (staysInUse ? "put keepalived's old file back and " : "")
+                                + "repeat this with --peer ADDRESS, so that connections outlive a failover."));
         steps.add(
                 "This host's firewall will not see the clients of these services: what it keeps out goes into :allow or :deny.");
         steps.add("To switch over, of a pair on the backup first. Connections through " + program
                 + " end, and their clients connect again:");
-        steps.add(
-                staysInUse
-                        ? "  systemctl stop keepalived && systemctl restart weir && systemctl start keepalived"
-                        : "  systemctl disable --now " + program + " && systemctl restart weir");
-        steps.add("  weir doctor");
-        steps.add("To go back:");
-        steps.add("  systemctl disable --now weir && weir detach --force");
-        steps.add(
-                staysInUse
-                        ? "  cp -p " + SetupHost.placeOfCopy(keepalived) + " " + keepalived
-                                + " && systemctl restart keepalived"
-                        : "  systemctl enable --now " + program);
+        String begin = "systemctl enable weir && systemctl restart weir";
+        String over;
+        String back;
+        if (staysInUse) {
+            over = "  systemctl stop keepalived && " + begin + " && systemctl start keepalived";
+            back = "  cp -p " + SetupHost.placeOfCopy(keepalived) + " " + keepalived
+                    + " && systemctl restart keepalived";
+        } else if (imported.mayHaveSites()) {
+            over = "  take the stream block out of nginx's file, then: systemctl reload nginx && " + begin;
+            back = "  put the stream block back, then: systemctl reload nginx";
+        } else {
+            over = "  systemctl disable --now " + program + " && " + begin;
+            back = "  systemctl enable --now " + program;
+        }
+        if (imported.dialect() != Dialect.KEEPALIVED && Files.exists(keepalived)) {
+            steps.add("  if keepalived tracks " + program
+                    + ", let it track \"/usr/bin/bash /usr/bin/weir-ready\" instead");
+        }
+        steps.addAll(List.of(
+                over, "  weir doctor", "To go back:", "  systemctl disable --now weir && weir detach --force", back));
         return steps;
     }
 }

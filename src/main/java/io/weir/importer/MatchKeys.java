@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /** The clients and server names that some rules tell apart. All others fare alike, so {@link Routing} tries one of each. */
-final class Distinctions {
+final class MatchKeys {
 
     final Set<Cidr> prefixes = new LinkedHashSet<>();
     final Set<String> names = new LinkedHashSet<>();
@@ -27,7 +27,7 @@ final class Distinctions {
         }
     }
 
-    void addAll(Distinctions other) {
+    void addAll(MatchKeys other) {
         prefixes.addAll(other.prefixes);
         names.addAll(other.names);
         files.putAll(other.files);
