@@ -68,7 +68,13 @@ final class CheckCommand extends PrintingCommand {
         boolean json = isJson();
         List<String> stoppers = services.stopsService(config, desired);
         if (!json) {
-            out.println(config + " is valid: " + ConfigurationSummary.describe(desired));
+            // The package does not upgrade a host that forwards to a file of which this line says "no proxy".
+            boolean isJoined =
+                    desired.settings().revisions() && desired.proxies().isEmpty();
+            out.println(config + " is valid: "
+                    + (isJoined
+                            ? "this node's own settings; its proxies come from the revisions"
+                            : ConfigurationSummary.describe(desired)));
             configuration.refusals().forEach(line -> out.println("'weir run' would refuse it: " + line));
             configuration.warnings().forEach(line -> out.println("warning: " + line));
             services.missingOnHost(desired).stream()
