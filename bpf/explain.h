@@ -99,9 +99,11 @@ __noinline enum reason explain_limits(struct scratch *scratch)
 
 	if (!scratch || !settings)
 		return REASON_NONE;
-	if (settings->flags & SETTINGS_LIMIT_SOURCES && !limit_source(&scratch->entry, settings, LIMIT_PEEK))
+	if (settings->flags & SETTINGS_LIMIT_SOURCES && limit_applies(true, &scratch->entry, settings) &&
+	    !limit_source(&scratch->entry, settings, LIMIT_PEEK))
 		return REASON_SOURCE_LIMITED;
-	if (settings->flags & SETTINGS_LIMIT_TARGETS && !limit_target(scratch->entry.flow.target, settings, LIMIT_PEEK))
+	if (settings->flags & SETTINGS_LIMIT_TARGETS && limit_applies(false, &scratch->entry, settings) &&
+	    !limit_target(scratch->entry.flow.target, settings, LIMIT_PEEK))
 		return REASON_TARGET_LIMITED;
 	return REASON_NONE;
 }

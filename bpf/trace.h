@@ -38,6 +38,8 @@ static __always_inline __u32 frame_copy(hook_context *context, __u8 *copy)
 #ifdef HOOK_XDP
 	if (bpf_core_enum_value_exists(enum bpf_func_id, BPF_FUNC_xdp_load_bytes))
 		bpf_xdp_load_bytes(context, 0, copy, some);
+	else
+		__builtin_memset(copy, 0, TRACE_BYTES);
 #else
 	bpf_skb_load_bytes(context, 0, copy, some);
 #endif
@@ -117,7 +119,7 @@ __noinline bool trace_sample_reason(__u32 reason)
 	if (*before == (__u32)*counter)
 		return false;
 	*before = *counter;
-	if (!is_drop(tracing->trace.reason)) /* of several reasons, that for a drop says most */
+	if (!is_drop(tracing->trace.reason)) /* A packet can have several reasons, and that of a drop matters most. */
 		tracing->trace.reason = reason;
 	return true;
 }
@@ -162,9 +164,10 @@ static __always_inline bool trace_goes_on(void)
 __noinline bool trace_begin(hook_context *context, struct scratch *scratch, enum trace_hook hook)
 {
 	struct tracing *tracing = tracing_find();
+	const struct settings *settings = settings_find();
 	enum step step;
 
-	if (!scratch || !tracing)
+	if (!scratch || !tracing || !settings)
 		return false;
 	tracing->is_active = false;
 	if (!trace_goes_on())
@@ -173,6 +176,10 @@ __noinline bool trace_begin(hook_context *context, struct scratch *scratch, enum
 	if ((step != STEP_FIND_CONFIRMED && (step != STEP_ICMP || !trace_unquote(context, scratch))) ||
 	    !trace_identify(scratch, hook == TRACE_EGRESS) || !trace_matches(false))
 		return false;
+	tracing->trace.length_in = 0;
+	if (!budget_has_room(BUDGET_TRACE, TRACES_A_SECOND,
+			     settings)) /* It will only be counted, so it is not copied. */
+		return tracing->is_active = true;
 	trace_sample_reasons();
 	tracing->trace.reason = REASON_NONE;
 	tracing->trace.hook = hook;
@@ -201,7 +208,7 @@ __noinline int trace_end(hook_context *context, struct scratch *scratch, enum tr
 	}
 	if (!trace_matches(true))
 		return 0;
-	if (!budget_take(BUDGET_TRACE, TRACES_A_SECOND, settings)) {
+	if (!trace->length_in || !budget_take(BUDGET_TRACE, TRACES_A_SECOND, settings)) {
 		count_omitted(BUDGET_TRACE);
 		return 0;
 	}

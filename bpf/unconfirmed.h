@@ -207,6 +207,8 @@ __noinline enum step track_unconfirmed_request(hook_context *context, struct scr
 	    !(settings->flags & (SETTINGS_PROVEN_SOURCES | SETTINGS_PROVEN_TARGETS | SETTINGS_LIMIT_CONNECTIONS)))
 		return STEP_CONFIRM;
 	reason = limit_check_handshake(entry, mode_proxies_handshake(&entry->flow));
+	if (reason)
+		report_failed_flow(entry, FAILURE_LIMITED, reason);
 	return reason ? refuse(scratch, reason) : STEP_CONFIRM;
 }
 

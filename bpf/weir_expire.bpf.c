@@ -88,19 +88,22 @@ static __always_inline bool has_failed(const struct flow *flow)
 	return is_in(IN_HANDSHAKE, flow->state) && (!(flow->answered & ANSWERED_UNPROVEN) || flow->mode & MODE_DSR);
 }
 
-/* Reports the half-open flow with this id, which is about to expire, if it has failed. */
-__noinline int report_timeout(__u32 id)
+static __always_inline struct flow_entry *expiry_entry(void)
+{
+	return bpf_map_lookup_elem(&expiry_scratch, &(__u32){ 0 });
+}
+
+/* Copies the half-open flow with this id if it has failed, because its record is gone when that is reported. */
+__noinline bool load_if_failed(__u32 id)
 {
 	const struct flow_bucket *bucket = bucket_of(id);
-	struct flow_entry *entry = bpf_map_lookup_elem(&expiry_scratch, &(__u32){ 0 });
+	struct flow_entry *entry = expiry_entry();
 
 	if (!bucket || !entry || !has_failed(&bucket->flows[way_of(id)]))
-		return 0;
+		return false;
 	*entry = (struct flow_entry){ .addresses.client[0] = bucket->flows[way_of(id)].client };
 	entry_load(entry, bucket, way_of(id));
-	report_failed_flow(entry, entry->flow.state == FLOW_SYN_SENT ? FAILURE_UNANSWERED : FAILURE_INCOMPLETE,
-			   REASON_NONE);
-	return 0;
+	return true;
 }
 
 /* Frees a half-open flow that has timed out. An incomplete handshake is counted against its target. */
@@ -108,10 +111,13 @@ static __always_inline void half_open_expire(__u32 id, const struct flow *flow, 
 {
 	struct target_counters *counters = counters_of(flow->target);
 	bool late = !flow->answered && (state_of(word) == FLOW_SYN_SENT || state_of(word) == FLOW_SYN_RECEIVED);
+	struct flow_entry *failed = load_if_failed(id) ? expiry_entry() : NULL;
 
-	report_timeout(id);
 	if (record_free(id, word, seen) < 0 || !counters)
 		return;
+	if (failed)
+		report_failed_flow(failed, state_of(word) == FLOW_SYN_SENT ? FAILURE_UNANSWERED : FAILURE_INCOMPLETE,
+				   REASON_NONE);
 	counters->half_open--;
 	counters->handshake_timeouts += late;
 }

@@ -21,6 +21,13 @@ static __always_inline void count_omitted(__u32 number)
 		(*counter)++;
 }
 
+static __always_inline bool budget_has_room(__u32 number, __u32 most, const struct settings *settings)
+{
+	const struct budget *budget = bpf_map_lookup_elem(&budgets, &number);
+
+	return budget && (budget->used < most || budget->second != jiffies() / settings->hz);
+}
+
 /* Whether one more record may be written in this second. CPUs that race may write a few more. */
 static __always_inline bool budget_take(__u32 number, __u32 most, const struct settings *settings)
 {
@@ -97,6 +104,9 @@ __noinline int report_failure(struct flow_entry *entry, __u32 proxy, enum failur
 	}
 	ends_from_entry(&failure->ends, entry, proxy);
 	failure->time = bpf_ktime_get_ns();
+	if (kind == FAILURE_UNANSWERED ||
+	    kind == FAILURE_INCOMPLETE) /* It is known late, but is listed by its beginning. */
+		failure->time -= (__u64)elapsed(entry->flow.created, jiffies()) * 1000000000 / settings->hz;
 	failure->kind = kind;
 	failure->reason = reason;
 	bpf_ringbuf_submit(failure, BPF_RB_NO_WAKEUP);

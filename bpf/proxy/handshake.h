@@ -119,8 +119,10 @@ __noinline enum step track_request_before_header(hook_context *context, struct s
 
 	if (!was_sent || elapsed(flow->created, jiffies()) > settings->hz / HEADERS_A_SECOND) {
 		reason = was_sent || is_spliced(flow) ? REASON_NONE : limit_check_handshake(entry, false);
-		if (reason)
+		if (reason) {
+			report_failed_flow(entry, FAILURE_LIMITED, reason);
 			return refuse(scratch, reason);
+		}
 		flow->answered |= ANSWERED_HEADER;
 		flow->created = jiffies();
 		if (record_write(entry, HALF_OPEN))

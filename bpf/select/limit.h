@@ -80,6 +80,13 @@ static __always_inline bool limit_target(__u32 target, const struct settings *se
 	return !full_at || limit_take(full_at, settings->target_rate, cost, cost * settings->target_burst, action);
 }
 
+/* A limit that counts only handshakes leaves UDP alone. */
+static __always_inline bool limit_applies(bool source, const struct flow_entry *entry, const struct settings *settings)
+{
+	return entry->flow.protocol == IPPROTO_TCP ||
+	       !(settings->flags & (source ? SETTINGS_PROVEN_SOURCES : SETTINGS_PROVEN_TARGETS));
+}
+
 /* Checks the client's or the target's limit for a new flow. UDP has no handshake, so it is exempt where only those are charged. */
 static __always_inline bool limit_allows_new(bool source, const struct flow_entry *entry,
 					     const struct settings *settings)
@@ -87,7 +94,7 @@ static __always_inline bool limit_allows_new(bool source, const struct flow_entr
 	__u32 proven = settings->flags & (source ? SETTINGS_PROVEN_SOURCES : SETTINGS_PROVEN_TARGETS);
 	enum limit_action action = proven ? LIMIT_PEEK : LIMIT_TAKE;
 
-	if (proven && entry->flow.protocol != IPPROTO_TCP)
+	if (!limit_applies(source, entry, settings))
 		return true;
 	return source ? limit_source(entry, settings, action) : limit_target(entry->flow.target, settings, action);
 }

@@ -107,8 +107,10 @@ __noinline enum reason accept_syn_ack(struct scratch *scratch, struct hello *hel
 		return REASON_HELLO_DROPPED;
 	entry = &scratch->entry;
 	reason = limit_check_handshake(entry, true);
-	if (reason)
+	if (reason) {
+		report_failed_flow(entry, FAILURE_LIMITED, reason);
 		return reason;
+	}
 	entry_note_syn_ack(entry);
 	entry->flow.sequence_offset = hello->cookie - syn_ack->sequence;
 	entry->flow.scales = splice_scales(cookie_scale(hello->cookie), syn_ack->scale);

@@ -4,22 +4,75 @@ package io.weir.diagnosis;
 import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.HookStatus;
+import io.weir.model.Cidr;
 import io.weir.model.NodeId;
+import io.weir.model.Plural;
+import io.weir.model.ProxyOption;
+import io.weir.stats.ConnectionFilter;
 import io.weir.stats.DataPathCounts;
+import io.weir.stats.Failure;
 import io.weir.stats.FailureCount;
 import io.weir.stats.FailureLog;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /** What an operator asks when a client cannot connect. */
 public record Diagnosis(
         Supplier<Snapshot> snapshots, Inspection inspection, FailureLog failures, DataPathCounts counts) {
 
+    private static final Duration LATELY = Duration.ofMinutes(5);
+
     public List<FailureCount> failureCounts() {
         Snapshot snapshot = snapshots.get();
         return FailureCount.of(counts, snapshot.proxyNames(), snapshot.targets());
+    }
+
+    /** What a failure of this proxy means. The likeliest cause of a missing answer depends on the mode. */
+    public String meaning(Failure failure, Optional<String> proxy) {
+        if (failure != Failure.UNANSWERED) {
+            return failure.meaning();
+        }
+        return proxy.flatMap(snapshots.get()::proxy)
+                .map(status -> switch (status.proxy().option(ProxyOption.MODE)) {
+                    case NAT ->
+                        "no answer came back: the server has no route back through this host ('ip route get CLIENT' there), or is down";
+                    case DSR ->
+                        "the handshake did not go on: the server lacks the VIP or its tunnel ('weir backend' prints what it needs), or is down";
+                    case FULL_NAT -> failure.meaning();
+                })
+                .orElse(failure.meaning());
+    }
+
+    /** What has failed for this client and listener in the last minutes, a line for each target and kind. */
+    private List<String> lately(Question question) {
+        Instant since = Instant.now().minus(LATELY);
+        ConnectionFilter filter = new ConnectionFilter(
+                Optional.empty(),
+                Optional.empty(),
+                Optional.of(Cidr.of(question.client())),
+                Optional.of(question.protocol()),
+                Optional.empty());
+        return failures.latest(filter, 100).stream()
+                .filter(failed -> failed.vip().equals(question.vip())
+                        && failed.target().isPresent()
+                        && failed.time().isAfter(since))
+                .collect(Collectors.groupingBy(
+                        failed -> failed.failure().text() + " at "
+                                + failed.target().orElseThrow() + ": " + meaning(failed.failure(), failed.proxy()),
+                        LinkedHashMap::new,
+                        Collectors.counting()))
+                .entrySet()
+                .stream()
+                .map(alike ->
+                        Plural.of(alike.getValue(), "connection", "connections") + " of this client " + alike.getKey())
+                .toList();
     }
 
     /** @param nameOf what people call a peer */
@@ -44,6 +97,6 @@ public record Diagnosis(
                         ? ""
                         : ", if at all: this host's route to the client takes another interface, to which Weir is not attached, or there is none");
         return new Explainer(snapshot, question, inspection.predict(question, hook.index()))
-                .explanation(arrival, nameOf, failureCounts());
+                .explanation(arrival, nameOf, lately(question));
     }
 }

@@ -14,7 +14,6 @@ import io.weir.model.Prefixes;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
 import io.weir.stats.Failure;
-import io.weir.stats.FailureCount;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -22,7 +21,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.stream.Stream;
 
 /** Puts a prediction of the data path into words, with the names and rules of the configuration. It decides nothing itself. */
 final class Explainer {
@@ -30,7 +28,7 @@ final class Explainer {
     private static final Map<String, String> REFUSALS = Map.ofEntries(
             Map.entry(
                     "not_service",
-                    "no listener has this address, port and protocol, so the packet goes to this host's own programs; 'weir status' lists the listeners"),
+                    "no listener has this address, port and protocol, so the packet goes to this host's own programs; compare the proxies' :listen"),
             Map.entry("denied", "the client is denied, and gets no answer"),
             Map.entry("no_target", "no target of the group takes new connections"),
             Map.entry("no_target_of_family", "the group has no target of the client's address family"),
@@ -57,8 +55,8 @@ final class Explainer {
         this.prediction = prediction;
     }
 
-    /** @param failures what has failed so far, of all proxies */
-    Explanation explanation(String arrival, Function<NodeId, String> nameOf, List<FailureCount> failures) {
+    /** @param failures of this client in the last minutes, in words */
+    Explanation explanation(String arrival, Function<NodeId, String> nameOf, List<String> failures) {
         Optional<ProxyStatus> proxy =
                 prediction.proxy().map(snapshot.proxyNames()::get).flatMap(snapshot::proxy);
         Optional<String> node =
@@ -76,29 +74,20 @@ final class Explainer {
         prediction.record().ifPresentOrElse(record -> record(record, node), () -> proxy.ifPresent(this::choice));
         Optional<String> target = prediction
                 .target()
-                .filter(_ -> !prediction.isRefused() && shares.size() < 2)
+                .filter(_ -> !isRefused() && shares.size() < 2)
                 .map(Flow.Peer::toString);
-        if (prediction.isRefused()) {
+        if (isRefused()) {
             String reason = prediction.reason().orElse("");
             prediction.target().ifPresent(chosen -> step("target", chosen.toString()));
             step("refused", reason + ": " + REFUSALS.getOrDefault(reason, "see /usr/share/doc/weir/docs/reasons.md"));
         } else {
             way(shares, proxy);
-            proxy.ifPresent(status -> failures.stream()
-                    .filter(count -> count.proxy().equals(status.proxy().name())
-                            && count.target()
-                                    .filter(failed -> isAmong(failed, shares))
-                                    .isPresent())
-                    .forEach(count -> step(
-                            "so far",
-                            count.target().orElseThrow() + " has " + count.connections() + " "
-                                    + count.failure().text() + ": "
-                                    + count.failure().meaning())));
         }
+        failures.forEach(text -> step("lately", text));
         return new Explanation(
                 proxy.map(status -> status.proxy().name()),
                 target,
-                prediction.reason().filter(_ -> prediction.isRefused()),
+                prediction.reason().filter(_ -> isRefused()),
                 shares,
                 prediction.source().map(Explainer::text),
                 prediction.hop().map(hop -> hop.address().toString()),
@@ -106,6 +95,14 @@ final class Explainer {
                 prediction.record().map(Prediction.Recorded::state),
                 node,
                 List.copyOf(steps));
+    }
+
+    /** Without a port the prediction is for one of several targets, and an obstacle on its way does not refuse the client. */
+    private boolean isRefused() {
+        boolean isOneOfSeveral = prediction.slots().size() > 1
+                && prediction.choice() != Prediction.Choice.CLIENT
+                && prediction.choice() != Prediction.Choice.STORED;
+        return prediction.isRefused() && (!isOneOfSeveral || prediction.reason().equals(Optional.of("source_limited")));
     }
 
     private void step(String name, String text) {
@@ -116,15 +113,8 @@ final class Explainer {
         return target.orPort(question.vip().port()).toString();
     }
 
-    private boolean isAmong(Endpoint target, List<Explanation.Share> shares) {
-        return Stream.concat(
-                        shares.stream().map(Explanation.Share::target),
-                        prediction.target().map(Flow.Peer::toString).stream())
-                .anyMatch(place(target)::equals);
-    }
-
     private List<Explanation.Share> shares() {
-        if (question.clientPort().isPresent() || prediction.isRefused()) {
+        if (question.clientPort().isPresent() || isRefused()) {
             return List.of();
         }
         if (prediction.choice() == Prediction.Choice.CLIENT || prediction.choice() == Prediction.Choice.STORED) {
@@ -243,7 +233,8 @@ final class Explainer {
                                 .reason()
                                 .map(reason -> reason.equals("no_neighbour")
                                         ? "; its MAC address is not known yet, or it does not answer ARP"
-                                        : " (" + reason + ")")
+                                        : "; " + reason
+                                                + (REFUSALS.containsKey(reason) ? ": " + REFUSALS.get(reason) : ""))
                                 .orElse(""));
     }
 

@@ -44,8 +44,10 @@ public final class PortShortage {
     private String fullest(Snapshot snapshot) {
         return counts.sourcePorts().entrySet().stream()
                 .filter(place -> snapshot.targets().containsKey(place.getKey().target()))
+                .filter(place -> place.getValue() > 0)
                 .max(Map.Entry.comparingByValue())
-                .map(place -> " (" + snapshot.targets().get(place.getKey().target()) + " has " + place.getValue() + ")")
+                .map(place ->
+                        " (" + snapshot.targets().get(place.getKey().target()) + " uses " + place.getValue() + ")")
                 .orElse("");
     }
 }

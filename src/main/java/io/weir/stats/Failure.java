@@ -6,8 +6,7 @@ import java.util.Locale;
 /** Why a connection did not come about, in the order of {@code enum failure_kind}. */
 public enum Failure {
     REFUSED("the target refused it: nothing listens on its port, or its firewall rejects"),
-    UNANSWERED(
-            "no answer came: the target is down, drops the client, has no route back through this host, or in direct return lacks the VIP"),
+    UNANSWERED("no answer came: the target is down, or its firewall drops the connection"),
     INCOMPLETE(
             "the target answered, but the client did not complete the handshake: the answer does not reach it, or its address is forged"),
     DENIED(":allow, :deny or :when-no-name keeps the client out"),

@@ -49,7 +49,7 @@ public final class FailureLog implements AutoCloseable {
 
     public FailureLog start() {
         var _ = reader.scheduleWithFixedDelay(() -> guarded(this::read), POLL_MS, POLL_MS, TimeUnit.MILLISECONDS);
-        var _ = reader.scheduleWithFixedDelay(() -> guarded(this::tellOmitted), 1, 1, TimeUnit.SECONDS);
+        var _ = reader.scheduleWithFixedDelay(() -> guarded(this::logOmitted), 1, 1, TimeUnit.SECONDS);
         return this;
     }
 
@@ -73,7 +73,7 @@ public final class FailureLog implements AutoCloseable {
         });
     }
 
-    void tellOmitted() {
+    void logOmitted() {
         long now = source.omitted();
         if (now > omitted) {
             entries.tell(new Omitted(Instant.now(), now - omitted));

@@ -103,6 +103,8 @@ class DiagnosisTest {
                 .anyMatch(
                         line -> line.matches(".* tcp +192.0.2.12:\\d+ +192.0.2.80:82 +lost +10.80.2.2:82 +unanswered"))
                 .anyMatch(line -> line.contains("has no route back"));
+        assertThat(explain("192.0.2.12", "82").path("steps").toString())
+                .contains("1 connection of this client unanswered at 10.80.2.2:82");
         for (String count : expected) {
             String[] words = count.split(" ");
             Await.until(

@@ -33,10 +33,10 @@ class FailureLogTest {
     void what_was_left_out_is_told_once() {
         try (Subscription<FailureLog.Entry> lines = log.subscribe(10)) {
             source.omitted = 7;
-            log.tellOmitted();
-            log.tellOmitted();
+            log.logOmitted();
+            log.logOmitted();
             source.omitted = 9;
-            log.tellOmitted();
+            log.logOmitted();
 
             assertThat(lines.take(10)).extracting("connections").containsExactly(7L, 2L);
         }

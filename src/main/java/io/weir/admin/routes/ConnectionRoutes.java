@@ -6,6 +6,7 @@ import io.weir.admin.Refusal;
 import io.weir.admin.Refusals;
 import io.weir.admin.routes.Route.Access;
 import io.weir.api.Connections;
+import io.weir.diagnosis.Diagnosis;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
@@ -94,7 +95,7 @@ final class ConnectionRoutes {
             boolean pending,
             String meaning) {
 
-        static FailedView of(FailedConnection failed) {
+        static FailedView of(FailedConnection failed, Diagnosis diagnosis) {
             return new FailedView(
                     failed.time().truncatedTo(ChronoUnit.MILLIS).toString(),
                     failed.protocol(),
@@ -105,7 +106,7 @@ final class ConnectionRoutes {
                     failed.failure().text(),
                     failed.reason(),
                     failed.isPending(),
-                    failed.failure().meaning());
+                    diagnosis.meaning(failed.failure(), failed.proxy()));
         }
     }
 
@@ -220,7 +221,9 @@ final class ConnectionRoutes {
         int limit = request.wholeQuery("limit", 1, LARGEST_PAGE).orElse(PAGE);
         List<FailedConnection> latest = alone(() -> node.diagnosis().failures().latest(filter, limit));
         return Answer.ok(new FailuresView(
-                latest.stream().map(FailedView::of).toList(),
+                latest.stream()
+                        .map(failed -> FailedView.of(failed, node.diagnosis()))
+                        .toList(),
                 node.diagnosis().counts().failuresOmitted()));
     }
 

@@ -168,7 +168,7 @@ final class StatusRoutes {
                         .by(request -> Answer.ok(new AliveView("ok"))),
                 Route.get(
                                 "/ready",
-                                "Whether the data path holds all that is wanted and the first health checks and peers' connections are known, and no outage stops traffic; 503 while not")
+                                "Whether the configuration is applied and the first health checks and peers' connections are known, and no outage stops traffic; 503 while not")
                         .open()
                         .answers(Shape.of(ReadyView.class))
                         .by(request -> ready()),
@@ -188,7 +188,7 @@ final class StatusRoutes {
         if (!snapshot.synchronised()) {
             throw Refusals.unavailable(
                     "not-ready",
-                    "the data path does not hold all that is wanted yet"
+                    "the configuration is not fully applied yet"
                             + snapshot.lastError().map(error -> ": " + error).orElse(""));
         }
         snapshot.unattached().ifPresent(why -> {

@@ -4,6 +4,7 @@ import io.weir.admin.ManagedNode;
 import io.weir.api.Operations;
 import io.weir.api.Stats;
 import io.weir.api.Stats.TargetTraffic;
+import io.weir.diagnosis.Diagnosis;
 import io.weir.model.Endpoint;
 import io.weir.model.ProxyTarget;
 import io.weir.stats.DataPathCounts.Table;
@@ -53,13 +54,13 @@ final class TrafficRoutes {
      */
     record FailureView(String proxyName, Optional<String> targetId, String failure, long connections, String meaning) {
 
-        static FailureView of(FailureCount count) {
+        static FailureView of(FailureCount count, Diagnosis diagnosis) {
             return new FailureView(
                     count.proxy(),
                     count.target().map(Endpoint::toString),
                     count.failure().text(),
                     count.connections(),
-                    count.failure().meaning());
+                    diagnosis.meaning(count.failure(), Optional.of(count.proxy())));
         }
     }
 
@@ -117,7 +118,9 @@ final class TrafficRoutes {
                                         traffic.targets().getOrDefault(target.endpoint(), Traffic.NONE),
                                         open.getOrDefault(target.endpoint(), 0L))))
                         .toList(),
-                node.diagnosis().failureCounts().stream().map(FailureView::of).toList(),
+                node.diagnosis().failureCounts().stream()
+                        .map(count -> FailureView.of(count, node.diagnosis()))
+                        .toList(),
                 new TreeMap<>(stats.tables()),
                 stats.lostEvents());
     }

@@ -340,7 +340,7 @@ public final class NodeClient {
     private static List<String> details(String message, JsonNode answer) {
         JsonNode details = answer.path("details");
         return details.size() < 2
-                ? List.of(message)
+                ? List.of(message.replaceFirst("^\\?", "")) // A query parameter is an argument here.
                 : details.valueStream()
                         .map(detail -> detail.path("path").asText() + ": "
                                 + detail.path("message").asText())

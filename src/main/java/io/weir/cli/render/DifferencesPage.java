@@ -21,7 +21,7 @@ public record DifferencesPage(JsonNode answer) {
 
     public void print(PrintWriter out) {
         differences().forEach((other, changes) -> {
-            out.println("from what this node serves to " + other + ":");
+            out.println("this node -> " + other + ":");
             ChangesPage.changes(changes)
                     .forEach(change -> out.println("  " + ControlCharacters.replaceInLines(change.detailedLine())));
         });
@@ -29,8 +29,11 @@ public record DifferencesPage(JsonNode answer) {
                 .forEach(peer -> out.println(
                         peer.asText() + " does not tell what it serves: it is busy, or of an earlier version"));
         if (differences().isEmpty()) {
-            out.println("no difference; compared with "
-                    + Plural.of(answer.path("peers").size(), "peer"));
+            int peers = answer.path("peers").size();
+            out.println(
+                    peers == 0
+                            ? "no peer was compared, because none answers; this node serves what its file or revision says"
+                            : "no difference; compared with " + Plural.of(peers, "peer"));
         }
     }
 

@@ -8,9 +8,9 @@ import java.io.PrintWriter;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
-import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.Locale;
-import java.util.Map;
+import java.util.Set;
 
 /** Tables of the connections that did not come about. */
 public final class FailureRows {
@@ -37,11 +37,11 @@ public final class FailureRows {
     /** @param answer of {@code GET connections/failed} */
     public static void printLatest(JsonNode answer, PrintWriter out) {
         Table table = new Table("TIME", "PROTOCOL", "CLIENT", "VIP", "PROXY", "TARGET", "WHY");
-        Map<String, String> meanings = new LinkedHashMap<>();
+        Set<String> meanings = new LinkedHashSet<>();
         for (JsonNode row : answer.path("connections")) {
             String failure = row.path("failure").asText();
             String reason = row.path("reason").asText(failure);
-            meanings.put(failure, row.path("meaning").asText());
+            meanings.add(failure + ": " + row.path("meaning").asText());
             table.row(
                     CLOCK.format(Instant.parse(row.path("time").asText()).atZone(ZoneId.systemDefault())),
                     row.path("protocol").asText(),
@@ -52,14 +52,14 @@ public final class FailureRows {
                     failure
                             + (row.path("pending").asBoolean()
                                     ? " so far"
-                                    : reason.equals(failure) ? "" : " (" + reason + ")"));
+                                    : reason.equals(failure) || failure.equals("no_port") ? "" : " (" + reason + ")"));
         }
         if (meanings.isEmpty()) {
             out.println("no failed connection is known");
         } else {
             table.print(out);
             out.println();
-            meanings.forEach((failure, meaning) -> out.println(failure + ": " + ControlCharacters.replaceAll(meaning)));
+            meanings.forEach(meaning -> out.println(ControlCharacters.replaceAll(meaning)));
         }
         if (answer.path("omitted").asLong() > 0) {
             out.println(Plural.of(answer.path("omitted").asLong(), "further one was", "further ones were")

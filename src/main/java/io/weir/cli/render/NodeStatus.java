@@ -19,20 +19,28 @@ import java.util.List;
  * @param failures counts of failed connections; nodes of earlier versions have none
  */
 public record NodeStatus(
-        String url, JsonNode general, JsonNode targets, JsonNode circuits, JsonNode drains, JsonNode failures) {
+        String url,
+        JsonNode general,
+        JsonNode targets,
+        JsonNode circuits,
+        JsonNode drains,
+        JsonNode failures,
+        JsonNode cluster) {
 
     public static NodeStatus of(NodeClient node) {
         NodeClient.Pending general = node.ask("status");
         NodeClient.Pending health = node.ask("health");
         NodeClient.Pending traffic = node.ask("traffic");
         NodeClient.Pending circuits = node.ask("circuits");
+        NodeClient.Pending cluster = node.ask("cluster/status");
         return new NodeStatus(
                 node.address().url().toString(),
                 general.answer(),
                 TargetRows.of(health.answer(), traffic.answer()),
                 circuits.answer(),
                 node.get("drains"),
-                traffic.answer().path("failures"));
+                traffic.answer().path("failures"),
+                cluster.answer());
     }
 
     /** The status as JSON, with the names of {@link io.weir.cli.StatusView} and the additional data of a node. */
@@ -57,12 +65,18 @@ public record NodeStatus(
         out.println("weir " + general.path("version").asText() + " at " + url + ", up "
                 + DurationFormat.text(
                         Duration.ofMillis(general.path("uptime-ms").asLong())));
-        out.println("the data path " + (general.path("synchronised").asBoolean() ? "holds" : "does not hold yet")
-                + " all that is wanted");
+        out.println("the configuration is "
+                + (general.path("synchronised").asBoolean() ? "applied" : "not fully applied yet"));
         if (general.path("last-error").isTextual()) {
             out.println("last error: " + general.path("last-error").asText());
         }
         printOutages(out);
+        // A peer that was stopped is no outage, but an operator must know of it.
+        if (cluster.path("cluster-size").asInt() == 1
+                && cluster.path("status").asText().equals("running")) {
+            out.println(
+                    "warning: no peer is alive, so a failure of this host would end its connections; see 'weir cluster'");
+        }
         out.println();
         printInterfaces(out);
         printVips(out);

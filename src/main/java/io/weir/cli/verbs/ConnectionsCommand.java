@@ -42,7 +42,10 @@ final class ConnectionsCommand extends PrintingCommand {
     @Mixin
     private final ConnectionOptions wanted = new ConnectionOptions();
 
-    @Option(names = "--limit", paramLabel = "N", description = "Show at most so many (default: 1000)")
+    @Option(
+            names = "--limit",
+            paramLabel = "N",
+            description = "Show at most so many (default: 1000; with --failed 100)")
     private @Nullable Integer limit;
 
     @Option(names = "--failed", description = "Show those that failed, the newest first")

@@ -95,8 +95,8 @@ final class TraceCommand extends NodeCommand {
         } catch (IOException | UncheckedIOException failed) {
             throw new CommandFailure(
                     ExitCode.FAILED,
-                    "--pcap: cannot write " + pcap + " (" + failed.getClass().getSimpleName()
-                            + "); name a file in a directory with room that this user may write to",
+                    "--pcap: cannot write " + pcap
+                            + "; name a file in a directory with room that this user may write to",
                     failed);
         }
         return ExitCode.DONE;

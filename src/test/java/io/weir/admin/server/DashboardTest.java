@@ -317,6 +317,7 @@ class DashboardTest {
         rig.admin.close();
         browser.await("it is lost", "document.querySelector('#pulse').innerText.includes('last seen')");
         assertThat(browser.text("#lost")).contains("does not answer");
+        assertThat(browser.text("header")).doesNotContain("master");
         assertThat(browser.text("#problems-title")).startsWith("Last known: ");
         assertThat(browser.run(
                                 "return [...document.querySelectorAll('.tile .value')].map(one => one.innerText).join('')")

@@ -50,7 +50,7 @@ class StatusCommandsTest extends NodeCommandFixture {
                         "NOT PLAINLY FORWARDED  VERDICT  PACKETS",
                         "no_target              dropped        7");
         assertThat(out.toString())
-                .startsWith("weir 1.2.3 at " + rig.admin.url() + ", up 0 s\nthe data path holds all that is wanted\n"
+                .startsWith("weir 1.2.3 at " + rig.admin.url() + ", up 0 s\nthe configuration is applied\n"
                         + "warning: the firewall drops something: accept it\n")
                 .containsPattern("10.0.0.3:8080 +web +open +0 s +opened by the operator")
                 .containsPattern("VRRP INSTANCE +ROLE +SINCE\nclients +master ");
@@ -84,9 +84,9 @@ class StatusCommandsTest extends NodeCommandFixture {
         assertThatThrownBy(() -> rig.operations.enableStatistics(true)).isInstanceOf(DataplaneException.class);
 
         assertThat(run("ready")).isEqualTo(ExitCode.FAILED);
-        assertThat(out.toString()).startsWith("not ready: the data path does not hold all that is wanted yet");
+        assertThat(out.toString()).startsWith("not ready: the configuration is not fully applied yet");
         assertThat(run("ready", "--json")).isEqualTo(ExitCode.FAILED);
-        assertThat(out.toString()).contains("\"ready\" : false", "\"why\" : \"the data path");
+        assertThat(out.toString()).contains("\"ready\" : false", "\"why\" : \"the configuration");
     }
 
     @Test

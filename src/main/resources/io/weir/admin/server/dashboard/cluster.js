@@ -6,21 +6,22 @@ import { NOTHING, count, plural, span } from './words.js';
 const TONES = { alive: 'good', suspected: 'warn', dead: 'bad', left: 'none' };
 const ROLES = { master: 'good', backup: 'note', fault: 'bad', stopped: 'warn' };
 
-export function render(seen) {
+export function render(seen, isLive) {
   const aged = performance.now() - seen.clusterAt;
   const nodes = Object.entries(seen.nodes).map(([id, node]) => ({ id, ...node }));
   const vips = [...seen.status.vips.map(role), ...seen.status.announcements.map(announcement), ...seen.status['bgp-sessions'].map(session)];
   const isOn = seen.cluster !== null && seen.cluster.status !== 'disabled';
   show(byId('cluster'), isOn || vips.length > 0);
   say(byId('cluster-text'), isOn ? summary(seen.cluster.sync) : '');
-  badge(byId('role'), roleOf(seen.status));
-  badge(byId('failover'), failoverOf(isOn ? seen.cluster : null));
+  badge(byId('role'), isLive, roleOf(seen.status));
+  badge(byId('failover'), isLive, failoverOf(isOn ? seen.cluster : null));
   keep(byId('node-list'), nodes, (node) => node.id, nodeItem, (element, node) => fillNode(element, node, aged));
   keep(byId('vip-list'), vips, (vip) => vip.title, vipItem, fillVip);
 }
 
-function badge(element, [tone, text]) {
-  show(element, true);
+/** A node that does not answer may have lost its role. */
+function badge(element, isLive, [tone, text]) {
+  show(element, isLive);
   mark(element, 'data-tone', tone);
   say(element, text);
 }

@@ -119,7 +119,7 @@ function render() {
   const bad = problems.render(seen, isLive, targets.find);
   tiles.render(isLive);
   aside.render(seen, isLive, act);
-  cluster.render(seen);
+  cluster.render(seen, isLive);
   targets.render(seen, isLive);
   hellos.render(seen);
   path.render(seen, isLive);
