@@ -16,7 +16,7 @@ run_lint() {
             continue # removed, and git still lists it
         elif [[ $file == *.js ]]; then
             javascript+=("$file")
-        elif [[ $file == *.sh ]] || is_shell_script "$file"; then
+        elif [[ $file == *.sh || $file == *.bash ]] || is_shell_script "$file"; then
             shell+=("$file")
         fi
     done <<<"$files"

@@ -92,7 +92,7 @@ copy_program() {
     mapfile -t jars < <(libraries)
     cp "${jars[@]/#*\//$TARGET/lib/}" "$lib/"
     (IFS=:; jars=("${jars[@]/#*\///$JARS_OF_PACKAGE/}")
-     printf '%s\n' "${JVM_OPTIONS[@]}" "-XX:SharedArchiveFile=/$HOME_OF_PACKAGE/weir.jsa" -Xlog:cds=off -Xlog:aot=off \
+     printf '%s\n' "${JVM_OPTIONS[@]}" "-XX:SharedArchiveFile=/$HOME_OF_PACKAGE/weir.jsa" -Xlog:disable '-Xlog:all=warning,cds*=off,aot*=off,os+container=off:stderr' \
          "-Dweir.package.version=$2" -cp "/$JARS_OF_PACKAGE/weir.jar:${jars[*]}") >"$home/java.options"
     install -m 755 "$ROOT/packaging/own-pins" "$ROOT/packaging/move-logs" "$home/"
 }
@@ -109,13 +109,15 @@ copy_surroundings() {
     install -D -m 644 "$ROOT/packaging/systemd/weir.sysusers" "$root/usr/lib/sysusers.d/weir.conf"
     install -D -m 644 "$made/weir.edn" "$root/etc/weir/weir.edn"
     install -D -m 644 "$made/tables" "$root/$HOME_OF_PACKAGE/tables"
+    cat "$ROOT/packaging/weir.bash" >>"$made/weir.bash"
     install -D -m 644 "$made/weir.bash" "$root/usr/share/bash-completion/completions/weir"
     install -D -m 644 "$ROOT/packaging/debian/lintian-overrides" "$root/usr/share/lintian/overrides/weir"
     install -D -m 644 "$ROOT/packaging/weir.zsh" "$root/usr/share/zsh/vendor-completions/_weir"
     install -D -m 644 -t "$root/usr/share/weir/prometheus" "$ROOT/packaging/prometheus/weir.rules.yml"
     install -D -m 644 -t "$root/usr/share/weir/grafana" "$ROOT/packaging/grafana/weir.json"
     install -D -m 644 -t "$root/usr/share/doc/weir/examples" "$ROOT"/cluster-config/*.{edn,conf}
-    install -D -m 644 -t "$root/usr/share/doc/weir" "$ROOT/packaging/debian/copyright"
+    install -D -m 644 -t "$root/usr/share/doc/weir" "$ROOT/packaging/debian/copyright" "$ROOT"/{README,CONTRIBUTING,SECURITY}.md
+    install -D -m 644 -t "$root/usr/share/doc/weir/docs" "$ROOT"/docs/*
     for page in "$made"/*.[58]; do
         install -D -m 644 "$page" "$root/usr/share/man/man${page##*.}/${page##*/}"
     done

@@ -47,7 +47,9 @@ final class PackageFiles {
                     .append(Cli.manualText(row.meaning() + " (" + row.missing() + ")"))
                     .append('\n'));
         });
-        return page.toString();
+        return page.append(
+                        ".SH FILES\n/etc/weir/weir.edn\n.br\n/usr/share/doc/weir/docs/configuration.md\n.SH SEE ALSO\n.BR weir (8)\n")
+                .toString();
     }
 
     /** A comment with a line for each key. */

@@ -1,47 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
 package io.weir.packaging;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.testing.BuiltProgram;
-import io.weir.testing.Run;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
-import org.junit.jupiter.api.BeforeAll;
+import java.nio.file.attribute.PosixFilePermissions;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The package's completion for zsh, and with it that for bash, which it asks. */
+/** The package's completion for bash, beside a node that is a script. */
 class CompletionTest {
 
-    /** What zsh's completion system gives the function. */
-    private static final String SYSTEM = """
-            compadd() { print -r -- ${(P)2} }
-            _files() { print files }
-            fpath=($1) words=(${=2}) CURRENT=$#words
-            autoload _weir && _weir
+    private static final String HEALTH = """
+            #!/bin/sh
+            [ "$2" = db ] || echo '{"proxy-name" : "web", "targets" : [{"target-id" : "10.0.0.1:80", "name" : "one"}, {"target-id" : "10.0.0.1:81", "name" : null}]}'
+            [ "$2" = web ] || echo '{"proxy-name" : "db", "targets" : [{"target-id" : "[fd00::1]:5432"}]}'
             """;
 
     @TempDir
-    private static Path files;
-
-    @BeforeAll
-    static void install() throws IOException {
-        List<String> words = BuiltProgram.words(files.toString(), "packaging/weir.edn");
-        words.set(words.indexOf("io.weir.Main"), "io.weir.PackageFiles");
-        Run.command(words.toArray(String[]::new));
-        Files.writeString(
-                files.resolve("_weir"),
-                Files.readString(Path.of("packaging/weir.zsh"))
-                        .replace("/usr/share/bash-completion/completions/weir", files + "/weir.bash"));
-    }
+    private Path directory;
 
     @ParameterizedTest
-    @CsvSource({"weir doc, doctor", "weir setup --vi, --vip", "weir check -c /etc/passw, files"})
-    void verbs_options_and_files_are_completed(String typed, String offered) {
-        assertThat(Run.command("zsh", "-f", "-c", SYSTEM, "zsh", files.toString(), typed))
-                .isEqualTo(offered + "\n");
+    @CsvSource(delimiter = '|', textBlock = """
+            'weir cluster '                     | status nodes sync diff invite
+            'weir -c my.edn cluster s'          | status sync
+            'weir health '                      | db web
+            'weir health db '                   | [fd00::1]:5432
+            'weir drain o'                      | one
+            'weir drain --proxy web 10.0.0.1:8' | 80 81
+            'weir trace --proxy w'              | web
+            'weir target weight web '           | 10.0.0.1:80 10.0.0.1:81
+            'weir drain --'                     | options
+            'weir health -c '                   | options
+            """)
+    void it_offers_what_the_node_has(String line, String offered) throws Exception {
+        Files.setPosixFilePermissions(
+                Files.writeString(directory.resolve("weir"), HEALTH), PosixFilePermissions.fromString("rwx------"));
+        String script = """
+                _complete_weir() { COMPREPLY=(options); }
+                . packaging/weir.bash
+                PATH=$1:$PATH COMP_LINE=$2 COMP_POINT=${#2} COMP_WORDBREAKS=' :'
+                _weir
+                echo -n "${COMPREPLY[*]}"
+                """;
+        Process bash = new ProcessBuilder("bash", "-c", script, "bash", directory.toString(), line)
+                .redirectErrorStream(true)
+                .start();
+
+        assertThat(bash.getInputStream()).hasContent(offered);
     }
 }

@@ -17,6 +17,18 @@ import picocli.CommandLine.Model.OptionSpec;
 /** The manual pages of the program and of each verb: what {@code --help} says, in the format of man(7). */
 public final class ManualPages {
 
+    private static final String FILES = """
+        /etc/weir/weir.edn  The configuration, see weir.edn(5). The service runs it, and it is the default of -c for every verb but run.
+        /etc/weir/api-key  The key of the admin API, which the package enables on 127.0.0.1:8081. Root and the group weir can read it.
+        /etc/weir/keyring  The keys of the cluster, the same on all nodes.
+        /var/lib/weir  The node's id, drains, forced health, revisions and the DNS cache.
+        /var/log/weir/access.log  The access log, once :access-log is enabled. The node's own log is in the journal.
+        /run/weir  Readiness, locks, and keepalived's FIFO.
+        /sys/fs/bpf/weir  The pinned data path, which forwards also while no process runs.
+        /usr/share/doc/weir  The manual: README.md lists the pages in docs. For a fault, begin with docs/troubleshooting.md.
+        /usr/share/weir  Alert rules for Prometheus, and a dashboard for Grafana.
+        """;
+
     private final CommandLine program;
 
     public ManualPages(CommandLine program) {
@@ -65,6 +77,12 @@ public final class ManualPages {
         if (spec.usageMessage().footer().length > 0) {
             page.append(".SH NOTES\n").append(paragraphs(spec.usageMessage().footer()));
         }
+        if (command == program) {
+            page.append(".SH FILES\n");
+            FILES.lines()
+                    .map(line -> line.split(" {2}"))
+                    .forEach(file -> item(page, "\\fI" + text(file[0]) + "\\fR", file[1]));
+        }
         return page.append(".SH SEE ALSO\n")
                 .append(seeAlso(command))
                 .append('\n')
@@ -73,7 +91,9 @@ public final class ManualPages {
 
     private String seeAlso(CommandLine command) {
         return command == program
-                ? verbs().map(verb -> ".BR " + text(name(verb)) + " (8)").collect(Collectors.joining(",\n"))
+                ? ".BR weir.edn (5),\n"
+                        + verbs().map(verb -> ".BR " + text(name(verb)) + " (8)")
+                                .collect(Collectors.joining(",\n"))
                 : ".BR weir (8)";
     }
 

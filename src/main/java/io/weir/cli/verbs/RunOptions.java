@@ -25,7 +25,8 @@ final class RunOptions {
     @Option(
             names = {"-c", "--config"},
             paramLabel = "FILE",
-            description = "Configuration file (default: config.edn)")
+            description =
+                    "Configuration file to run (default: config.edn). With the package, the service and all other verbs use /etc/weir/weir.edn")
     private @Nullable Path config;
 
     @Option(

@@ -38,7 +38,7 @@ final class WeirCommand implements Callable<Integer> {
                                                run one proxy without a file
               weir --help                      all verbs
 
-            docs/getting-started.md has a first configuration.
+            The manual begins with docs/getting-started.md; the package has it in /usr/share/doc/weir.
             """;
 
     private final CommandServices services;
