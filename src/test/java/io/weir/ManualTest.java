@@ -13,6 +13,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** README and the pages under {@code docs}. */
 final class ManualTest {
@@ -24,7 +26,8 @@ final class ManualTest {
 
     private static Stream<Path> pages() throws IOException {
         return Stream.concat(
-                Stream.of("README.md", "CONTRIBUTING.md", "SECURITY.md").map(Path::of), Files.list(Path.of("docs")));
+                Stream.of("README.md", "CONTRIBUTING.md", "SECURITY.md").map(Path::of),
+                Files.list(Path.of("docs")).filter(file -> file.toString().endsWith(".md")));
     }
 
     @Test
@@ -58,6 +61,33 @@ final class ManualTest {
         assertThat(files)
                 .hasSizeGreaterThan(30)
                 .allSatisfy(file -> assertThat(file).isRegularFile());
+    }
+
+    /** {@code src/test/machines/guides.sh} runs their commands. */
+    @ParameterizedTest
+    @ValueSource(strings = {"layouts", "getting-started", "moving", "changes", "troubleshooting", "upgrading"})
+    void a_guide_fits_two_screens(String guide) {
+        assertThat(text(Path.of("docs", guide + ".md")).lines()).hasSizeLessThanOrEqualTo(100);
+    }
+
+    @Test
+    void earlier_versions_appear_only_in_the_guide_on_upgrades() throws IOException {
+        assertThat(pages().filter(page ->
+                        page.startsWith("docs") && text(page).matches("(?is).*earlier\\s+versions?\\b.*")))
+                .containsExactly(Path.of("docs/upgrading.md"));
+    }
+
+    @Test
+    void a_page_that_a_message_cites_exists() throws IOException {
+        try (Stream<Path> files = Files.walk(Path.of("src/main/java"))) {
+            assertThat(files.filter(Files::isRegularFile)
+                            .flatMap(file -> Pattern.compile("docs/[a-z-]+\\.md")
+                                    .matcher(text(file))
+                                    .results())
+                            .map(found -> Path.of(found.group())))
+                    .isNotEmpty()
+                    .allSatisfy(page -> assertThat(page).isRegularFile());
+        }
     }
 
     private static boolean exists(Path from, String file, String heading) {

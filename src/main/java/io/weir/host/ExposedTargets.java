@@ -135,6 +135,6 @@ public final class ExposedTargets {
         return proviso + "hosts on " + String.join(", ", from) + " reach every port of " + targets
                 + (more > 0 ? " and " + more + " more" : "")
                 + " past the listeners, because Weir has this host forward: set :protect-targets true, or use the firewall rules in"
-                + " docs/getting-started.md";
+                + " /usr/share/doc/weir/docs/firewall.md";
     }
 }

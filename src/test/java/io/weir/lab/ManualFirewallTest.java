@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @LabTest
 class ManualFirewallTest {
 
-    private static final Path PAGE = Path.of("docs/getting-started.md");
+    private static final Path PAGE = Path.of("docs/firewall.md");
     private static final Pattern TABLE = Pattern.compile("(?ms)^table inet weir \\{.*?^}$");
     private static final int OTHER_PORT = 7777;
     private static final String LARGE = "x".repeat(5000);

@@ -13,8 +13,8 @@ class LinkRefusalTest {
     @ParameterizedTest
     @EnumSource(LinkRefusal.class)
     void the_manual_explains_each_reason(LinkRefusal refusal) throws IOException {
-        String page = Files.readString(Path.of("docs/high-availability.md"));
-        assertThat(page.substring(page.indexOf("### Refused connections")))
+        String page = Files.readString(Path.of("docs/cluster.md"));
+        assertThat(page.substring(page.indexOf("## Refused connections")))
                 .containsPattern("(?m)^\\|[^|]*`" + refusal.label() + "`[^|]*\\|");
     }
 }
