@@ -42,6 +42,7 @@ class DiagnosisTest {
             {:name "names" :listen {:address "192.0.2.80" :port 87} :default-target "10.80.1.2:80"
              :sni-routes [{:sni-hostname "*.shop.test" :target "10.80.2.2:80"}]}
             {:name "flooded" :listen {:address "192.0.2.80" :port 88} :allow ["203.0.113.0/24"] :default-target "10.80.1.2:80"}
+            {:name "traced" :listen {:address "192.0.2.80" :port 89} :allow ["203.0.113.0/24"] :default-target "10.80.1.2:80"}
             """;
 
     private static Site site;
@@ -243,7 +244,7 @@ class DiagnosisTest {
         site.client().in(() -> {
             try (DatagramSocket socket = new DatagramSocket(new InetSocketAddress(STRANGER, 0))) {
                 for (int i = 0; i < 20_000; i++) {
-                    socket.send(new DatagramPacket(new byte[1], 1, new InetSocketAddress(Site.VIP_V4, 88)));
+                    socket.send(new DatagramPacket(new byte[1], 1, new InetSocketAddress(Site.VIP_V4, 89)));
                 }
             }
             return null;
@@ -308,7 +309,7 @@ class DiagnosisTest {
 
     /** Without those of the tests that flood. */
     private static List<String> counts() {
-        return counts("(?!flooded).*");
+        return counts("(?!flooded|traced).*");
     }
 
     private static List<String> counts(String proxies) {

@@ -165,7 +165,7 @@ class RevisionsTest {
         Await.until("the status says so", () -> api(2, "status", "").contains("lb-1 serves something else"));
         assertThat(HOSTS[2].run("curl -sS http://127.0.0.1:9090/metrics"))
                 .contains("lb_outages{kind=\"config_differs\"} 1");
-        assertThat(weir(1, "cluster", "diff")).containsPattern("to lb-2:\n.*mail.*\n.*to its own file:\n.*mail");
+        assertThat(weir(1, "cluster", "diff")).containsPattern("-> lb-2:\n.*mail.*\n.*-> its own file:\n.*mail");
     }
 
     private static Host plug(Host fabric, String role, int number) {

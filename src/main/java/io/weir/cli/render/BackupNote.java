@@ -2,6 +2,7 @@
 package io.weir.cli.render;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.cli.CommandFailure;
 import io.weir.cli.client.NodeClient;
 import java.util.Optional;
 
@@ -12,7 +13,13 @@ public final class BackupNote {
 
     /** Empty unless keepalived has given this node none of its VIPs. */
     public static Optional<String> of(NodeClient node) {
-        JsonNode vips = node.get("status").path("vips");
+        JsonNode vips;
+        try {
+            vips = node.get("status").path("vips");
+        } catch (CommandFailure failed) {
+            // The command's own request says what is wrong with the node.
+            return Optional.empty();
+        }
         return vips.isEmpty() || vips.findValuesAsText("role").contains("master")
                 ? Optional.empty()
                 : Optional.of("this node is the backup: the traffic is on the other node, so ask there");

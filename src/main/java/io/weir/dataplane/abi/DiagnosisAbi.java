@@ -7,6 +7,14 @@ public final class DiagnosisAbi {
     public static final int NO_PROXY = -1;
     public static final int BUDGET_TRACE = 7;
 
+    public static final int TRACE_XDP = 0;
+    public static final int TRACE_INGRESS = 1;
+    public static final int TRACE_EGRESS = 2;
+
+    public static final int TRACE_SENT = 0;
+    public static final int TRACE_PASSED = 1;
+    public static final int TRACE_DROPPED = 2;
+
     private DiagnosisAbi() {}
 
     /** Who a connection is between. */

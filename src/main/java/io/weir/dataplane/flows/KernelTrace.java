@@ -38,11 +38,9 @@ final class KernelTrace implements Inspection.Trace {
 
     /** The data path stops by itself when the node has not read for so long. */
     private static final Duration LEASE = Duration.ofSeconds(3);
-    /** In the order of {@code enum trace_hook}. */
-    private static final List<String> HOOKS = List.of("xdp", "tc", "egress");
 
-    private static final int SENT = 0;
-    private static final int DROPPED = 2;
+    private static final Map<Integer, String> HOOKS = Map.of(
+            DiagnosisAbi.TRACE_XDP, "xdp", DiagnosisAbi.TRACE_INGRESS, "tc", DiagnosisAbi.TRACE_EGRESS, "egress");
 
     private final RingBuffer ring;
     private final SettingsTable settings;
@@ -121,12 +119,14 @@ final class KernelTrace implements Inspection.Trace {
         Optional<Reason> reason = ends.reason(DiagnosisAbi.Trace.REASON);
         int hook = DiagnosisAbi.Trace.HOOK.getInt(record);
         // An answer in a packet's place is sent too, and at egress the kernel sends what is passed to it.
-        Reason.Verdict plain = verdict == DROPPED
+        Reason.Verdict plain = verdict == DiagnosisAbi.TRACE_DROPPED
                 ? Reason.Verdict.DROPPED
-                : verdict == SENT || hook == HOOKS.size() - 1 ? Reason.Verdict.FORWARDED : Reason.Verdict.PASSED;
+                : verdict == DiagnosisAbi.TRACE_SENT || hook == DiagnosisAbi.TRACE_EGRESS
+                        ? Reason.Verdict.FORWARDED
+                        : Reason.Verdict.PASSED;
         return new TracedPacket(
                 ends.time(DiagnosisAbi.Trace.TIME),
-                HOOKS.get(hook),
+                HOOKS.getOrDefault(hook, ""),
                 interfaces.computeIfAbsent(
                         DiagnosisAbi.Trace.INTERFACE.getInt(record),
                         index -> Interfaces.name(index).orElse("interface " + index)),
@@ -135,12 +135,12 @@ final class KernelTrace implements Inspection.Trace {
                 ends.target(),
                 reason.map(Reason::verdict)
                         .filter(named -> named != Reason.Verdict.FORWARDED
-                                && (named != Reason.Verdict.PASSED_REWRITTEN || verdict != SENT))
+                                && (named != Reason.Verdict.PASSED_REWRITTEN || verdict != DiagnosisAbi.TRACE_SENT))
                         .orElse(plain)
                         .text(),
                 reason.map(Reason::text),
                 frame(record, DiagnosisAbi.Trace.IN, DiagnosisAbi.Trace.LENGTH_IN),
-                verdict == DROPPED
+                verdict == DiagnosisAbi.TRACE_DROPPED
                         ? Optional.empty()
                         : Optional.of(frame(record, DiagnosisAbi.Trace.OUT, DiagnosisAbi.Trace.LENGTH_OUT)));
     }

@@ -55,15 +55,15 @@ class TopFrameTest {
 
     @Test
     void rates_are_what_was_counted_in_between_by_the_second() throws IOException {
-        assertThat(three().lines("head", TopRow.Order.NEW, false, 80, 24))
+        assertThat(three().lines("head", TopRow.Order.NEW, false, 100, 24))
                 .containsExactly(
                         "head",
                         "15 new/s, 9 active, 6.5 kB/s to targets, 0 B/s from them",
                         "",
-                        "PROXY  TARGET  NOW  NEW/s  ACTIVE  PKT/s  TO B/s  FROM B/s  WHY",
-                        "a      t1       50     10       1      5   4.5 k         0  as configured",
-                        "a      t2       50      5       5     20       1         0  as configured",
-                        "b      t3       50      0       3     10   2.0 k         0  as configured");
+                        "PROXY  TARGET  NOW  NEW/s  FAIL/s  ACTIVE  PKT/s  TO B/s  FROM B/s  WHY",
+                        "a      t1       50     10       0       1      5   4.5 k         0  as configured",
+                        "a      t2       50      5       0       5     20       1         0  as configured",
+                        "b      t3       50      0       0       3     10   2.0 k         0  as configured");
     }
 
     @Test

@@ -3,8 +3,10 @@ package io.weir.dataplane.abi;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.weir.diagnosis.Prediction;
 import io.weir.engine.DataplaneException;
 import io.weir.libbpf.Btf;
+import io.weir.stats.Failure;
 import io.weir.stats.HelloOutcome;
 import io.weir.testing.Clang;
 import java.io.IOException;
@@ -27,11 +29,18 @@ class AbiCheckTest {
     private static final Pattern INCLUDE = Pattern.compile("#include \"([\\w/]+\\.h)\"");
     private static final Pattern TYPE = Pattern.compile("^(?:struct|enum) (\\w+) \\{", Pattern.MULTILINE);
 
-    private static final List<Class<?>> SUBJECTS =
-            List.of(Abi.class, FlowAbi.class, TargetAbi.class, ServiceAbi.class, NodeAbi.class, OrderAbi.class);
+    private static final List<Class<?>> SUBJECTS = List.of(
+            Abi.class,
+            FlowAbi.class,
+            TargetAbi.class,
+            ServiceAbi.class,
+            NodeAbi.class,
+            OrderAbi.class,
+            DiagnosisAbi.class);
 
     /** Constants of these classes that are not values of an enum. */
-    private static final Set<String> SIZES = Set.of("SHADOW_OWNERS", "PORTS_IN_WORD", "PORT_BITS");
+    private static final Set<String> SIZES =
+            Set.of("SHADOW_OWNERS", "PORTS_IN_WORD", "PORT_BITS", "NO_PROXY", "ANSWERED_UNPROVEN");
 
     /** A file of {@code bpf/} with its includes inserted, so that a test can change any of them. */
     private static String source(String file) {
@@ -102,6 +111,10 @@ class AbiCheckTest {
         Stream.of(HelloOutcome.values())
                 .forEach(outcome -> constants.put("HELLO_" + outcome, (long) outcome.ordinal()));
         constants.put("HELLO_OUTCOMES", (long) HelloOutcome.values().length);
+        Stream.of(Failure.values()).forEach(kind -> constants.put("FAILURE_" + kind, (long) kind.ordinal()));
+        constants.put("FAILURE_KINDS", (long) Failure.values().length);
+        constants.put("BUDGETS", DiagnosisAbi.BUDGET_TRACE + 1L);
+        Stream.of(Prediction.Choice.values()).forEach(choice -> constants.put("BY_" + choice, (long) choice.ordinal()));
         return constants;
     }
 
@@ -174,6 +187,6 @@ class AbiCheckTest {
      */
     @Test
     void the_hash_is_that_of_the_layouts_in_force() {
-        assertThat(AbiCheck.hash()).isEqualTo("ae60ec23d55e");
+        assertThat(AbiCheck.hash()).isEqualTo("97e949009fbf");
     }
 }
