@@ -7,7 +7,7 @@
 can_run_node() { ((EUID == 0)) && [[ $(stat -f -c %T /sys/fs/bpf 2>/dev/null) == bpf_fs ]]; }
 
 # Runs the program with a Java and a class path, and writes what it has loaded to target/archive.classes. Where no node can run, it
-# only checks a file.
+# only checks and imports a file.
 record_classes() {
     local TRAINING NODE='' PINS=/sys/fs/bpf/weir-training-$$ status=1
     # The reload comes by SIGHUP, which nohup leaves ignored. Ctrl-C must also end a node in the background.
@@ -16,7 +16,8 @@ record_classes() {
     : >"$TARGET/training.log"
     write_training
     mount_bpffs
-    if record_verb check -c "$TRAINING/weir.edn" && { ! can_run_node || record_node; }; then
+    if record_verb check -c "$TRAINING/weir.edn" && record_verb import "$TRAINING/haproxy.cfg" &&
+        { ! can_run_node || record_node; }; then
         sed '/^#/d; /source:/d; s/ id: [0-9]*$//' "$TRAINING"/*.classes | awk '!seen[$0]++' >"$TARGET/archive.classes" && status=0
     fi
     rm -r "$TRAINING"
@@ -32,6 +33,7 @@ dump_archive() {
 
 write_training() {
     (umask 077 && head -c 32 /dev/urandom | base64 >"$TRAINING/keyring")
+    printf '%s\n' 'listen web' 'bind :80' 'server a 10.0.0.1:80 check' >"$TRAINING/haproxy.cfg"
     cat >"$TRAINING/weir.edn" <<-EDN
 	{:proxies [{:name "web" :listen {:interfaces ["front"] :address "192.0.2.80" :port 80}
 	            :default-target [{:ip "10.0.0.1" :port 80 :weight 50} {:ip "10.0.0.2" :port 80 :weight 50}]}]

@@ -54,10 +54,11 @@ final class Directive {
     }
 
     int port(String word) {
-        if (!Patterns.matches(word, "[0-9]{1,5}") || number(word) < 1 || number(word) > 65_535) {
+        int port = Patterns.matches(word, "[0-9]{1,5}") ? Integer.parseInt(word) : 0;
+        if (port < 1 || port > 65_535) {
             throw refusal("'" + word + "' is no port from 1 to 65535");
         }
-        return number(word);
+        return port;
     }
 
     PortRange ports(String word) {

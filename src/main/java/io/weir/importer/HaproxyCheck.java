@@ -66,7 +66,7 @@ final class HaproxyCheck {
         if (options.containsKey("check-ssl") || (options.containsKey("ssl") && !options.containsKey("port"))) {
             withTls(keys);
         }
-        if (keys.getOrDefault("type", "").matches(":https|:tls")) {
+        if (Patterns.matches(keys.getOrDefault("type", ""), ":https|:tls")) {
             Optional.ofNullable(options.get("check-sni"))
                     .ifPresent(name -> keys.putIfAbsent("host", Forms.string(name)));
             if (options.containsKey("ca-file")

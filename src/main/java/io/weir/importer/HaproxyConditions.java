@@ -161,15 +161,13 @@ final class HaproxyConditions {
         for (String text : patterns) {
             NamePattern pattern = switch (method) {
                 case "", "str" -> NamePattern.exact(text);
-                case "reg" -> NamePattern.regex(text);
+                case "reg" -> NamePattern.regex(text, why -> draft.remarks.differs(origin, why));
                 case "end" -> NamePattern.suffix(text);
                 default -> {
                     if (!method.matches("sub|dom") || !text.matches(".*\\w\\.\\w.*\\w")) {
                         throw cannotAsk(origin, "a part of that name");
                     }
-                    draft.remarks.differs(
-                            origin,
-                            "it is taken as the end of the name; give names that go on after it a route of their own");
+                    draft.remarks.differs(origin, NamePattern.TAKEN_AS_END);
                     yield NamePattern.suffix(text);
                 }
             };

@@ -189,8 +189,11 @@ final class HaproxyPool {
         ofAll("on-unhealthy", options -> options.containsKey("on-marked-down") ? ":reset" : "");
         ofAll("mode", options -> options.containsKey("usesrc") ? ":nat" : ":full-nat");
         ofAll("source-addresses", options -> {
-            String source = options.getOrDefault("source", "0.0.0.0").replaceFirst("^([0-9.]+):.*", "$1");
-            return source.equals("0.0.0.0") || options.containsKey("usesrc") ? "" : Forms.strings(List.of(source));
+            if (!options.containsKey("source") || options.containsKey("usesrc")) {
+                return "";
+            }
+            String source = options.get("source").replaceFirst("^([0-9.]+):.*", "$1");
+            return source.equals("0.0.0.0") ? "" : Forms.strings(List.of(source));
         });
         if (servers.values().stream().anyMatch(options -> options.containsKey("observe"))) {
             pool.options.put("circuit-breaker", "{:enabled true}");
@@ -248,7 +251,10 @@ final class HaproxyPool {
                     throw new Unsupported(Remarks.NO_HTTP);
                 }
             }
-            case "rdp-cookie", "hash" ->
+            case "rdp-cookie" ->
+                throw new Unsupported(
+                        "Weir does not read RDP's cookie; set :session-persistence {:timeout-sec 28800} to keep each client's address with its server");
+            case "hash" ->
                 throw new Unsupported(
                         "Weir hashes only the client's address; set :session-persistence true if that will do");
             default -> throw line.refusal("'" + algorithm + "' is no algorithm");

@@ -28,6 +28,8 @@ final class ImportedText {
     /** The proxy that begins at each line of the last text. */
     private final NavigableMap<Integer, Draft.Service> lines = new TreeMap<>();
 
+    private int lastLineOfProxies;
+
     ImportedText(Draft draft, Path source) {
         this.draft = draft;
         this.source = source;
@@ -55,7 +57,7 @@ final class ImportedText {
             hasChanged = false;
             for (Map.Entry<Integer, String> error : check.apply(text(Map.of())).entrySet()) {
                 Map.Entry<Integer, Draft.Service> proxy = lines.floorEntry(error.getKey());
-                if (proxy == null) {
+                if (proxy == null || error.getKey() > lastLineOfProxies) {
                     draft.remarks.breaks(
                             new Directive(new Line(source, 1), List.of("the whole file")), error.getValue());
                 } else {
@@ -99,6 +101,7 @@ final class ImportedText {
             text.add("  ");
         }
         text.set(first, " [" + text.get(first).substring(2));
+        lastLineOfProxies = text.size();
         boolean endsInComment = !draft.services.isEmpty() && leftOut.contains(draft.services.getLast());
         return String.join("\n", text) + (endsInComment ? "\n  ]" : "]") + settings(further) + "}\n";
     }

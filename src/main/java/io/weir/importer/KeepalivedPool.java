@@ -66,7 +66,7 @@ final class KeepalivedPool {
 
     private Optional<Directive> last(String keywords) {
         return virtual.block.stream()
-                .filter(line -> line.keyword().matches(keywords))
+                .filter(line -> Patterns.matches(line.keyword(), keywords))
                 .reduce((_, last) -> last);
     }
 

@@ -2,6 +2,7 @@
 package io.weir.importer;
 
 import io.weir.model.SniRoute;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -16,6 +17,9 @@ record NamePattern(String domain, boolean itself, boolean below) {
     static final String ONE_LABEL =
             "a wildcard of Weir stands for one label: give names with more of them a route of their own";
 
+    static final String TAKEN_AS_END =
+            "it is taken as the end of the name; give names that go on after it a route of their own";
+
     private static final Pattern PLAIN_REGEX = Pattern.compile(
             "(?<start>\\^)?(?<any>\\(?\\.[*+]\\)?)?(?<dot>\\\\\\.)?(?<domain>[\\w-]{1,63}(?:\\\\?\\.[\\w-]{1,63}){1,20})\\$?");
 
@@ -29,11 +33,14 @@ record NamePattern(String domain, boolean itself, boolean below) {
     }
 
     /** Most regular expressions in such rules only spell a name or its end. */
-    static NamePattern regex(String expression) {
+    static NamePattern regex(String expression, Consumer<String> difference) {
         Matcher parts = PLAIN_REGEX.matcher(expression);
         if (!parts.matches()) {
             throw new Unsupported(
                     "Weir routes by whole names and by *.domain, not by regular expressions; list the names");
+        }
+        if (!expression.endsWith("$")) {
+            difference.accept(TAKEN_AS_END);
         }
         String name =
                 (parts.group("dot") == null ? "" : ".") + parts.group("domain").replace("\\", "");

@@ -88,14 +88,18 @@ final class NginxFile {
                 default -> inherited.add(directive);
             }
         });
-        if (servers.size() > 1) {
-            servers.stream()
-                    .flatMap(server -> server.all("server_name"))
-                    .forEach(name -> remarks.differs(
-                            name,
-                            "it chooses no proxy; for several servers on one port, write one proxy with :sni-routes"));
-        }
-        remarks.each(servers, server -> new NginxServer(draft, server, upstreams, variables).read(inherited));
+        List<NginxServer> read = new ArrayList<>();
+        Map<Object, List<NginxServer>> sharers = new HashMap<>();
+        remarks.each(servers, block -> {
+            NginxServer server = new NginxServer(draft, block, upstreams, variables);
+            server.read(inherited);
+            read.add(server);
+            server.sockets().forEach((socket, listener) -> {
+                List<NginxServer> all = sharers.computeIfAbsent(socket, _ -> new ArrayList<>());
+                all.add(listener.origin().words.contains("default_server") ? 0 : all.size(), server);
+            });
+        });
+        read.forEach(server -> server.addService(sharers));
         upstreams
                 .unused()
                 .forEach(upstream ->

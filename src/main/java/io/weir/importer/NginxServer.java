@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -21,8 +22,7 @@ import java.util.stream.IntStream;
 final class NginxServer {
 
     private static final Pattern MEANINGLESS = Pattern.compile("""
-            (?x) access_log | error_log | log_format | open_log_file_cache | resolver_timeout | tcp_nodelay | preread_buffer_size | status_zone | server_name
-            | (variables|map|server_names)_hash_.* | limit_conn_(zone|log_level|dry_run) | ssl_(?!preread).* | proxy_ssl_.* | set_real_ip_from
+            (?x) access_log | error_log | log_format | open_log_file_cache | resolver_timeout | tcp_nodelay | preread_buffer_size | status_zone | (variables|map|server_names)_hash_.* | limit_conn_(zone|log_level|dry_run) | ssl_(?!preread).* | proxy_ssl_.* | set_real_ip_from
             | proxy_(buffer_size|connect_timeout|next_upstream_timeout|socket_keepalive|half_close|protocol_timeout|session_drop)""");
     private static final Set<String> SWITCHES =
             Remarks.keywords("proxy_protocol proxy_next_upstream proxy_ssl ssl_preread");
@@ -40,6 +40,9 @@ final class NginxServer {
     private final Map<Cidr, Integer> firstRule = new HashMap<>();
 
     private final List<Boolean> allows = new ArrayList<>();
+
+    private Routing.Rules rules = _ -> Optional.empty();
+    private boolean isRead;
 
     NginxServer(Draft draft, Directive server, NginxUpstreams upstreams, Map<String, Directive> definitions) {
         this.draft = draft;
@@ -67,7 +70,7 @@ final class NginxServer {
         if (pass == null) {
             throw new Unsupported("it is left out, because it has no proxy_pass; leave this service where it is");
         }
-        remarks.read(pass, () -> addService(pass));
+        remarks.read(pass, () -> pass(pass));
     }
 
     private static boolean isRule(Directive directive) {
@@ -87,6 +90,7 @@ final class NginxServer {
             case "listen" -> listen(directive);
             case "allow", "deny" -> rule(directive);
             case "set" -> variables.set(directive);
+            case "server_name" -> directive.word(1);
             case "proxy_pass",
                     "proxy_timeout",
                     "proxy_next_upstream_tries",
@@ -189,7 +193,7 @@ final class NginxServer {
                         .orElse(true);
     }
 
-    private void addService(Directive pass) {
+    private void pass(Directive pass) {
         Function<Connection, String> destination = variables.template(pass, pass.word(1), isOn("ssl_preread", false));
         boolean isUdp = listeners.stream().allMatch(listener -> listener.protocol() == Protocol.UDP);
         NginxUpstreams.Use use = new NginxUpstreams.Use(
@@ -201,18 +205,102 @@ final class NginxServer {
                                 .orElse(0),
                 value("health_check"));
         options();
-        Routing.Rules rules = connection ->
+        rules = connection ->
                 isAllowed(connection) ? upstreams.pool(pass, destination.apply(connection), use) : Optional.empty();
+        isRead = true;
+    }
+
+    /** The addresses and ports on which it listens, each with the directive that names them. */
+    Map<Object, Listener> sockets() {
+        Map<Object, Listener> sockets = new LinkedHashMap<>();
+        listeners.forEach(one -> sockets.put(List.of(one.address(), one.ports(), one.protocol()), one));
+        return sockets;
+    }
+
+    /**
+     * Adds its proxies. Since nginx 1.25.5 servers may share a socket, and its default server passes connections on by their server name.
+     *
+     * @param sharers the servers of each socket, the default one first
+     */
+    void addService(Map<Object, List<NginxServer>> sharers) {
+        if (!isRead) {
+            return;
+        }
+        Map<Listener, List<NginxServer>> own = new LinkedHashMap<>();
+        sockets().forEach((socket, listener) -> {
+            List<NginxServer> all = sharers.getOrDefault(socket, List.of(this));
+            if (all.getFirst() == this) {
+                own.put(listener, all);
+            }
+        });
+        if (own.size() == listeners.size() && own.values().stream().allMatch(all -> all.size() == 1)) {
+            server.all("server_name").forEach(remarks::meaningless);
+        }
+        Directive pass = value("proxy_pass").orElseThrow();
         String name = upstreams.has(pass.word(1)) || listeners.isEmpty()
                 ? pass.word(1)
                 : "port-" + listeners.getFirst().ports();
         draft.add(
                 server,
                 name,
-                listeners,
-                listener -> Routing.of(listener, variables.matchKeys, rules, loss -> remarks.breaks(pass, loss)),
+                List.copyOf(own.keySet()),
+                listener -> routing(listener, Objects.requireNonNull(own.get(listener)), pass),
                 options,
                 Map.of());
+    }
+
+    private Routing routing(Listener listener, List<NginxServer> all, Directive pass) {
+        Consumer<String> loss = text -> remarks.breaks(pass, text);
+        if (all.size() == 1) {
+            return Routing.of(listener, variables.matchKeys, rules, loss);
+        }
+        MatchKeys keys = new MatchKeys();
+        List<Map.Entry<NamePattern, NginxServer>> byName = new ArrayList<>();
+        for (NginxServer other : all) {
+            keys.addAll(other.variables.matchKeys);
+            if (other != this && other.server.all("server_name").findAny().isEmpty()) {
+                remarks.breaks(
+                        other.server,
+                        "no client gets to it, because another server has its port; give it a server_name, or remove it");
+            } else if (other != this && !isOn("ssl_preread", false)) {
+                remarks.breaks(
+                        other.server,
+                        "no client gets to it, because the default server of its port lacks 'ssl_preread on'; add that");
+            } else {
+                other.names().forEach(pattern -> byName.add(Map.entry(pattern, other)));
+            }
+            if (!other.options.equals(options)) {
+                remarks.breaks(
+                        other.server,
+                        "it becomes a route, which has the timeouts, source and PROXY protocol of its port's default server; make them the same");
+            }
+        }
+        byName.forEach(named -> keys.add(named.getKey()));
+        // An exact name wins, and then the longest wildcard.
+        byName.sort(Comparator.comparingInt(
+                named -> named.getKey().below() ? -named.getKey().domain().length() : Integer.MIN_VALUE));
+        // nginx applies the default server's access rules before it reads the hello.
+        return Routing.of(
+                listener,
+                keys,
+                connection -> byName.stream()
+                        .filter(named -> named.getKey().matches(connection.name()))
+                        .findFirst()
+                        .map(Map.Entry::getValue)
+                        .orElse(this)
+                        .rules
+                        .poolOf(connection)
+                        .filter(_ -> isAllowed(connection)),
+                loss);
+    }
+
+    private List<NamePattern> names() {
+        List<NamePattern> names = new ArrayList<>();
+        server.all("server_name")
+                .forEach(line -> line.from(1).stream()
+                        .filter(text -> !text.matches("_?"))
+                        .forEach(text -> remarks.read(line, () -> names.add(variables.pattern(line, text, true)))));
+        return names;
     }
 
     private void options() {

@@ -147,7 +147,7 @@ final class NginxVariables {
             if (text.equals("default") || text.isEmpty() || (!isByName && !isByClient && !text.startsWith("~"))) {
                 exact.put(text.toLowerCase(Locale.ROOT), value);
             } else if (isByName) {
-                NamePattern pattern = pattern(entry, hasWildcards);
+                NamePattern pattern = pattern(entry, text, hasWildcards);
                 matchKeys.add(pattern);
                 if (pattern.below()) {
                     patterns.add(Map.entry(pattern, value));
@@ -175,10 +175,9 @@ final class NginxVariables {
         };
     }
 
-    private NamePattern pattern(Directive entry, boolean hasWildcards) {
-        String text = entry.keyword();
+    NamePattern pattern(Directive entry, String text, boolean hasWildcards) {
         NamePattern pattern = text.startsWith("~")
-                ? NamePattern.regex(text.replaceFirst("^~\\*?", ""))
+                ? NamePattern.regex(text.replaceFirst("^~\\*?", ""), why -> remarks.differs(entry, why))
                 : hasWildcards && text.matches("\\*?\\..*")
                         ? NamePattern.suffix(text.substring(1))
                         : NamePattern.exact(text);

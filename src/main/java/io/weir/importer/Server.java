@@ -31,7 +31,7 @@ final class Server {
 
     /** Takes an address, with or without brackets, or a name. */
     void setHost(String text) {
-        if (text.contains(":") || Patterns.matches(text, "[0-9.]+")) {
+        if (text.contains(":") || isNumeric(text)) {
             host = origin.address(text).toString();
         } else if (HOST.matcher(text).matches()) {
             host = text.equalsIgnoreCase("localhost") ? "127.0.0.1" : text.toLowerCase(Locale.ROOT);
@@ -41,7 +41,11 @@ final class Server {
     }
 
     boolean isNamed() {
-        return !host.contains(":") && host.chars().anyMatch(c -> c != '.' && !Character.isDigit(c));
+        return !host.contains(":") && !isNumeric(host);
+    }
+
+    private static boolean isNumeric(String text) {
+        return Patterns.matches(text, "[0-9.]+");
     }
 
     boolean mayServe(IpAddress.Family clients) {

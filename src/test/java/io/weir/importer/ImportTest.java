@@ -79,6 +79,8 @@ class ImportTest {
             - map $server_port $to { 1 a:1; default "b:${server_port}"; } server { listen 1; listen 2; proxy_pass $to; } => :port 2 :protocols [:tcp]} :mode :full-nat :default-target ["b:2"]
             - map $ssl_preread_server_name $to { ~^a\\.example\\.com$ a:1; default b:1; } server { listen 1; ssl_preread on; proxy_pass $to; } => {:sni-hostname "a.example.com" :targets ["a:1"]}
             - map $ssl_preread_server_name $to { a.example.com a:1; default b:1; } server { listen 1; proxy_pass $to; } => :full-nat :default-target ["b:1"]
+            - ssl_preread on; server { listen 1; server_name a.example.com; proxy_pass a:1; } server { listen 1 default_server; proxy_pass b:1; } => :sni-routes [{:sni-hostname "a.example.com" :targets ["a:1"]}] :default-target ["b:1"]
+            - ssl_preread on; server { listen 1; proxy_pass b:1; } server { listen 1; server_name .example.com; proxy_pass a:1; } server { listen 1; server_name c.example.com; proxy_pass c:1; } => {:sni-hostname "*.example.com" :targets ["a:1"]} {:sni-hostname "c.example.com" :targets ["c:1"]}
             K TCP_CHECK {¶} => :mode :nat :algorithm :least-connections :when-no-target :reject :health-check {:type :tcp :interval-ms 60000 :timeout-ms 5000 :healthy-threshold 1 :unhealthy-threshold 2}
             K SSL_GET{ url { path /a status_code 200-204 301 } nb_get_retry 4 } => :type :https :path "/a" :expected-codes ["200-204" 301] :interval-ms 60000 :timeout-ms 5000 :healthy-threshold 1 :unhealthy-threshold 5
             K MISC_CHECK {¶misc_path "/bin/ask 'a b' c"¶} => :commands {"ask" ["/bin/ask" "a b" "c"]}
@@ -181,6 +183,10 @@ class ImportTest {
     @CsvSource(delimiterString = " => ", quoteCharacter = '`', textBlock = """
         H tcp-request connection reject if { src -f empty } => this list is empty
         H tcp-request content reject if { req.ssl_sni -m end .internal.example.com } => names with more labels
+        - server { listen 1; proxy_pass b:1; } server { listen 1; server_name a.example.com; proxy_pass a:1; } => lacks 'ssl_preread on'
+        - server { listen 1; proxy_pass b:1; } server { listen 1; proxy_pass a:1; } => another server has its port
+        - ssl_preread on; server { listen 1; proxy_pass b:1; } server { listen 1; server_name a.example.com; deny 10.0.0.1; proxy_pass a:1; } => depends on the client too
+        - ssl_preread on; server { listen 1; proxy_pass b:1; } server { listen 1; server_name a.example.com; proxy_protocol on; proxy_pass a:1; } => make them the same
         H tcp-request connection reject if { src -f bad }¶server c 2001:db8::3:81 => IPv6
         - defaults¶mode http¶stats enable¶frontend old¶bind :80¶redirect scheme https¶listen s¶bind :81¶server a 10.0.0.1 => does not read HTTP
         """)
@@ -190,6 +196,13 @@ class ImportTest {
 
         assertThat(imported(input).remarks())
                 .anySatisfy(line -> assertThat(line).contains("breaks: ", cause));
+    }
+
+    @Test
+    void a_pattern_whose_end_is_open_is_named() throws Exception {
+        assertThat(imported("H use-server b if { req.ssl_sni -m reg ^a\\.example\\.com }")
+                        .remarks())
+                .anySatisfy(line -> assertThat(line).contains("differs: ", "names that go on after it"));
     }
 
     @Test

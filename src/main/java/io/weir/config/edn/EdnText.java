@@ -148,7 +148,6 @@ final class EdnText implements Parseable {
     /** Whether a line ends with this character: LF, CR LF (at its LF) and CR alone. */
     private boolean endsLine(int at) {
         char character = text.charAt(at);
-        boolean beforeLineFeed = at + 1 < text.length() && text.charAt(at + 1) == '\n';
-        return character == '\n' || (character == '\r' && !beforeLineFeed);
+        return character == '\n' || (character == '\r' && !text.startsWith("\n", at + 1));
     }
 }

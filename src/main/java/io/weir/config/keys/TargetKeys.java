@@ -35,6 +35,8 @@ public final class TargetKeys {
 
     private static final Kind<Integer> CONNECTIONS = Kind.whole("connections are", 1, 16_777_216);
 
+    private static final Pattern NUMERIC = Pattern.compile("[0-9./ ]+");
+
     /** An address or a name, in brackets if it has colons, and perhaps a port. */
     private static final Pattern SHORT =
             Pattern.compile("(?:\\[(?<v6>[^\\]]+)]|(?<host>[^:\\[\\]]+))(?::(?<port>[0-9]{1,9}))?");
@@ -102,7 +104,7 @@ public final class TargetKeys {
         String host = parts.group(parts.group("v6") == null ? "host" : "v6");
         List<Edn.Entry> entries = new ArrayList<>();
         entries.add(new Edn.Entry(
-                new Edn.Word(parts.group("v6") != null || host.matches("[0-9./ ]+") ? "ip" : "host", line),
+                new Edn.Word(parts.group("v6") != null || NUMERIC.matcher(host).matches() ? "ip" : "host", line),
                 new Edn.Text(host, line)));
         if (parts.group("port") != null) {
             entries.add(new Edn.Entry(
