@@ -150,6 +150,23 @@ static __always_inline bool chooses_anew(const struct flow *flow, const struct s
 	return flow->flags & FLOW_RESET && service && settings && (service->retries || is_pooled(service, settings));
 }
 
+static __always_inline bool is_past_timeout(const struct flow *flow)
+{
+	return elapsed(flow->seen, jiffies()) > (__u32)flow_timeout(flow_proxy(flow), flow->state, IPPROTO_TCP);
+}
+
+static __always_inline bool syn_replaces(const struct flow *flow, bool is_stale)
+{
+	return flow->flags & FLOW_CLOSED_BY_TARGET || (is_stale && flow->state == FLOW_CLOSING);
+}
+
+static __always_inline bool syn_opens_second_flow(struct packet *packet, const struct flow *flow,
+						  const struct service *service, bool is_stale)
+{
+	return mode_reopens(flow, service) || chooses_anew(flow, service) ||
+	       !may_serve(packet, flow->target, is_stale ? SERVES_IF_SELECTED : SERVES_NEW);
+}
+
 /*
  * Handles a SYN on a confirmed flow. If the target has closed the flow, the SYN replaces it. Otherwise the SYN may be forged, and must
  * neither end nor move the flow. The SYN goes to the flow's target if that still takes connections. If not, it opens a second,
@@ -158,10 +175,9 @@ static __always_inline bool chooses_anew(const struct flow *flow, const struct s
 static __always_inline enum step track_syn(struct scratch *scratch, struct flow *flow)
 {
 	struct service *service;
-	bool is_stale =
-		elapsed(flow->seen, jiffies()) > (__u32)flow_timeout(flow_proxy(flow), flow->state, IPPROTO_TCP);
+	bool is_stale = is_past_timeout(flow);
 
-	if (flow->flags & FLOW_CLOSED_BY_TARGET || (is_stale && flow->state == FLOW_CLOSING)) {
+	if (syn_replaces(flow, is_stale)) {
 		confirmed_change(scratch, ON_END, 0);
 		return without_confirmed_flow(scratch);
 	}
@@ -170,8 +186,7 @@ static __always_inline enum step track_syn(struct scratch *scratch, struct flow 
 	service = listener_find(&scratch->packet);
 	if (is_denied(&scratch->packet, service))
 		return refuse(scratch, REASON_DENIED);
-	if (mode_reopens(flow, service) || chooses_anew(flow, service) ||
-	    !may_serve(&scratch->packet, flow->target, is_stale ? SERVES_IF_SELECTED : SERVES_NEW)) {
+	if (syn_opens_second_flow(&scratch->packet, flow, service, is_stale)) {
 		confirmed_change(scratch, ON_FLAGS, FLOW_REOPENING);
 		return without_confirmed_flow(scratch);
 	}

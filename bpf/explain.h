@@ -6,6 +6,7 @@
 #ifndef WEIR_EXPLAIN_H
 #define WEIR_EXPLAIN_H
 
+#include "confirmed.h"
 #include "flow/failure.h"
 #include "open_flow.h"
 #include "output/send.h"
@@ -127,33 +128,94 @@ __noinline enum reason explain_hop(hook_context *context, struct scratch *scratc
 	return obstacle_of(context, &scratch->packet, &scratch->rewrite);
 }
 
-static __always_inline enum reason explain_new(hook_context *context, struct scratch *scratch)
+__noinline bool assign_unless_in_conflict(struct scratch *scratch, __u32 index)
+{
+	return scratch && !assignment_conflicts(scratch, index);
+}
+
+/* What reselect_target() does with the client's second packet, if its port is in use at the target by another listener. */
+__noinline enum reason explain_conflict(struct scratch *scratch)
+{
+	__u32 chosen = scratch ? scratch->entry.flow.target : 0;
+
+	if (!scratch || assign_unless_in_conflict(scratch, chosen))
+		return REASON_NONE;
+#pragma clang loop unroll(disable)
+	for (int i = 0; i < OTHER_SLOTS; i++) {
+		int other = nth_other_target(&scratch->choice, i);
+
+		if (other >= 0 && assign_unless_in_conflict(scratch, other))
+			return REASON_NONE;
+	}
+	assign_unless_in_conflict(scratch, chosen);
+	return REASON_REPLY_TAKEN;
+}
+
+static __always_inline enum reason explain_new(hook_context *context, struct scratch *scratch,
+					       const struct question *question)
 {
 	enum reason reason;
 
 	if (!explain_listener(scratch))
 		return REASON_NOT_SERVICE;
-	reason = explain_target(context, scratch) ?: explain_limits(scratch);
+	reason = explain_target(context, scratch);
+	if (reason != REASON_DENIED && mode_proxies_listener(&scratch->service) &&
+	    scratch->service.flags & SERVICE_REJECT_UNNAMED && !question->name.name[0])
+		return REASON_HELLO_REJECTED;
+	reason = reason ?: explain_conflict(scratch) ?: explain_limits(scratch);
 	return reason ?: mode_finds_source(scratch) ? REASON_NONE : REASON_NO_SOURCE_PORT;
+}
+
+/* Whether the record in scratch->entry is only remembered. For UDP, the next datagram would end it. */
+__noinline bool explain_is_over(struct scratch *scratch)
+{
+	const struct flow *flow = scratch ? &scratch->entry.flow : NULL;
+
+	if (!scratch || !is_in(CONFIRMED, flow->state))
+		return false;
+	if (is_udp(&scratch->packet))
+		return !may_serve(&scratch->packet, flow->target, SERVES_DATAGRAMS);
+	return !is_open(flow, flow_word(flow)) || is_closed_unseen(flow, flow_word(flow));
+}
+
+/* Whether track_syn() would send the next connection by that record. */
+__noinline bool explain_is_reused(struct scratch *scratch)
+{
+	struct service *service = scratch ? listener_find(&scratch->packet) : NULL;
+	bool is_stale;
+
+	if (!scratch || is_udp(&scratch->packet) || mode_proxies_listener(service))
+		return false;
+	is_stale = is_past_timeout(&scratch->entry.flow);
+	return !syn_replaces(&scratch->entry.flow, is_stale) && !is_denied(&scratch->packet, service) &&
+	       !syn_opens_second_flow(&scratch->packet, &scratch->entry.flow, service, is_stale);
 }
 
 static __always_inline void explain(hook_context *context, struct scratch *scratch, struct question *question)
 {
 	struct flow_entry *entry = &scratch->entry;
 	struct flow *flow = &entry->flow;
+	bool is_new = true;
 
 	packet_from_question(&scratch->packet, question);
 	entry_from_key(entry, scratch->packet.family, &scratch->packet.key, DIRECTION_FORWARD);
 	if (record_peek(entry, DIRECTION_FORWARD, CONFIRMED) ||
 	    record_peek(entry, DIRECTION_FORWARD, HALF_OPEN | SHADOWED)) {
 		question->ends.proxy = flow_proxy(flow);
-		question->state = flow->state;
+		question->state = explain_is_over(scratch) ? FLOW_REPLACED : flow->state;
 		question->owner = flow->owner;
 		question->age = elapsed(flow->created, jiffies());
 		question->idle = elapsed(flow->seen, jiffies());
-		question->source_port = flow->source_port;
+		is_new = question->state == FLOW_REPLACED && !explain_is_reused(scratch);
+	}
+	if (is_new) {
+		question->ends.proxy = NO_PROXY;
+		__builtin_memset(entry, 0, sizeof(*entry));
+		entry_from_key(entry, scratch->packet.family, &scratch->packet.key, DIRECTION_FORWARD);
+		question->reason = explain_new(context, scratch, question);
 	} else {
-		question->reason = explain_new(context, scratch);
+		question->choice = BY_RECORD;
+		question->source_port = flow->source_port;
 	}
 	ends_from_entry(&question->ends, entry, question->ends.proxy);
 	if (question->reason)

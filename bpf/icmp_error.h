@@ -101,6 +101,20 @@ static __always_inline bool refuses_opening(hook_context *context, const struct 
 		       icmp->type == ICMPV6_DESTINATION_UNREACHABLE;
 }
 
+/* "No route" and "host unreachable" come from this host or a router, so the target has refused nothing. */
+static __always_inline void report_unreachable(hook_context *context, struct scratch *scratch)
+{
+	const struct icmp_header *icmp = packet_at(context, scratch->packet.transport, sizeof(*icmp));
+	__u8 no_neighbour = scratch->packet.family == FAMILY_V4 ? ICMP_HOST_UNREACHABLE : ICMPV6_ADDRESS_UNREACHABLE;
+	__u8 code = icmp ? icmp->code : ICMP_PORT_UNREACHABLE;
+
+	if (code == ICMP_NO_ROUTE)
+		report_failed_flow(&scratch->entry, FAILURE_NO_TARGET, REASON_NO_ROUTE);
+	else
+		report_failed_flow(&scratch->entry, code == no_neighbour ? FAILURE_UNANSWERED : FAILURE_REFUSED,
+				   REASON_NONE);
+}
+
 /* Goes on with an error whose flow was found. */
 static __always_inline enum step icmp_apply(hook_context *context, struct scratch *scratch)
 {
@@ -108,7 +122,7 @@ static __always_inline enum step icmp_apply(hook_context *context, struct scratc
 		return STEP_TRANSLATE;
 	if (mode_may_repeat_syn(&scratch->entry.flow))
 		return STEP_RETRY;
-	report_failed_flow(&scratch->entry, FAILURE_REFUSED, REASON_NONE);
+	report_unreachable(context, scratch);
 	return STEP_TRANSLATE;
 }
 

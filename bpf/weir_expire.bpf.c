@@ -44,12 +44,6 @@ static __always_inline bool is_above_high_watermark(const struct expiry *expiry,
 	return expiry->flows - expiry->datagrams >= settings->high_watermark;
 }
 
-/* Whether the client has closed a flow whose target's packets do not pass here. The target may go on answering for a long time. */
-static __always_inline bool is_closed_unseen(const struct flow *flow, __u64 word)
-{
-	return flow->mode & MODE_DSR && flags_of(word) & FLOW_FIN_CLIENT;
-}
-
 /*
  * How long the record of an idle flow is kept. Under pressure, that is the configured timeout. Otherwise it is as long as RFC 5382
  * and RFC 4787 ask, because a target may work on its answer for longer than the timeout.

@@ -131,6 +131,7 @@ enum choice_by {
 	BY_STORED = 2,
 	BY_TURN = 3,
 	BY_LOAD = 4,
+	BY_RECORD = 5, /* that of the last connection from the same port */
 };
 
 /* What would happen to a connection. The node writes the client, the VIP and the next three fields, and weir_explain the rest. */
@@ -145,7 +146,7 @@ struct question {
 	__u32 hop_interface;
 	__u32 age;	   /* this and the next three are of a record that it has already */
 	__u32 idle;
-	__u8 state;
+	__u8 state;	   /* FLOW_REPLACED: it is over, and the rest is about the next one */
 	__u8 owner;
 	__u8 mode;
 	__u8 choice;	   /* enum choice_by */

@@ -148,6 +148,12 @@ static __always_inline bool is_open(const struct flow *flow, __u64 word)
 	       !(flags_of(word) & FLOW_RESET) && (flags_of(word) & BOTH_FINS) != BOTH_FINS;
 }
 
+/* Whether the client has closed a flow whose target's packets do not pass here. The target may go on answering for a long time. */
+static __always_inline bool is_closed_unseen(const struct flow *flow, __u64 word)
+{
+	return flow->mode & MODE_DSR && flags_of(word) & FLOW_FIN_CLIENT;
+}
+
 /* How many source ports a flow in this state keeps from new flows: 0 or 1. */
 static __always_inline int ports_held(const struct flow *flow, __u8 state)
 {

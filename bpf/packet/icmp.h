@@ -12,6 +12,9 @@
 #define ICMP_PARAMETER_PROBLEM 12
 #define ICMPV6_FIRST_ERROR 1
 #define ICMPV6_LAST_ERROR 4
+#define ICMP_NO_ROUTE 0 /* a code of "unreachable", in both families */
+#define ICMP_HOST_UNREACHABLE 1
+#define ICMPV6_ADDRESS_UNREACHABLE 3
 
 static __always_inline bool icmp_is_error(hook_context *context, const struct packet *packet)
 {

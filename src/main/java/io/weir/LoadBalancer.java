@@ -156,9 +156,8 @@ public final class LoadBalancer implements Operations {
         SnapshotLookup names = new SnapshotLookup(engine::snapshot);
         clusterService.ifPresent(
                 cluster -> cluster.replicate(dataplane, () -> engine.snapshot().proxyNames(), resources));
-        FailureLog failures = resources
-                .add(new FailureLog(resources.add(dataplane.failures(names), KernelFailures::close)), FailureLog::close)
-                .start();
+        FailureLog failures = resources.add(
+                new FailureLog(resources.add(dataplane.failures(names), KernelFailures::close)), FailureLog::close);
         this.statistics = resources.add(
                 clusterService
                         .flatMap(ClusterService::observer)
@@ -229,6 +228,7 @@ public final class LoadBalancer implements Operations {
             LoadBalancer loadBalancer = new LoadBalancer(pins, resources, desired, file);
             loadBalancer.apply(desired);
             loadBalancer.requireListening();
+            loadBalancer.statistics.start();
             loadBalancer.share(own, stored);
             loadBalancer.clusterService.ifPresent(loadBalancer::join);
             loadBalancer.keeper.start();

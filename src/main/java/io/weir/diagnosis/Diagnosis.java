@@ -10,6 +10,7 @@ import io.weir.model.Plural;
 import io.weir.model.ProxyOption;
 import io.weir.stats.ConnectionFilter;
 import io.weir.stats.DataPathCounts;
+import io.weir.stats.FailedConnection;
 import io.weir.stats.Failure;
 import io.weir.stats.FailureCount;
 import io.weir.stats.FailureLog;
@@ -32,6 +33,15 @@ public record Diagnosis(
     public List<FailureCount> failureCounts() {
         Snapshot snapshot = snapshots.get();
         return FailureCount.of(counts, snapshot.proxyNames(), snapshot.targets());
+    }
+
+    /** The data path's reason may say more than the kind. */
+    public String meaning(FailedConnection failed) {
+        return failed.reason()
+                .filter(_ -> failed.failure() == Failure.NO_TARGET)
+                .filter(reason -> !reason.equals("no_target"))
+                .map(Explainer.REFUSALS::get)
+                .orElseGet(() -> meaning(failed.failure(), failed.proxy()));
     }
 
     /** What a failure of this proxy means. The likeliest cause of a missing answer depends on the mode. */
@@ -60,12 +70,11 @@ public record Diagnosis(
                 Optional.of(question.protocol()),
                 Optional.empty());
         return failures.latest(filter, 100).stream()
-                .filter(failed -> failed.vip().equals(question.vip())
-                        && failed.target().isPresent()
-                        && failed.time().isAfter(since))
+                .filter(failed ->
+                        failed.vip().equals(question.vip()) && failed.time().isAfter(since))
                 .collect(Collectors.groupingBy(
-                        failed -> failed.failure().text() + " at "
-                                + failed.target().orElseThrow() + ": " + meaning(failed.failure(), failed.proxy()),
+                        failed -> failed.failure().text()
+                                + failed.target().map(target -> " at " + target).orElse("") + ": " + meaning(failed),
                         LinkedHashMap::new,
                         Collectors.counting()))
                 .entrySet()

@@ -20,19 +20,28 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 
 /** Puts a prediction of the data path into words, with the names and rules of the configuration. It decides nothing itself. */
 final class Explainer {
 
-    private static final Map<String, String> REFUSALS = Map.ofEntries(
+    static final Map<String, String> REFUSALS = Map.ofEntries(
             Map.entry(
                     "not_service",
                     "no listener has this address, port and protocol, so the packet goes to this host's own programs; compare the proxies' :listen"),
             Map.entry("denied", "the client is denied, and gets no answer"),
             Map.entry("no_target", "no target of the group takes new connections"),
             Map.entry("no_target_of_family", "the group has no target of the client's address family"),
-            Map.entry("own_client", "the client is itself the only target; set :hairpin true or :mode :full-nat"),
+            Map.entry(
+                    "own_client",
+                    "no target can answer this client, which is the only target itself or a loopback address; set :hairpin true or :mode :full-nat"),
+            Map.entry(
+                    "hello_rejected",
+                    "a client without a server name is reset, as :when-no-name says; --sni NAME asks for one that sends a name"),
+            Map.entry(
+                    "reply_taken",
+                    "the client's port has a connection to the same target through another listener; it works from another port"),
             Map.entry("target_full", "the targets have their :max-connections"),
             Map.entry("source_limited", "the client has used up :rate-limits :per-source"),
             Map.entry("target_limited", "the target has used up :rate-limits :per-backend"),
@@ -43,6 +52,8 @@ final class Explainer {
             Map.entry(
                     "forwarding_off",
                     "forwarding is switched off on the client's interface; 'weir doctor' says where"));
+
+    private static final Set<String> OF_ALL_TARGETS = Set.of("source_limited", "hello_rejected");
 
     private final Snapshot snapshot;
     private final Question question;
@@ -71,7 +82,8 @@ final class Explainer {
                                 .name()
                                 .toLowerCase(Locale.ROOT)
                                 .replace('_', '-')));
-        prediction.record().ifPresentOrElse(record -> record(record, node), () -> proxy.ifPresent(this::choice));
+        prediction.record().ifPresent(record -> record(record, node));
+        proxy.filter(_ -> prediction.choice() != Prediction.Choice.RECORD).ifPresent(this::choice);
         Optional<String> target = prediction
                 .target()
                 .filter(_ -> !isRefused() && shares.size() < 2)
@@ -102,7 +114,9 @@ final class Explainer {
         boolean isOneOfSeveral = prediction.slots().size() > 1
                 && prediction.choice() != Prediction.Choice.CLIENT
                 && prediction.choice() != Prediction.Choice.STORED;
-        return prediction.isRefused() && (!isOneOfSeveral || prediction.reason().equals(Optional.of("source_limited")));
+        return prediction.isRefused()
+                && (!isOneOfSeveral
+                        || prediction.reason().filter(OF_ALL_TARGETS::contains).isPresent());
     }
 
     private void step(String name, String text) {
@@ -143,7 +157,8 @@ final class Explainer {
                         + "; it began " + record.age().toSeconds() + " s ago"
                         + (node.isEmpty()
                                 ? ", and its last packet came " + record.idle().toSeconds() + " s ago"
-                                : ""));
+                                : "")
+                        + (record.isClosed() ? ". What follows is for the next connection from this port" : ""));
     }
 
     private void choice(ProxyStatus status) {
@@ -202,17 +217,28 @@ final class Explainer {
 
     private void way(List<Explanation.Share> shares, Optional<ProxyStatus> proxy) {
         String target = prediction.target().map(Flow.Peer::toString).orElse("");
+        boolean hasLimits = proxy.stream()
+                .flatMap(status -> status.proxy().groups())
+                .anyMatch(group -> group.targets().stream()
+                        .anyMatch(member -> group.options(member).maxConnections() > 0));
         if (shares.size() > 1) {
             shares.forEach(share -> step(
                     "share",
                     share.percent() + " % to " + share.target()
-                            + (prediction.choice() == Prediction.Choice.LOAD ? " at equal loads" : "")));
+                            + (prediction.choice() == Prediction.Choice.LOAD
+                                    ? " at equal loads"
+                                    : hasLimits ? " while no target has its :max-connections" : "")));
         }
         step(
                 "target",
                 (shares.size() > 1 ? "for example " : "")
                         + target
-                        + (prediction.record().isPresent() ? "" : ", " + why(prediction.choice())));
+                        + (prediction
+                                        .record()
+                                        .filter(record -> !record.isClosed())
+                                        .isPresent()
+                                ? ""
+                                : ", " + why(prediction.choice())));
         step(
                 "source",
                 prediction
@@ -231,11 +257,15 @@ final class Explainer {
                                 .orElse("by the kernel")
                         + prediction
                                 .reason()
+                                .filter(reason -> !REFUSALS.containsKey(reason))
                                 .map(reason -> reason.equals("no_neighbour")
                                         ? "; its MAC address is not known yet, or it does not answer ARP"
-                                        : "; " + reason
-                                                + (REFUSALS.containsKey(reason) ? ": " + REFUSALS.get(reason) : ""))
+                                        : "; " + reason)
                                 .orElse(""));
+        prediction
+                .reason()
+                .filter(REFUSALS::containsKey)
+                .ifPresent(reason -> step("refused", "at " + target + " by " + reason + ": " + REFUSALS.get(reason)));
     }
 
     private static String why(Prediction.Choice choice) {
@@ -244,6 +274,7 @@ final class Explainer {
             case CLIENT -> "by the hash of the client's address";
             case STORED -> "where this client is stored";
             case TURN -> "whose turn is next";
+            case RECORD -> "which the last connection from this port had";
             case LOAD -> "which has the fewest connections for its weight now";
         };
     }

@@ -38,11 +38,20 @@ public record Prediction(
         CLIENT,
         STORED,
         TURN,
-        LOAD
+        LOAD,
+        RECORD
     }
 
     public record Hop(IpAddress address, String interfaceName) {}
 
     /** @param owner the peer that carries it; empty for this node */
-    public record Recorded(String state, Duration age, Duration idle, Optional<NodeId> owner) {}
+    public record Recorded(String state, Duration age, Duration idle, Optional<NodeId> owner) {
+
+        /** The state of a connection that is over. The prediction is then about the next one from its port. */
+        public static final String CLOSED = "closed";
+
+        boolean isClosed() {
+            return state.equals(CLOSED);
+        }
+    }
 }

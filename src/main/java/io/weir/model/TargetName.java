@@ -15,4 +15,10 @@ public record TargetName(String text) {
                     .filter(_ -> text.matches("(?=[^:]*[A-Za-z_-]|[0-9]+$)[A-Za-z0-9._-]{1,253}(:[0-9]{1,5})?"));
         }
     }
+
+    /** An address with a port, or without one for all its ports. */
+    public static Endpoint address(String text) {
+        boolean hasPort = text.matches("\\[.*]:.*|[^:]*:[^:]*");
+        return hasPort ? Endpoint.parseTarget(text) : Endpoint.withoutPort(text.replaceFirst("^\\[(.*)]$", "$1"));
+    }
 }

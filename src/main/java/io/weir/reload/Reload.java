@@ -81,6 +81,7 @@ public final class Reload {
         record.begin();
         try {
             Wanted wanted = reading.get();
+            unsaved.reloading(true);
             List<Change> changes = carryOut(wanted);
             record.recordConfiguration(wanted.desired());
             wanted.file().path().ifPresent(_ -> unsaved.read(wanted.desired()));
@@ -100,6 +101,7 @@ public final class Reload {
     }
 
     private void done(String why, List<Change> changes) {
+        unsaved.reloading(false);
         Result result = changes.isEmpty() ? Result.UNCHANGED : Result.APPLIED;
         counts.succeeded(result, System.currentTimeMillis() / 1e3);
         ended.run();
@@ -109,6 +111,7 @@ public final class Reload {
     }
 
     private void refused(Result result, String why, List<String> reasons) {
+        unsaved.reloading(false);
         counts.failed(result, reasons);
         ended.run();
         record.fail(result, reasons);

@@ -16,6 +16,7 @@ public final class UnsavedChanges {
     private Optional<Desired> file = Optional.empty();
     private Optional<Desired> compared = Optional.empty();
     private List<Change> changes = List.of();
+    private boolean isReloading;
 
     UnsavedChanges(Supplier<Desired> running) {
         this.running = running;
@@ -27,10 +28,15 @@ public final class UnsavedChanges {
         compared = Optional.empty();
     }
 
+    /** While a file is being applied, the node differs from the last one by no API's doing. */
+    synchronized void reloading(boolean now) {
+        isReloading = now;
+    }
+
     /** From the running configuration to the file; empty if the node has no such file. */
     public synchronized Optional<List<Change>> toFile() {
         Desired present = running.get();
-        if (file.isPresent() && !compared.equals(Optional.of(present))) {
+        if (!isReloading && file.isPresent() && !compared.equals(Optional.of(present))) {
             changes = Changes.between(present, file.get());
             compared = Optional.of(present);
         }

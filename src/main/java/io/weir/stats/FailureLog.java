@@ -40,17 +40,18 @@ public final class FailureLog implements AutoCloseable {
     private final Feed<Entry> entries = new Feed<>();
     private final ScheduledExecutorService reader = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name("weir-failures").daemon().factory());
+    private final long omittedAtStart;
     private long omitted;
 
     public FailureLog(FailureSource source) {
         this.source = source;
-        this.omitted = source.omitted();
+        this.omittedAtStart = source.omitted();
+        this.omitted = omittedAtStart;
     }
 
-    public FailureLog start() {
+    void start() {
         var _ = reader.scheduleWithFixedDelay(() -> guarded(this::read), POLL_MS, POLL_MS, TimeUnit.MILLISECONDS);
         var _ = reader.scheduleWithFixedDelay(() -> guarded(this::logOmitted), 1, 1, TimeUnit.SECONDS);
-        return this;
     }
 
     /** An exception would end the schedule. */
@@ -79,6 +80,11 @@ public final class FailureLog implements AutoCloseable {
             entries.tell(new Omitted(Instant.now(), now - omitted));
         }
         omitted = now;
+    }
+
+    /** How many were only counted since this log was made. */
+    public long omitted() {
+        return source.omitted() - omittedAtStart;
     }
 
     Subscription<Entry> subscribe(int capacity) {

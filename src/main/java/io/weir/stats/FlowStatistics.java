@@ -18,18 +18,14 @@ public final class FlowStatistics implements AutoCloseable {
     /** @param lostEarlier lines that the writers of earlier settings lost */
     private record Logging(Optional<AccessLogWriter> writer, long lostEarlier) {}
 
-    /**
-     * Starts reading events.
-     *
-     * @param source closed with this
-     */
+    /** @param source closed with this */
     public FlowStatistics(EventSource source, IndexLookup names, FailureLog failures) {
         this.failures = failures;
-        this.stream = new FlowStream(source, names, latencies::add).start();
+        this.stream = new FlowStream(source, names, latencies::add);
     }
 
     /**
-     * Starts reading events at short intervals, for an observer that needs each event soon.
+     * Reads events at short intervals, for an observer that needs each event soon.
      *
      * @param source closed with this
      */
@@ -39,7 +35,13 @@ public final class FlowStatistics implements AutoCloseable {
             observer.seen(event, raw);
             latencies.add(event);
         };
-        this.stream = new FlowStream(source, names, observers, FlowStream.SHORT_PAUSE_NANOS).start();
+        this.stream = new FlowStream(source, names, observers, FlowStream.SHORT_PAUSE_NANOS);
+    }
+
+    /** Starts reading. What has happened while no node ran comes first, so the proxies' names and the access log must be there by now. */
+    public void start() {
+        stream.start();
+        failures.start();
     }
 
     /** Starts, stops or changes the access log, if the settings differ from the present ones. */

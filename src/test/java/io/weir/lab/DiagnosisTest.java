@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -43,11 +44,20 @@ class DiagnosisTest {
              :sni-routes [{:sni-hostname "*.shop.test" :target "10.80.2.2:80"}]}
             {:name "flooded" :listen {:address "192.0.2.80" :port 88} :allow ["203.0.113.0/24"] :default-target "10.80.1.2:80"}
             {:name "traced" :listen {:address "192.0.2.80" :port 89} :allow ["203.0.113.0/24"] :default-target "10.80.1.2:80"}
+            {:name "astray" :listen {:address "192.0.2.80" :port 90} :default-target "10.99.0.2:80"}
+            {:name "first" :listen {:address "192.0.2.80" :port 91} :default-target "10.80.1.2:80"}
+            {:name "second" :listen {:address "192.0.2.80" :port 92} :default-target "10.80.1.2:80"}
+            {:name "either" :listen {:address "192.0.2.80" :port 93} :default-target ["10.80.1.2:80" "10.80.2.2:80"]}
+            {:name "strict" :listen {:address "192.0.2.80" :port 94} :default-target "10.80.1.2:80" :when-no-name :reject
+             :sni-routes [{:sni-hostname "a.test" :target "10.80.2.2:80"}]}
+            {:name "unseen" :listen {:address "192.0.2.80" :port 95} :default-target "10.80.1.2:95"}
+            {:name "short" :listen {:address "192.0.2.80" :port 97} :default-target "10.80.2.2:82" :udp-timeout-sec 1}
             """;
 
     private static Site site;
     private static Weir weir;
     private static Console console;
+    private static Program node;
 
     @BeforeAll
     static void start() {
@@ -57,7 +67,12 @@ class DiagnosisTest {
         site.client().address("eth0", STRANGER + "/24", "192.0.2.12/24");
         List.of(80, 83, 84).forEach(port -> Backend.start(site.serverHost(1), "web1", port));
         List.of(80, 82).forEach(port -> Backend.start(site.serverHost(2), "web2", port));
-        weir.begin(configuration("native")).await(line -> line.contains(" ready: "));
+        run();
+    }
+
+    private static void run() {
+        node = weir.begin(configuration("native"));
+        node.await(line -> line.contains(" ready: "));
     }
 
     private static String configuration(String mode) {
@@ -85,9 +100,10 @@ class DiagnosisTest {
 
         fail(STRANGER, 80);
         fail("192.0.2.12", 82);
-        List.of(81, 83, 84, 85).forEach(port -> fail(Site.CLIENT_V4, port));
+        List.of(81, 83, 84, 85, 90).forEach(port -> fail(Site.CLIENT_V4, port));
 
         List<String> expected = List.of(
+                "astray 10.99.0.2:80 no_target 1",
                 "closed 10.80.1.2:81 refused 1",
                 "empty - no_target 1",
                 "forged 10.80.1.2:83 incomplete 1",
@@ -106,12 +122,69 @@ class DiagnosisTest {
                 .anyMatch(line -> line.contains("has no route back"));
         assertThat(explain("192.0.2.12", "82").path("steps").toString())
                 .contains("1 connection of this client unanswered at 10.80.2.2:82");
+        assertThat(explain(STRANGER, "80").path("steps").toString()).contains("1 connection of this client denied: ");
         for (String count : expected) {
             String[] words = count.split(" ");
             Await.until(
                     count + " is logged",
                     () -> log().anyMatch(line -> line.contains("\"proxy\":\"" + words[0] + "\"")
                             && line.contains("\"ended\":\"" + words[2] + "\"")));
+        }
+    }
+
+    @Test
+    void what_fails_or_ends_while_no_node_runs_is_logged_with_its_proxy_after_the_start() throws IOException {
+        node.kill();
+        fail(Site.CLIENT_V4, 95);
+        Conversation datagrams = site.lab().closes(Conversation.udp(site.client(), Site.VIP_V4, 97));
+        datagrams.ask();
+        datagrams.ask();
+        Await.until(
+                "the datagrams have ended",
+                () -> weir.status()
+                        .path("targets")
+                        .valueStream()
+                        .anyMatch(target -> target.path("target-id").asText().equals("10.80.2.2:82")
+                                && target.path("opened").asInt() == 1
+                                && target.at("/volume/active").asInt() == 0));
+        run();
+
+        assertThat(console.get("connections/failed?proxy=unseen").findValuesAsText("failure"))
+                .containsExactly("refused");
+        for (String wanted : List.of("\"unseen\".*\"refused\"", "\"short\".*\"timeout\"")) {
+            Await.until(
+                    wanted + " is logged",
+                    () -> log().anyMatch(Pattern.compile(wanted).asPredicate()));
+        }
+    }
+
+    @Test
+    void explain_is_about_the_next_connection_once_that_of_a_port_is_over() throws IOException {
+        for (int round = 0; round < 4; round++) {
+            JsonNode answer = explain(Site.CLIENT_V4 + ":25000", "86");
+            assertThat(answer.path("state").asText("none")).isEqualTo(round == 0 ? "none" : "closed");
+            try (Conversation made = from(25_000, 86)) {
+                assertThat(answer.path("target").asText())
+                        .isEqualTo("10.80." + made.seen().server().substring("web".length()) + ".2:80");
+            }
+            Await.until(
+                    "it is over",
+                    () -> explain(Site.CLIENT_V4 + ":25000", "86")
+                            .path("state")
+                            .asText()
+                            .equals("closed"));
+        }
+    }
+
+    @Test
+    void explain_knows_a_port_that_is_in_use_at_the_target_by_another_listener() throws IOException {
+        for (int port = 26_000; port < 26_008; port++) {
+            site.lab().closes(from(port, 91)).ask();
+
+            assertThat(explain(Site.CLIENT_V4 + ":" + port, "92").path("reason").asText())
+                    .isEqualTo("reply_taken");
+            assertThat(explain(Site.CLIENT_V4 + ":" + port, "93").path("target").asText())
+                    .isEqualTo("10.80.2.2:80");
         }
     }
 
@@ -196,6 +269,9 @@ class DiagnosisTest {
                         .asText())
                 .isEqualTo("10.80.1.2:80");
         assertThat(explain(Site.CLIENT_V4, "99").path("reason").asText()).isEqualTo("not_service");
+        assertThat(explain(Site.CLIENT_V4, "94").path("reason").asText()).isEqualTo("hello_rejected");
+        assertThat(explain(Site.CLIENT_V4, "94&sni=b.test").path("target").asText())
+                .isEqualTo("10.80.1.2:80");
         assertThat(explain(STRANGER + ":9", "80").path("target").isNull()).isTrue();
         assertThat(weir.start(List.of(), "explain", STRANGER, "192.0.2.80:80").finish())
                 .anyMatch(line -> line.matches("rule +:deny 192.0.2.11.*"))
@@ -235,7 +311,10 @@ class DiagnosisTest {
     @Test
     void one_trace_runs_at_a_time_is_bounded_and_ends_when_its_reader_dies() {
         Program first = trace("--client", STRANGER);
-        Program.End second = weir.start(List.of(), "trace").end();
+        Path kept = site.lab().write("kept.pcapng", "earlier frames");
+        Program.End second =
+                weir.start(List.of(), "trace", "--pcap", kept.toString()).end();
+        assertThat(kept).hasContent("earlier frames");
         assertThat(second.errors().toString()).contains("another trace runs");
         assertThat(Crowd.ask(200, () -> Conversation.tcp(site.client(), Site.VIP_V4, 80)))
                 .as("others are not disturbed")
@@ -253,6 +332,40 @@ class DiagnosisTest {
         first.kill();
 
         awaitNoTrace();
+    }
+
+    @Test
+    void a_trace_of_what_is_not_there_is_refused_or_ends() {
+        assertThat(weir.start(List.of(), "trace", "--target", "10.9.9.9")
+                        .end()
+                        .errors()
+                        .toString())
+                .contains("there is no target 10.9.9.9");
+
+        console.post("proxies", """
+{"name": "brief", "listen": {"address": "192.0.2.80", "port": 96}, "default-target": "10.80.1.2:80"}""");
+        Program trace = trace("--proxy", "brief");
+        console.delete("proxies/brief");
+
+        assertThat(trace.end().errors().toString()).contains("the proxy was removed");
+    }
+
+    @Test
+    void a_trace_can_be_piped_into_wireshark() throws IOException {
+        awaitNoTrace();
+        Program piped = site.balancer()
+                .start(
+                        "bash",
+                        "-c",
+                        String.join(" ", weir.words("trace", "--proxy", "first", "-n", "1", "--pcap", "-"))
+                                + " | tshark -r - -T fields -e frame.comment");
+        piped.await(line -> line.contains("tracing"));
+        site.lab().closes(Conversation.tcp(site.client(), Site.VIP_V4, 91)).ask();
+
+        assertThat(piped.finish())
+                .satisfiesExactly(
+                        in -> assertThat(in).startsWith("in: forwarded"),
+                        out -> assertThat(out).startsWith("out: forwarded"));
     }
 
     @Test
@@ -303,13 +416,18 @@ class DiagnosisTest {
                 .isInstanceOf(IOException.class);
     }
 
+    private static Conversation from(int clientPort, int port) throws IOException {
+        return Conversation.tcp(
+                site.client(), new InetSocketAddress(Site.CLIENT_V4, clientPort), Site.VIP_V4, port, 5000);
+    }
+
     private static JsonNode explain(String client, String port) {
         return console.get("'explain?client=" + client + "&vip=192.0.2.80:" + port + "'");
     }
 
-    /** Without those of the tests that flood. */
+    /** Without those that other tests let fail. */
     private static List<String> counts() {
-        return counts("(?!flooded|traced).*");
+        return counts("(?!flooded|traced|unseen).*");
     }
 
     private static List<String> counts(String proxies) {

@@ -103,6 +103,11 @@ class ConnectionsTest {
     };
 
     private final FlowStatistics statistics = new FlowStatistics(source, NAMES, new FailureLog(new FakeFailures()));
+
+    {
+        statistics.start();
+    }
+
     private final FakeCounts counted = new FakeCounts();
     private final Engine engine = new Engine(new MemoryDataplane(), index -> 0, Tallies.NONE).start();
     private final Operations operations = new EngineOperations(engine, name -> List.of(), () -> {});

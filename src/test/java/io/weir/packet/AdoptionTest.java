@@ -11,7 +11,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
-import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.abi.OrderAbi;
 import io.weir.libbpf.RingBuffer;
 import io.weir.model.IpAddress.Family;
@@ -126,7 +125,7 @@ class AdoptionTest extends SurroundedTest {
 
     private static void tell(Family family, Consumer<Story> test) {
         surroundings.inside(() -> {
-            try (DataPath path = new DataPath(surroundings, ObjectFiles.shipped(), Row.ROOMY)) {
+            try (DataPath path = new DataPath(surroundings, Row.ROOMY)) {
                 Story story = new Story(family, Hook.XDP, path);
                 test.accept(story);
                 story.finish();

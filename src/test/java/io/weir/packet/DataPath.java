@@ -5,9 +5,7 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
-import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.abi.Reason;
-import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.abi.TargetAbi;
 import io.weir.dataplane.flows.ShadowTable;
 import io.weir.dataplane.maps.BpfObjects;
@@ -48,6 +46,7 @@ public final class DataPath implements AutoCloseable {
 
     private final Surroundings surroundings;
     private final BpfObjects objects;
+    private final int connections;
     private final Installation installation;
     private final DataPathTables tables;
     private final ShadowTable shadows;
@@ -62,9 +61,10 @@ public final class DataPath implements AutoCloseable {
     private Map<String, Long> known = Map.of();
 
     /** @param connections the capacity of the flow tables */
-    public DataPath(Surroundings surroundings, ObjectFiles files, int connections) {
+    public DataPath(Surroundings surroundings, int connections) {
+        this.connections = connections;
         this.surroundings = surroundings;
-        this.objects = BpfObjects.load(files, new Sizes(connections, false, connections));
+        this.objects = SpareObjects.take(connections);
         this.installation = new Installation(objects, surroundings, connections);
         this.tables = new DataPathTables(objects);
         this.shadows = ShadowTable.of(
@@ -373,6 +373,10 @@ public final class DataPath implements AutoCloseable {
     public void close() {
         shadows.close();
         tables.close();
-        objects.close();
+        if (hellos == null) {
+            SpareObjects.keep(objects, connections);
+        } else {
+            objects.close();
+        }
     }
 }

@@ -11,7 +11,6 @@ import static io.weir.packet.Transport.Tcp.ACK;
 import static io.weir.packet.Transport.Tcp.SYN;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.model.IpAddress.Family;
 import io.weir.testing.KernelTest;
 import io.weir.testing.Seed;
@@ -85,7 +84,7 @@ class DirectReturnModelTest {
     private void inHistory(Family family, Consumer<History> work) {
         try (Surroundings surroundings = new Surroundings()) {
             surroundings.inside(() -> {
-                try (DataPath path = new DataPath(surroundings, ObjectFiles.shipped(), STEPS)) {
+                try (DataPath path = new DataPath(surroundings, STEPS)) {
                     path.poison();
                     work.accept(new History(new Story(family, Hook.XDP, path), path, new Random(seed)));
                 }

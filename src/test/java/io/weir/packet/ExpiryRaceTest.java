@@ -2,7 +2,6 @@ package io.weir.packet;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Tables.State;
@@ -22,7 +21,7 @@ class ExpiryRaceTest {
     void a_flow_that_is_confirmed_anew_while_expiry_removes_its_place_is_there_and_counted() {
         try (Surroundings surroundings = new Surroundings()) {
             surroundings.inside(() -> {
-                try (DataPath path = new DataPath(surroundings, ObjectFiles.shipped(), Row.ROOMY)) {
+                try (DataPath path = new DataPath(surroundings, Row.ROOMY)) {
                     path.install(Setup.usual());
                     CompletableFuture<?> churns = CompletableFuture.allOf(
                             CompletableFuture.runAsync(() -> churn(path, Role.CLIENT), ExpiryRaceTest::start),

@@ -15,7 +15,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
-import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.abi.Reason;
 import io.weir.dataplane.abi.ServiceAbi;
 import io.weir.libbpf.MappedArray;
@@ -470,7 +469,7 @@ class ExpiryTest extends SurroundedTest {
 
     private static void tell(Family family, Consumer<Story> test) {
         surroundings.inside(() -> {
-            try (DataPath path = new DataPath(surroundings, ObjectFiles.shipped(), Row.ROOMY)) {
+            try (DataPath path = new DataPath(surroundings, Row.ROOMY)) {
                 Story story = new Story(family, Hook.XDP, path);
                 test.accept(story);
                 story.finish();

@@ -5,7 +5,6 @@ import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.SYN;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.abi.Reason;
 import io.weir.model.IpAddress.Family;
 import io.weir.testing.KernelTest;
@@ -54,7 +53,7 @@ class FlowRaceTest {
         System.out.println("flow race: seed " + seed);
         try (Surroundings surroundings = new Surroundings()) {
             surroundings.inside(() -> {
-                try (DataPath path = new DataPath(surroundings, ObjectFiles.shipped(), Row.ROOMY)) {
+                try (DataPath path = new DataPath(surroundings, Row.ROOMY)) {
                     path.install(setup(family));
                     List<List<Passage>> connections = new ArrayList<>();
                     for (int port = 1; port <= ports(family); port++) {
@@ -96,7 +95,7 @@ class FlowRaceTest {
     private static Map<Long, Integer> roundsByHandshakes(Family family, int each, int apart) {
         try (Surroundings surroundings = new Surroundings()) {
             return surroundings.inside(() -> {
-                try (DataPath path = new DataPath(surroundings, ObjectFiles.shipped(), Row.ROOMY);
+                try (DataPath path = new DataPath(surroundings, Row.ROOMY);
                         ExecutorService second = Executors.newSingleThreadExecutor()) {
                     path.install(Setup.usual().withBuckets(1));
                     Map<Long, Integer> rounds = new TreeMap<>();

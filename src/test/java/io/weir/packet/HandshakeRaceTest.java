@@ -4,7 +4,6 @@ import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.SYN;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;
 import io.weir.testing.KernelTest;
@@ -45,7 +44,7 @@ class HandshakeRaceTest {
         System.out.println("handshake race: seed " + seed);
         try (Surroundings surroundings = new Surroundings()) {
             surroundings.inside(() -> {
-                try (DataPath path = new DataPath(surroundings, ObjectFiles.shipped(), Row.ROOMY);
+                try (DataPath path = new DataPath(surroundings, Row.ROOMY);
                         ExecutorService second = Executors.newSingleThreadExecutor()) {
                     path.install(Setup.usual().withBuckets(1));
                     Random random = Seed.random(seed);

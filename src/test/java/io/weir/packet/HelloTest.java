@@ -3,7 +3,6 @@ package io.weir.packet;
 import static io.weir.packet.Role.OTHER_TARGET;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.abi.Reason;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Hellos.Outcome;
@@ -34,7 +33,7 @@ class HelloTest extends SurroundedTest {
 
     @BeforeAll
     static void load() {
-        path = surroundings.inside(() -> new DataPath(surroundings, ObjectFiles.shipped(), Row.ROOMY));
+        path = surroundings.inside(() -> new DataPath(surroundings, Row.ROOMY));
     }
 
     @AfterAll

@@ -2,7 +2,6 @@ package io.weir.packet;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.libbpf.BpfProgram;
 import io.weir.libbpf.TestRun;
@@ -31,7 +30,7 @@ class LimitRaceTest extends SurroundedTest {
     @Test
     void a_flood_gets_its_burst_once() {
         surroundings.inside(() -> {
-            try (DataPath path = new DataPath(surroundings, ObjectFiles.shipped(), Row.ROOMY);
+            try (DataPath path = new DataPath(surroundings, Row.ROOMY);
                     ExecutorService second = Executors.newSingleThreadExecutor()) {
                 path.install(Setup.usual().withLimits(LimitRows.sources(ONE_A_JIFFY, BURST)));
                 BpfProgram program = path.objects().program(BpfObjects.INGRESS);

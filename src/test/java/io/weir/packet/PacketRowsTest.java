@@ -2,7 +2,6 @@ package io.weir.packet;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.model.IpAddress.Family;
 import io.weir.testing.KernelTest;
 import java.util.HashMap;
@@ -64,7 +63,7 @@ class PacketRowsTest {
 
     private static DataPath load(int room) {
         return surroundings.inside(() -> {
-            DataPath path = new DataPath(surroundings, ObjectFiles.shipped(), room);
+            DataPath path = new DataPath(surroundings, room);
             path.poison();
             return path;
         });

@@ -10,7 +10,6 @@ import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.RST;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.abi.ServiceAbi;
 import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
@@ -42,7 +41,7 @@ class PoolModelTest {
     void each_connection_goes_where_the_model_allows() {
         try (Surroundings surroundings = new Surroundings()) {
             surroundings.inside(() -> {
-                try (DataPath path = new DataPath(surroundings, ObjectFiles.shipped(), Row.ROOMY)) {
+                try (DataPath path = new DataPath(surroundings, Row.ROOMY)) {
                     Seed.times(160, random -> new Run(path, random).play());
                 }
                 return null;

@@ -3,7 +3,6 @@ package io.weir.packet;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.MapShape;
-import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.abi.OrderAbi;
 import io.weir.dataplane.flows.ShadowTable;
 import io.weir.flow.FlowRecord;
@@ -43,7 +42,7 @@ class ShadowRaceTest {
         System.out.println("shadow race: seed " + seed);
         try (Surroundings surroundings = new Surroundings()) {
             surroundings.inside(() -> {
-                try (DataPath path = new DataPath(surroundings, ObjectFiles.shipped(), Row.ROOMY)) {
+                try (DataPath path = new DataPath(surroundings, Row.ROOMY)) {
                     path.install(Setup.usual());
                     AtomicBoolean told = new AtomicBoolean();
                     CompletableFuture<?> packets = CompletableFuture.allOf(

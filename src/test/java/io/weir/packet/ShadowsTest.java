@@ -18,7 +18,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
-import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.flows.ShadowTable;
 import io.weir.flow.FlowRecord;
 import io.weir.flow.Shadows;
@@ -396,7 +395,7 @@ class ShadowsTest extends SurroundedTest {
 
     private static void tell(Family family, int room, Tale tale) {
         surroundings.inside(() -> {
-            try (DataPath path = new DataPath(surroundings, ObjectFiles.shipped(), room)) {
+            try (DataPath path = new DataPath(surroundings, room)) {
                 Story story = new Story(family, Hook.XDP, path);
                 tale.tell(story, path.shadows());
                 story.finish();

@@ -12,7 +12,6 @@ import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.SYN;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Transport.Tcp;
 import io.weir.testing.KernelTest;
@@ -75,7 +74,7 @@ class SourcePortModelTest {
     void a_reply_reaches_the_one_client_that_has_its_port_and_no_open_connection_loses_a_port(Family family) {
         try (Surroundings surroundings = new Surroundings()) {
             surroundings.inside(() -> {
-                try (DataPath path = new DataPath(surroundings, ObjectFiles.shipped(), STEPS)) {
+                try (DataPath path = new DataPath(surroundings, STEPS)) {
                     path.poison();
                     History history = new History(new Story(family, Hook.XDP, path), path, new Random(seed));
                     path.install(Setup.usual().withBuckets(512), FullNatRows.FULL_NAT.withPorts(PORTS));

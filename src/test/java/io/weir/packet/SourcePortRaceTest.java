@@ -8,7 +8,6 @@ import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.RST;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Transport.Tcp;
 import io.weir.testing.KernelTest;
@@ -37,7 +36,7 @@ class SourcePortRaceTest {
     void no_two_connections_have_one_port_and_each_gets_only_its_own_replies(Family family) {
         try (Surroundings surroundings = new Surroundings()) {
             surroundings.inside(() -> {
-                try (DataPath path = new DataPath(surroundings, ObjectFiles.shipped(), 2 * ROUNDS)) {
+                try (DataPath path = new DataPath(surroundings, 2 * ROUNDS)) {
                     Story story = new Story(family, Hook.XDP, path);
                     path.install(Setup.usual().withBuckets(4096), FullNatRows.FULL_NAT.withPorts(PORTS));
                     List<CompletableFuture<Long>> established = Stream.of(CLIENT, OTHER_CLIENT)

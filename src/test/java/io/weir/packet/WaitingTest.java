@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
-import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.abi.Reason;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.libbpf.BpfMap;
@@ -141,7 +140,7 @@ class WaitingTest extends SurroundedTest {
 
     private static void tell(Family family, Consumer<Story> told) {
         surroundings.inside(() -> {
-            try (DataPath path = new DataPath(surroundings, ObjectFiles.shipped(), Row.ROOMY)) {
+            try (DataPath path = new DataPath(surroundings, Row.ROOMY)) {
                 Story story = new Story(family, Hook.INGRESS, path);
                 path.openLine();
                 told.accept(story);

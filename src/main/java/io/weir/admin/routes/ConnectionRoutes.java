@@ -11,6 +11,7 @@ import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.Protocol;
+import io.weir.model.TargetName;
 import io.weir.model.TranslatedSource;
 import io.weir.stats.ConnectionFilter;
 import io.weir.stats.Connections.Entry;
@@ -106,11 +107,11 @@ final class ConnectionRoutes {
                     failed.failure().text(),
                     failed.reason(),
                     failed.isPending(),
-                    diagnosis.meaning(failed.failure(), failed.proxy()));
+                    diagnosis.meaning(failed));
         }
     }
 
-    /** @param omitted failed connections of all proxies that were only counted, because too many came in one second */
+    /** @param omitted failed connections of all proxies that were only counted since the node started, because too many came in one second */
     record FailuresView(List<FailedView> connections, long omitted) {}
 
     record CountView(long count) {}
@@ -156,7 +157,7 @@ final class ConnectionRoutes {
                 .query("proxy", "only of this proxy", Shape.of(String.class))
                 .query(
                         "target",
-                        "only to this target, as in 10.0.0.1:8080, or 10.0.0.1:any for all ports",
+                        "only to this target, as in 10.0.0.1:8080, or 10.0.0.1 for all ports",
                         Shape.of(String.class))
                 .query("client", "only of clients in this prefix", Shape.of(String.class))
                 .query("protocol", "tcp or udp", Shape.of(Protocol.class))
@@ -168,7 +169,7 @@ final class ConnectionRoutes {
         proxy.ifPresent(name -> ProxyRoutes.require(node, name));
         return new ConnectionFilter(
                 proxy,
-                parsed(request, "target", Endpoint::parseTarget),
+                parsed(request, "target", TargetName::address),
                 parsed(request, "client", Cidr::parse),
                 parsed(request, "protocol", text -> constant(Protocol.values(), text)),
                 parsed(request, "state", text -> constant(Flow.State.values(), text)));
@@ -224,7 +225,7 @@ final class ConnectionRoutes {
                 latest.stream()
                         .map(failed -> FailedView.of(failed, node.diagnosis()))
                         .toList(),
-                node.diagnosis().counts().failuresOmitted()));
+                node.diagnosis().failures().omitted()));
     }
 
     private static ConnectionView view(Entry entry, Optional<TranslatedSource> source) {

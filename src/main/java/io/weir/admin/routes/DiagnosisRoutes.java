@@ -11,12 +11,14 @@ import io.weir.diagnosis.Frame;
 import io.weir.diagnosis.Inspection;
 import io.weir.diagnosis.Question;
 import io.weir.diagnosis.TracedPacket;
+import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.Protocol;
 import io.weir.model.SniRoute;
+import io.weir.model.TargetName;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -25,6 +27,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /** What the data path would do with a connection, and what it does with packets. */
 record DiagnosisRoutes(ManagedNode node, EventStreams events) {
@@ -97,13 +100,8 @@ record DiagnosisRoutes(ManagedNode node, EventStreams events) {
                         .by(this::trace));
     }
 
-    private static Endpoint withOrWithoutPort(String text) {
-        boolean hasPort = text.matches("\\[.*]:.*|[^:]*:[^:]*");
-        return hasPort ? Endpoint.parseTarget(text) : Endpoint.withoutPort(text.replaceAll("^\\[|]$", ""));
-    }
-
     private static Question question(Request request) {
-        Endpoint client = parsed(request, "client", DiagnosisRoutes::withOrWithoutPort)
+        Endpoint client = parsed(request, "client", TargetName::address)
                 .orElseThrow(() -> Refusal.invalid("?client", "is missing; write the client's address"));
         Endpoint vip = parsed(request, "vip", Endpoint::parse)
                 .orElseThrow(() -> Refusal.invalid("?vip", "is missing; write an address and a port"));
@@ -123,10 +121,11 @@ record DiagnosisRoutes(ManagedNode node, EventStreams events) {
     private Answer trace(Request request) {
         Optional<String> proxy = request.query("proxy");
         proxy.ifPresent(name -> ProxyRoutes.require(node, name));
-        Inspection.Filter filter = new Inspection.Filter(
-                parsed(request, "client", Cidr::parse),
-                proxy.flatMap(node.operations().status()::proxy).map(Snapshot.ProxyStatus::number),
-                parsed(request, "target", DiagnosisRoutes::withOrWithoutPort));
+        Supplier<Optional<Integer>> number =
+                () -> proxy.flatMap(node.operations().status()::proxy).map(Snapshot.ProxyStatus::number);
+        Optional<Endpoint> target = parsed(request, "target", TargetName::address);
+        target.ifPresent(this::requireTarget);
+        Inspection.Filter filter = new Inspection.Filter(parsed(request, "client", Cidr::parse), number.get(), target);
         return Answer.ok((Answer.Stream) response -> {
             try (Inspection.Trace trace = node.diagnosis()
                     .inspection()
@@ -135,7 +134,7 @@ record DiagnosisRoutes(ManagedNode node, EventStreams events) {
                             () -> new Refusal(409, "not-now", "another trace runs on this node; end that one first"))) {
                 response.setContentType("text/event-stream");
                 response.setHeader("X-Accel-Buffering", "no");
-                pump(trace, response.getOutputStream());
+                pump(trace, () -> number.get().equals(filter.proxy()), response.getOutputStream());
             } catch (IOException gone) {
                 // The reader has ended, which ends the trace.
             } catch (InterruptedException stopped) {
@@ -144,9 +143,21 @@ record DiagnosisRoutes(ManagedNode node, EventStreams events) {
         });
     }
 
-    private void pump(Inspection.Trace trace, OutputStream out) throws IOException, InterruptedException {
+    private void requireTarget(Endpoint wanted) {
+        if (node.operations().status().targets().values().stream()
+                .noneMatch(known -> known.address().equals(wanted.address())
+                        && (!known.hasPort() || !wanted.hasPort() || known.port() == wanted.port()))) {
+            throw new RefusedException(
+                    RefusedException.Reason.UNKNOWN_TARGET,
+                    "there is no target " + wanted + "; 'weir status' lists them");
+        }
+    }
+
+    /** @param hasProxy whether the filter's proxy is still there, because a new one of its name gets another number */
+    private void pump(Inspection.Trace trace, BooleanSupplier hasProxy, OutputStream out)
+            throws IOException, InterruptedException {
         BooleanSupplier mayGoOn = events.admitted();
-        for (int polls = 0; mayGoOn.getAsBoolean(); polls++) {
+        for (int polls = 0; mayGoOn.getAsBoolean() && hasProxy.getAsBoolean(); polls++) {
             for (TracedPacket packet : trace.read()) {
                 out.write(("event: packet\ndata: "
                                 + new String(Json.bytes(PacketView.of(packet)), StandardCharsets.UTF_8) + "\n\n")

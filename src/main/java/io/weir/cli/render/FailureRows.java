@@ -62,8 +62,9 @@ public final class FailureRows {
             meanings.forEach(meaning -> out.println(ControlCharacters.replaceAll(meaning)));
         }
         if (answer.path("omitted").asLong() > 0) {
-            out.println(Plural.of(answer.path("omitted").asLong(), "further one was", "further ones were")
-                    + " only counted, because too many came in one second");
+            out.println(
+                    Plural.of(answer.path("omitted").asLong(), "further one was", "further ones were")
+                            + " only counted since the node started, of all clients and proxies, because too many came in one second");
         }
     }
 }

@@ -6,6 +6,7 @@ import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.Protocol;
+import io.weir.model.TargetName;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Locale;
@@ -27,7 +28,7 @@ final class ConnectionOptions {
     @Option(
             names = "--target",
             paramLabel = "TARGET",
-            description = "Only to this target, as in 10.0.0.1:8080, or 10.0.0.1:any for all ports")
+            description = "Only to this target, as in 10.0.0.1:8080, or 10.0.0.1 for all ports")
     private @Nullable String target;
 
     @Option(names = "--client", paramLabel = "PREFIX", description = "Only of clients there: an address or a prefix")
@@ -79,7 +80,7 @@ final class ConnectionOptions {
     }
 
     private Optional<Endpoint> target() {
-        return parsed("--target", target, Endpoint::parseTarget);
+        return parsed("--target", target, TargetName::address);
     }
 
     private Optional<Cidr> client() {

@@ -12,7 +12,6 @@ import io.weir.cli.render.BackupNote;
 import io.weir.cli.render.PcapFile;
 import io.weir.model.Plural;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -54,7 +53,8 @@ final class TraceCommand extends NodeCommand {
     @Option(
             names = "--pcap",
             paramLabel = "FILE",
-            description = "Also write the first 256 bytes of both sides for Wireshark, with the verdict as comment")
+            description =
+                    "Also write the first 256 bytes of both sides for Wireshark, with the verdict as comment; - writes them to stdout, in place of the lines")
     private @Nullable Path pcap;
 
     @Option(names = "-n", paramLabel = "N", description = "End after so many packets")
@@ -62,6 +62,7 @@ final class TraceCommand extends NodeCommand {
 
     private int seen;
     private long omitted = -1;
+    private Optional<PcapFile> file = Optional.empty();
 
     TraceCommand(CommandServices services) {
         super(services);
@@ -86,24 +87,43 @@ final class TraceCommand extends NodeCommand {
                         Optional.ofNullable(proxy),
                         "target",
                         Optional.ofNullable(target)));
-        try (PcapFile file = pcap == null ? null : new PcapFile(pcap)) {
-            if (!node.stream(path, event -> take(event, Optional.ofNullable(file)))) {
+        try {
+            if (!node.stream(path, this::take)) {
                 throw new CommandFailure(
                         ExitCode.UNREACHABLE,
-                        "the node has ended the trace, because it stops or its keys have changed; start it again");
+                        "the node has ended the trace: it stops, its keys have changed, the proxy was removed, or this reader has stalled; start it again");
             }
-        } catch (IOException | UncheckedIOException failed) {
+        } finally {
+            file.ifPresent(PcapFile::close);
+        }
+        return ExitCode.DONE;
+    }
+
+    /** Returns whether to go on. */
+    private boolean take(JsonNode event) {
+        try {
+            // Not before the node has accepted, or a refused trace would empty the file of the one that runs.
+            if (pcap != null && file.isEmpty()) {
+                file = Optional.of(new PcapFile(isPiped() ? Path.of("/dev/stdout") : pcap));
+            }
+            return show(event);
+        } catch (IOException failed) {
+            if (isPiped() && file.isPresent()) {
+                return false;
+            }
             throw new CommandFailure(
                     ExitCode.FAILED,
                     "--pcap: cannot write " + pcap
                             + "; name a file in a directory with room that this user may write to",
                     failed);
         }
-        return ExitCode.DONE;
     }
 
-    /** Returns whether to go on. */
-    private boolean take(JsonNode event, Optional<PcapFile> file) {
+    private boolean isPiped() {
+        return Path.of("-").equals(pcap) || Path.of("/dev/stdout").equals(pcap);
+    }
+
+    private boolean show(JsonNode event) throws IOException {
         if (event.has("omitted")) {
             long now = event.path("omitted").asLong();
             if (now > omitted) {
@@ -119,16 +139,20 @@ final class TraceCommand extends NodeCommand {
         Instant time = Instant.parse(event.path("time").asText());
         String verdict = event.path("verdict").asText()
                 + (event.hasNonNull("reason") ? " (" + event.path("reason").asText() + ")" : "");
-        file.ifPresent(frames -> write(frames, time, event, verdict));
-        out().println(isJson() ? Json.line(event) : ControlCharacters.replaceAll(line(time, event, verdict)));
+        if (file.isPresent()) {
+            write(file.get(), time, event, verdict);
+        }
+        if (!isPiped()) {
+            out().println(isJson() ? Json.line(event) : ControlCharacters.replaceAll(line(time, event, verdict)));
+        }
         return ++seen < most && !out().checkError();
     }
 
     private static String line(Instant time, JsonNode event, String verdict) {
         String in = event.path("in").path("text").asText();
         String out = event.path("out").path("text").asText("");
-        // In direct return only the MAC address changes.
-        String where = out.equals(in) && verdict.startsWith("forwarded")
+        // In direct return only the MAC address changes. An ICMP error may keep its addresses in either direction.
+        String where = out.equals(in) && verdict.startsWith("forwarded") && !in.contains(" icmp")
                 ? "to " + event.path("target").asText()
                 : out;
         return String.join(
@@ -141,21 +165,17 @@ final class TraceCommand extends NodeCommand {
                 + (where.isEmpty() || where.equals(in) ? "" : " => " + where) + " " + verdict;
     }
 
-    private static void write(PcapFile file, Instant time, JsonNode event, String verdict) {
-        try {
-            for (String side : List.of("in", "out")) {
-                JsonNode frame = event.path(side);
-                if (frame.isObject()) {
-                    file.write(
-                            time,
-                            Base64.getDecoder().decode(frame.path("head").asText()),
-                            frame.path("length").asInt(),
-                            side.equals("in"),
-                            side + ": " + verdict);
-                }
+    private static void write(PcapFile file, Instant time, JsonNode event, String verdict) throws IOException {
+        for (String side : List.of("in", "out")) {
+            JsonNode frame = event.path(side);
+            if (frame.isObject()) {
+                file.write(
+                        time,
+                        Base64.getDecoder().decode(frame.path("head").asText()),
+                        frame.path("length").asInt(),
+                        side.equals("in"),
+                        side + ": " + verdict);
             }
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
         }
     }
 }

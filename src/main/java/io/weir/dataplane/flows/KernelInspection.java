@@ -128,7 +128,9 @@ public final class KernelInspection implements Inspection, AutoCloseable {
         return Optional.of(FlowState.of(DiagnosisAbi.Question.STATE.getInt(answer)))
                 .filter(state -> state != FlowState.NONE)
                 .map(state -> new Prediction.Recorded(
-                        state.name().toLowerCase(Locale.ROOT),
+                        state == FlowState.REPLACED
+                                ? Prediction.Recorded.CLOSED
+                                : state.name().toLowerCase(Locale.ROOT),
                         jiffies.duration(DiagnosisAbi.Question.AGE.get(answer)),
                         jiffies.duration(DiagnosisAbi.Question.IDLE.get(answer)),
                         owner == 0 ? Optional.empty() : ShadowOwners.name(objects.map(MapShape.SHADOW_OWNERS), owner)));

@@ -162,10 +162,13 @@ final class TargetFold {
 
     static Conditions undrained(State state, Event.Undrain undrain, long now) {
         List<ProxyTarget> targets = found(state, undrain.proxy(), undrain.target());
+        List<ProxyTarget> drained = targets.stream()
+                .filter(state.conditions().drains()::containsKey)
+                .toList();
         try {
             return drains(
                     state,
-                    targets,
+                    drained.isEmpty() ? targets : drained,
                     (target, drain) -> drain.map(known -> known.on(new Drain.Event.Undrain(), now))
                             .orElseThrow(() -> new RefusedException(
                                     Reason.NOT_NOW,

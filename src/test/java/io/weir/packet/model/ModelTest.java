@@ -2,7 +2,6 @@ package io.weir.packet.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.abi.Reason;
 import io.weir.dataplane.flows.ShadowTable;
 import io.weir.libbpf.BpfException;
@@ -63,8 +62,8 @@ class ModelTest {
     private void tellFor(Duration length) {
         try (Surroundings surroundings = new Surroundings()) {
             surroundings.inside(() -> {
-                try (DataPath roomy = new DataPath(surroundings, ObjectFiles.shipped(), ROOMY);
-                        DataPath cramped = new DataPath(surroundings, ObjectFiles.shipped(), CRAMPED)) {
+                try (DataPath roomy = new DataPath(surroundings, ROOMY);
+                        DataPath cramped = new DataPath(surroundings, CRAMPED)) {
                     cramped.poison();
                     long until = System.nanoTime() + length.toNanos();
                     while (System.nanoTime() < until) {

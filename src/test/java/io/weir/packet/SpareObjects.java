@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.packet;
+
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.ObjectFiles;
+import io.weir.dataplane.abi.Sizes;
+import io.weir.dataplane.maps.BpfObjects;
+import io.weir.libbpf.BpfMap;
+import io.weir.libbpf.MapInfo;
+import io.weir.libbpf.RingBuffer;
+import java.lang.foreign.Arena;
+import java.lang.foreign.ValueLayout;
+import java.util.stream.IntStream;
+
+/** Keeps the programs of the last test for the next one, because verifying them takes longer than most tests do. */
+final class SpareObjects {
+
+    private static BpfObjects spare;
+    private static int spareConnections;
+
+    private SpareObjects() {}
+
+    /** The shipped programs, with maps that are as empty as new ones. */
+    static synchronized BpfObjects take(int connections) {
+        BpfObjects taken = spare;
+        if (taken == null || spareConnections != connections) {
+            return BpfObjects.load(ObjectFiles.shipped(), new Sizes(connections, false, connections));
+        }
+        spare = null;
+        return taken;
+    }
+
+    static synchronized void keep(BpfObjects objects, int connections) {
+        // Writing the timer's element cancels the timer, which would go on filling the other maps.
+        empty(objects.map(MapShape.EXPIRY));
+        objects.maps().values().forEach(SpareObjects::empty);
+        if (spare != null) {
+            spare.close();
+        }
+        spare = objects;
+        spareConnections = connections;
+    }
+
+    private static void empty(BpfMap map) {
+        int entries = map.info().maxEntries();
+        if (map.info().type() == MapInfo.RINGBUF) {
+            try (RingBuffer ring = new RingBuffer(map)) {
+                ring.consume(_ -> {}, Integer.MAX_VALUE);
+            }
+        } else if (map.info().array()) {
+            try (Arena arena = Arena.ofConfined()) {
+                map.updateAll(
+                        arena.allocateFrom(
+                                ValueLayout.JAVA_INT,
+                                IntStream.range(0, entries).toArray()),
+                        arena.allocate((long) entries * map.valueSize(), 8),
+                        entries);
+            }
+        } else if (entries == 1) { // it holds a program or another map, and has its one key even when it is empty
+            try (Arena arena = Arena.ofConfined()) {
+                map.delete(Installation.number(0, arena));
+            }
+        } else {
+            DataPath.deleteAll(map);
+        }
+    }
+}
