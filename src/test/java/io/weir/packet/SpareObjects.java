@@ -7,6 +7,7 @@ import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.libbpf.BpfMap;
 import io.weir.libbpf.MapInfo;
+import io.weir.libbpf.MappedArray;
 import io.weir.libbpf.RingBuffer;
 import java.lang.foreign.Arena;
 import java.lang.foreign.ValueLayout;
@@ -46,6 +47,11 @@ final class SpareObjects {
         if (map.info().type() == MapInfo.RINGBUF) {
             try (RingBuffer ring = new RingBuffer(map)) {
                 ring.consume(_ -> {}, Integer.MAX_VALUE);
+            }
+        } else if ((map.info().flags() & MapInfo.MMAPABLE) != 0
+                && !map.name().equals(MapShape.FLOWS)) { // its locks forbid that
+            try (MappedArray memory = map.map()) {
+                memory.values(entries).fill((byte) 0);
             }
         } else if (map.info().array()) {
             try (Arena arena = Arena.ofConfined()) {
