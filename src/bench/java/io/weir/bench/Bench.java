@@ -43,6 +43,7 @@ public final class Bench {
                 new Scale(),
                 new Changes(),
                 new Reloads(),
+new Imports(),
                 new Probes(),
                 new Api(),
                 new Scrape(),
