@@ -202,11 +202,12 @@ static __always_inline void explain(hook_context *context, struct scratch *scrat
 	if (record_peek(entry, DIRECTION_FORWARD, CONFIRMED) ||
 	    record_peek(entry, DIRECTION_FORWARD, HALF_OPEN | SHADOWED)) {
 		question->ends.proxy = flow_proxy(flow);
-		question->state = explain_is_over(scratch) ? FLOW_REPLACED : flow->state;
+		question->state = flow->state;
+		question->is_over = explain_is_over(scratch);
 		question->owner = flow->owner;
 		question->age = elapsed(flow->created, jiffies());
 		question->idle = elapsed(flow->seen, jiffies());
-		is_new = question->state == FLOW_REPLACED && !explain_is_reused(scratch);
+		is_new = question->is_over && !explain_is_reused(scratch);
 	}
 	if (is_new) {
 		question->ends.proxy = NO_PROXY;

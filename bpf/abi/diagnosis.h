@@ -140,13 +140,14 @@ struct question {
 	struct sni_key name;
 	struct sni_key wildcard;
 	__u32 interface;   /* by which it arrives */
-	__u32 reason;	   /* an enum reason: why it is refused, or how it leaves */
+	__u16 reason;	   /* an enum reason: why it is refused, or how it leaves */
+	__u16 is_over;	   /* its record is only remembered, and the answer is for the next connection */
 	__u32 group_offset; /* this and the next: the Maglev table of its group */
 	__u32 group_size;
 	__u32 hop_interface;
 	__u32 age;	   /* this and the next three are of a record that it has already */
 	__u32 idle;
-	__u8 state;	   /* FLOW_REPLACED: it is over, and the rest is about the next one */
+	__u8 state;
 	__u8 owner;
 	__u8 mode;
 	__u8 choice;	   /* enum choice_by */

@@ -18,7 +18,10 @@ public record TargetName(String text) {
 
     /** An address with a port, or without one for all its ports. */
     public static Endpoint address(String text) {
-        boolean hasPort = text.matches("\\[.*]:.*|[^:]*:[^:]*");
-        return hasPort ? Endpoint.parseTarget(text) : Endpoint.withoutPort(text.replaceFirst("^\\[(.*)]$", "$1"));
+        try {
+            return Endpoint.withoutPort(text.replaceFirst("^\\[(.*)]$", "$1"));
+        } catch (IllegalArgumentException hasMore) {
+            return Endpoint.parseTarget(text);
+        }
     }
 }

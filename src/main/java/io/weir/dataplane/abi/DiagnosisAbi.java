@@ -99,6 +99,7 @@ public final class DiagnosisAbi {
         public static final Field IDLE = LAYOUT.field("idle");
         public static final Field STATE = LAYOUT.field("state");
         public static final Field OWNER = LAYOUT.field("owner");
+        public static final Field IS_OVER = LAYOUT.field("is_over");
         public static final Field MODE = LAYOUT.field("mode");
         public static final Field CHOICE = LAYOUT.field("choice");
         public static final Field SOURCE = LAYOUT.field("source");

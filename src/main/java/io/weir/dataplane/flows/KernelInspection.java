@@ -128,7 +128,7 @@ public final class KernelInspection implements Inspection, AutoCloseable {
         return Optional.of(FlowState.of(DiagnosisAbi.Question.STATE.getInt(answer)))
                 .filter(state -> state != FlowState.NONE)
                 .map(state -> new Prediction.Recorded(
-                        state == FlowState.REPLACED
+                        DiagnosisAbi.Question.IS_OVER.getInt(answer) != 0
                                 ? Prediction.Recorded.CLOSED
                                 : state.name().toLowerCase(Locale.ROOT),
                         jiffies.duration(DiagnosisAbi.Question.AGE.get(answer)),

@@ -187,6 +187,6 @@ class AbiCheckTest {
      */
     @Test
     void the_hash_is_that_of_the_layouts_in_force() {
-        assertThat(AbiCheck.hash()).isEqualTo("c3206b3e0d7b");
+        assertThat(AbiCheck.hash()).isEqualTo("9824cc188317");
     }
 }
