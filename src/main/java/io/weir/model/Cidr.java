@@ -1,5 +1,7 @@
 package io.weir.model;
 
+import java.util.regex.Pattern;
+
 /**
  * A prefix; host bits are cleared.
  *
@@ -7,6 +9,8 @@ package io.weir.model;
  * @param prefixLength 0 to 32 or 0 to 128
  */
 public record Cidr(IpAddress address, int prefixLength) {
+
+    private static final Pattern LENGTH = Pattern.compile("0|[1-9][0-9]{0,2}");
 
     public Cidr {
         int bits = address.family().bits();
@@ -24,7 +28,7 @@ public record Cidr(IpAddress address, int prefixLength) {
             return of(IpAddress.parse(text));
         }
         String length = text.substring(slash + 1);
-        if (!length.matches("0|[1-9][0-9]{0,2}")) {
+        if (!LENGTH.matcher(length).matches()) {
             throw new IllegalArgumentException("'" + text + "' is no prefix");
         }
         return new Cidr(IpAddress.parse(text.substring(0, slash)), Integer.parseInt(length));

@@ -16,6 +16,7 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
 
     private static final String OCTET = "(?:25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])";
     private static final Pattern DOTTED_QUAD = Pattern.compile(OCTET + "(?:\\." + OCTET + "){3}");
+    private static final Pattern HEX_GROUPS = Pattern.compile("[0-9A-Fa-f:.]+");
 
     public enum Family {
         V4(32),
@@ -46,7 +47,7 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
      */
     public static IpAddress parse(String text) {
         boolean colons = text.indexOf(':') >= 0;
-        if (colons ? !text.matches("[0-9A-Fa-f:.]+") : !isDottedQuad(text)) {
+        if (colons ? !HEX_GROUPS.matcher(text).matches() : !isDottedQuad(text)) {
             throw new IllegalArgumentException("'" + text + "' is no IP address");
         }
         IpAddress address;

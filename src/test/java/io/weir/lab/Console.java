@@ -32,8 +32,8 @@ record Console(Host host) {
     /** Sends a request, which must succeed. */
     private JsonNode call(String method, String path, String body) {
         String data = body.isEmpty() ? "" : " -H 'Content-Type: application/json' -d '" + body + "'";
-        String answer = host.run("curl -gsS --fail-with-body --max-time 10 -X " + method + data
-                + " http://127.0.0.1:8081/api/v1/" + path);
+        String answer = host.run("curl -gsS --fail-with-body --max-time " + Await.LONG.toSeconds() + " -X " + method
+                + data + " http://127.0.0.1:8081/api/v1/" + path);
         try {
             return JSON.readTree(answer);
         } catch (IOException failed) {

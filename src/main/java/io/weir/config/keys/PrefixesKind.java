@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /** {@code :allow} and {@code :deny}: prefixes, or a file with one in each line. Only a configuration's own text makes Weir read a file. */
 final class PrefixesKind {
@@ -26,6 +27,8 @@ final class PrefixesKind {
 
     /** More than the longest prefixes need, with a comment for each. */
     private static final int MAX_BYTES = 64 << 20;
+
+    private static final Pattern SECOND_PREFIX = Pattern.compile(";\\s*[0-9a-fA-F]*[.:][0-9a-fA-F.:/]+(;.*)?");
 
     private static final Kind<Prefixes> LISTED = Kind.vectorOf(
                     Kind.parsed(Cidr::parse, "write a prefix or an address as a string"), ALLOWED)
@@ -85,7 +88,8 @@ final class PrefixesKind {
             String prefix = (comment < 0 ? line : line.substring(0, comment)).strip();
             try {
                 if (!prefix.isEmpty()
-                        && line.substring(Math.max(0, comment)).matches(";\\s*[0-9a-fA-F]*[.:][0-9a-fA-F.:/]+(;.*)?")) {
+                        && comment >= 0
+                        && SECOND_PREFIX.matcher(line.substring(comment)).matches()) {
                     throw new IllegalArgumentException("a second prefix would count as a comment");
                 }
                 if (!prefix.isEmpty()) {
