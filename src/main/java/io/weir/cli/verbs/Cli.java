@@ -20,7 +20,6 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import picocli.AutoComplete;
 import picocli.CommandLine;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
 
@@ -133,7 +132,10 @@ public final class Cli {
         line.setOut(out);
         line.setErr(err);
         line.setExecutionStrategy(Cli::execute);
-        line.setParameterExceptionHandler(this::usageFailed);
+        line.setParameterExceptionHandler((exception, arguments) -> {
+            printProblem(UsageProblem.of(exception, errors(commandLine(false, commands), arguments)));
+            return ExitCode.USAGE;
+        });
         line.setExecutionExceptionHandler((exception, ignored, ignoredToo) -> failed(exception, verbose));
         return line;
     }
@@ -149,14 +151,8 @@ public final class Cli {
         return new CommandLine.RunLast().execute(parsed);
     }
 
-    private int usageFailed(ParameterException exception, String... arguments) {
-        printProblem(UsageProblem.of(exception, errors(arguments)));
-        return ExitCode.USAGE;
-    }
-
     /** All errors of a command line. picocli throws only the first one. */
-    private Stream<Exception> errors(String... arguments) {
-        CommandLine again = commandLine(false);
+    private static Stream<Exception> errors(CommandLine again, String... arguments) {
         collectErrors(again);
         return Stream.iterate(
                         again.parseArgs(arguments),
