@@ -22,6 +22,7 @@ class DemoLabTest {
     }
 
     @Test
+    @Tag("slow")
     void a_demo_that_is_interrupted_leaves_nothing_behind() throws Exception {
         try (Program demo = demo()) {
             demo.awaitOutput("weir forwards").signal("INT");

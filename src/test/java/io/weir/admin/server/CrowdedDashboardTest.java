@@ -11,6 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The dashboard with a thousand targets. */
@@ -121,6 +122,7 @@ class CrowdedDashboardTest {
     }
 
     @Test
+    @Tag("slow")
     void pictures_of_a_thousand_targets_after_minutes_are_kept() {
         browser.hasten(HASTE);
         browser.look(1440, 900, false);

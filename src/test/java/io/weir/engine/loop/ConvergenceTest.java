@@ -92,10 +92,10 @@ class ConvergenceTest {
     }
 
     @Test
-    void ten_thousand_changes_never_lead_to_a_wrong_target() {
+    void a_long_history_never_leads_to_a_wrong_target() {
         Seed.times(1, random -> {
             History history = new History(true);
-            for (int i = 0; i < 10_000; i++) {
+            for (int i = 0; i < Seed.thinned(10_000); i++) {
                 history.happen(random.nextInt());
             }
             history.settle();
