@@ -27,6 +27,10 @@ public final class Await {
 
     /** Waits for a value and returns it. */
     static <T> T present(String what, Duration patience, Supplier<Optional<T>> wanted) {
+        return present(() -> what, patience, wanted);
+    }
+
+    static <T> T present(Supplier<String> what, Duration patience, Supplier<Optional<T>> wanted) {
         long began = System.nanoTime();
         while (true) {
             Optional<T> found = wanted.get();
@@ -35,7 +39,7 @@ public final class Await {
             }
             long waited = System.nanoTime() - began;
             if (waited > patience.toNanos()) {
-                throw new AssertionError("waited in vain, " + patience.toSeconds() + " s, until " + what);
+                throw new AssertionError("waited in vain, " + patience.toSeconds() + " s, until " + what.get());
             }
             // A look often starts a process, which takes the processor from what is awaited.
             LockSupport.parkNanos(Math.clamp(waited / 8, SHORTEST_PAUSE_NANOS, LONGEST_PAUSE_NANOS));

@@ -21,6 +21,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -58,6 +59,7 @@ class ImportLabTest {
     private static final Path FILES = ROOT.resolve("src/test/resources/io/weir/importer");
     private static final String IPVS = ROOT.resolve("src/test/kernels/ipvs.sh").toString();
     private static final int CONNECTIONS = 12;
+    private static final Duration EMULATED_BOOT = Duration.ofMinutes(3);
 
     static List<String> files() throws IOException {
         Run.command("bash", IPVS);
@@ -104,7 +106,7 @@ class ImportLabTest {
                             IPVS,
                             file.toString(),
                             office.lab.file("guest").toString())
-                    .await(line -> line.contains("Startup complete"));
+                    .await(line -> line.contains("Startup complete"), EMULATED_BOOT);
         }
     }
 

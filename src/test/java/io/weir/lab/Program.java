@@ -85,7 +85,11 @@ final class Program implements AutoCloseable {
 
     /** Waits for a line on either stream. Fails if the process ends without it. */
     String await(Predicate<String> wanted) {
-        return Await.present(what + " says it" + said(), Await.LONG, () -> {
+        return await(wanted, Await.LONG);
+    }
+
+    String await(Predicate<String> wanted, Duration patience) {
+        return Await.present(() -> what + " says it" + said(), patience, () -> {
             boolean alive = process.isAlive();
             var found = java.util.stream.Stream.concat(output.stream(), errors.stream())
                     .filter(wanted)
