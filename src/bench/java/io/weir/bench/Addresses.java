@@ -1,8 +1,8 @@
 package io.weir.bench;
 
-import java.nio.ByteBuffer;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.nio.ByteBuffer;
 
 /**
  * The addresses of the benchmarks' flows. Flow n has the client address of flow 0 plus n / 2^14, and the client port 1024 plus n
@@ -35,7 +35,9 @@ record Addresses(int family, byte[] client, byte[] vip, byte[] target) {
 
     /** The client's address of a flow. */
     byte[] clientOf(int flow) {
-        return ByteBuffer.wrap(client.clone()).putInt(client.length - 4, clientWord(clientWord(), flow)).array();
+        return ByteBuffer.wrap(client.clone())
+                .putInt(client.length - 4, clientWord(clientWord(), flow))
+                .array();
     }
 
     /** The last word of the client's address of flow 0. */

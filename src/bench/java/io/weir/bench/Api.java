@@ -52,7 +52,10 @@ final class Api implements Part {
             Site.Lane lane = site.lane("api");
             site.in(lane.role(), "ip link set lo up");
             try (WeirProcess weir = new WeirProcess(
-                    site.path(lane.role()), lane.role(), proxies(lane), ":xdp-mode :native :admin-api {:enabled true}")) {
+                    site.path(lane.role()),
+                    lane.role(),
+                    proxies(lane),
+                    ":xdp-mode :native :admin-api {:enabled true}")) {
                 double fresh = weir.residentMegabytes();
                 request(site, lane, STATUS, 2 * effort.loadSeconds()); // a warm-up for the JIT compiler
                 Row status = measure(site, lane, STATUS, effort);
@@ -73,7 +76,8 @@ final class Api implements Part {
         Core.of(0).pin();
         int client = Router.index(Router.CLIENT_SIDE);
         try (Driver driver = new Driver();
-                BpfProgram program = BpfProgram.ofId(Xdp.query(client).orElseThrow().programId());
+                BpfProgram program =
+                        BpfProgram.ofId(Xdp.query(client).orElseThrow().programId());
                 Askers askers = new Askers(site.path(lane.role()), Core.of(1), ASKED)) {
             driver.install(PROGRAM, program);
             Frame frame = Frame.toVip(Addresses.V4, Frame.ACK, 1, 1); // to a port without a listener
@@ -95,8 +99,9 @@ final class Api implements Part {
     /** A hundred proxies of ten targets each, 10.3.PROXY.TARGET. */
     static String proxies(Site.Lane lane) {
         return IntStream.range(0, PROXIES)
-                .mapToObj(proxy -> "{:name \"p%d\" :listen {:interfaces [\"client0\"] :address \"%s\" :port %d} :default-target [%s]}"
-                        .formatted(proxy, lane.vip(), 1_000 + proxy, targets(proxy)))
+                .mapToObj(proxy ->
+                        "{:name \"p%d\" :listen {:interfaces [\"client0\"] :address \"%s\" :port %d} :default-target [%s]}"
+                                .formatted(proxy, lane.vip(), 1_000 + proxy, targets(proxy)))
                 .collect(Collectors.joining("\n", "[", "]"));
     }
 
@@ -120,8 +125,7 @@ final class Api implements Part {
 
     /** @return requests a second */
     private static double request(Site site, Site.Lane lane, String path, int seconds) {
-        String told = site.in(
-                lane.role(), "wrk -t1 -c4 -d" + seconds + " http://127.0.0.1:8081/api/v1/" + path);
+        String told = site.in(lane.role(), "wrk -t1 -c4 -d" + seconds + " http://127.0.0.1:8081/api/v1/" + path);
         Matcher failed = FAILED.matcher(told);
         Matcher rate = RATE.matcher(told);
         if (failed.find() || !rate.find()) {

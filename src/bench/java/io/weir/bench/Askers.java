@@ -1,5 +1,6 @@
 package io.weir.bench;
 
+import io.weir.libbpf.NetworkNamespace;
 import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -14,8 +15,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
-
-import io.weir.libbpf.NetworkNamespace;
 
 /** Clients that send requests to the admin API at a steady rate from one processor. */
 final class Askers implements AutoCloseable {
@@ -33,8 +32,7 @@ final class Askers implements AutoCloseable {
     /** Starts the clients, which wait for {@link #ask}. */
     Askers(Path namespace, Core core, int perSecond) {
         this.pause = 1_000_000_000L * CLIENTS / perSecond;
-        IntStream.range(0, CLIENTS)
-                .forEach(_ -> Thread.ofPlatform().daemon().start(() -> run(namespace, core)));
+        IntStream.range(0, CLIENTS).forEach(_ -> Thread.ofPlatform().daemon().start(() -> run(namespace, core)));
     }
 
     /** @param wanted the path after /api/v1/; empty to stop */
@@ -91,7 +89,8 @@ final class Askers implements AutoCloseable {
         int length = 0;
         for (String header = line(in); !header.isEmpty(); header = line(in)) {
             if (header.toLowerCase(Locale.ROOT).startsWith("content-length:")) {
-                length = Integer.parseInt(header.substring("content-length:".length()).strip());
+                length = Integer.parseInt(
+                        header.substring("content-length:".length()).strip());
             }
         }
         in.skipNBytes(length);

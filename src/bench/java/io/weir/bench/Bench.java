@@ -38,12 +38,13 @@ public final class Bench {
                 new Forwarding(),
                 new Http(),
                 new FullNat(),
-                new DirectReturn(), new Pools(),
+                new DirectReturn(),
+                new Pools(),
                 new Sni(),
                 new Scale(),
                 new Changes(),
                 new Reloads(),
-new Imports(),
+                new Imports(),
                 new Probes(),
                 new Api(),
                 new Scrape(),
@@ -52,7 +53,9 @@ new Imports(),
                 new Sync(),
                 new ManyConnections(),
                 new ClusterNodes(),
-                failover, new Bgp(), new Cards());
+                failover,
+                new Bgp(),
+                new Cards());
         List<String> known = parts.stream().map(Part::name).toList();
         List<String> words = options.rest();
         if (!known.containsAll(words)) {

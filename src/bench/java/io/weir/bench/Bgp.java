@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.bench;
 
-import java.util.concurrent.locks.LockSupport;
-import java.util.Arrays;
 import io.weir.failover.CheckingClient;
 import io.weir.failover.Outcome;
 import io.weir.failover.Rack.Place;
 import io.weir.failover.RoutedCluster;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -16,8 +15,8 @@ import java.util.function.Consumer;
 final class Bgp implements Part {
 
     private static final int CONNECTIONS = 10_000;
-private static final int RATE = 2_000;
-private static final int ROUNDS = 5;
+    private static final int RATE = 2_000;
+    private static final int ROUNDS = 5;
 
     private static final Duration WATCH = Duration.ofSeconds(2);
     private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -44,60 +43,68 @@ private static final int ROUNDS = 5;
         try (RoutedCluster cluster = new RoutedCluster("weirbenchbgp", all.length, "dsr");
                 CheckingClient client = CheckingClient.start(cluster.rack())) {
             for (int nodes = 2; nodes <= all.length; nodes += 2) {
-cluster.start(all[nodes - 2]);
-cluster.start(all[nodes - 1]);
-cluster.awaitRoutes(Arrays.copyOf(all, nodes));
-rows.accept(replication(cluster, client, nodes));
-}
-            for (int connections : List.of(200, CONNECTIONS)) { // with many, the client itself may pause longer than the goal
-client.hold(connections);
-cluster.awaitSync(all);
-rows.accept(pause("nothing happens, %,d connections".formatted(connections), client, () -> {}));
-Row standby = pause("weir standby, %,d connections".formatted(connections), client, () -> cluster.weir(Place.ONE, "standby"));
-rows.accept(standby.with(Goal.atMost("pause", standby.median("weir"), 20)));
-cluster.weir(Place.ONE, "standby", "--off");
-cluster.awaitRoutes(all);
-}
-cluster.awaitSync(all);
-Row death = pause("a node dies, %,d connections".formatted(CONNECTIONS), client, () -> cluster.rack().cut(Place.TWO));
+                cluster.start(all[nodes - 2]);
+                cluster.start(all[nodes - 1]);
+                cluster.awaitRoutes(Arrays.copyOf(all, nodes));
+                rows.accept(replication(cluster, client, nodes));
+            }
+            for (int connections :
+                    List.of(200, CONNECTIONS)) { // with many, the client itself may pause longer than the goal
+                client.hold(connections);
+                cluster.awaitSync(all);
+                rows.accept(pause("nothing happens, %,d connections".formatted(connections), client, () -> {}));
+                Row standby = pause(
+                        "weir standby, %,d connections".formatted(connections),
+                        client,
+                        () -> cluster.weir(Place.ONE, "standby"));
+                rows.accept(standby.with(Goal.atMost("pause", standby.median("weir"), 20)));
+                cluster.weir(Place.ONE, "standby", "--off");
+                cluster.awaitRoutes(all);
+            }
+            cluster.awaitSync(all);
+            Row death = pause(
+                    "a node dies, %,d connections".formatted(CONNECTIONS),
+                    client,
+                    () -> cluster.rack().cut(Place.TWO));
             rows.accept(death.with(Goal.atMost("pause", death.median("weir"), 700)));
         }
     }
 
     /** What the processes of all nodes spend for each new connection, without what they spend anyway. */
-private static Row replication(RoutedCluster cluster, CheckingClient client, int nodes) {
-Burst.of(cluster, client, RATE); // lets the compiler do its work
-double[] micros = new double[ROUNDS];
-for (int round = 0; round < ROUNDS; round++) {
-Burst idle = Burst.of(cluster, client, 0);
-Burst busy = Burst.of(cluster, client, RATE);
-micros[round] = (busy.processors() - idle.processors()) * busy.nanos() / 1e3 / busy.connections();
-}
-return Row.of("%d nodes, %,d new connections/s".formatted(nodes, RATE), "µs a connection", "weir", micros);
-}
+    private static Row replication(RoutedCluster cluster, CheckingClient client, int nodes) {
+        Burst.of(cluster, client, RATE); // lets the compiler do its work
+        double[] micros = new double[ROUNDS];
+        for (int round = 0; round < ROUNDS; round++) {
+            Burst idle = Burst.of(cluster, client, 0);
+            Burst busy = Burst.of(cluster, client, RATE);
+            micros[round] = (busy.processors() - idle.processors()) * busy.nanos() / 1e3 / busy.connections();
+        }
+        return Row.of("%d nodes, %,d new connections/s".formatted(nodes, RATE), "µs a connection", "weir", micros);
+    }
 
-/** @param processors how many the nodes' processes kept busy */
-private record Burst(long nanos, long connections, double processors) {
+    /** @param processors how many the nodes' processes kept busy */
+    private record Burst(long nanos, long connections, double processors) {
 
-static Burst of(RoutedCluster cluster, CheckingClient client, int rate) {
-Duration before = cluster.spent();
-long start = System.nanoTime();
-client.mark();
-client.openEach(rate);
-long connections = client.survey(WATCH, PATIENCE).fresh().attempts();
-client.openEach(0);
-long nanos = System.nanoTime() - start;
-return new Burst(nanos, connections, cluster.spent().minus(before).toNanos() / (double) nanos);
-}
-}
+        static Burst of(RoutedCluster cluster, CheckingClient client, int rate) {
+            Duration before = cluster.spent();
+            long start = System.nanoTime();
+            client.mark();
+            client.openEach(rate);
+            long connections = client.survey(WATCH, PATIENCE).fresh().attempts();
+            client.openEach(0);
+            long nanos = System.nanoTime() - start;
+            return new Burst(nanos, connections, cluster.spent().minus(before).toNanos() / (double) nanos);
+        }
+    }
 
-private static Row pause(String name, CheckingClient client, Runnable event) {
+    private static Row pause(String name, CheckingClient client, Runnable event) {
         client.mark();
         event.run();
         Outcome outcome = client.survey(WATCH, PATIENCE);
         Outcome.Held busy = outcome.of(Outcome.Group.BUSY);
         return Row.of(name, "ms of pause", "weir", busy.stall(0.99))
-                .noting("the longest: %.0f ms; the client's own: %.0f ms".formatted(busy.stall(1), outcome.pauseMillis()))
+                .noting("the longest: %.0f ms; the client's own: %.0f ms"
+                        .formatted(busy.stall(1), outcome.pauseMillis()))
                 .with(Goal.atMost("lost connections", outcome.total() - outcome.survivors(), 0));
     }
 }

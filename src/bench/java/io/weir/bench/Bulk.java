@@ -26,7 +26,8 @@ final class Bulk {
             }
             site.in(Site.CLIENT, "sleep 0.2");
         }
-        throw new IllegalStateException("iperf3 to " + address + " measured nothing: " + parse(said).path("error"));
+        throw new IllegalStateException(
+                "iperf3 to " + address + " measured nothing: " + parse(said).path("error"));
     }
 
     private static JsonNode parse(String said) {

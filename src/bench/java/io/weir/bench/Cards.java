@@ -42,7 +42,8 @@ final class Cards implements Part {
             throw new IllegalStateException("the lab measured nothing");
         }
         Row rate = row("packets carried", "pps", 0);
-        rows.accept(rate.with(Goal.atLeast("weir native / nftables", rate.ratio(NATIVE, NFTABLES), 1)).with(Goal.atLeast("weir dsr / ipvs", rate.ratio("dsr", "ipvs"), 1.5)));
+        rows.accept(rate.with(Goal.atLeast("weir native / nftables", rate.ratio(NATIVE, NFTABLES), 1))
+                .with(Goal.atLeast("weir dsr / ipvs", rate.ratio("dsr", "ipvs"), 1.5)));
         Row cost = row("processor time", "ns a packet", 1);
         rows.accept(cost.with(Goal.atMost("weir native / nftables", cost.ratio(NATIVE, NFTABLES), 1)));
     }

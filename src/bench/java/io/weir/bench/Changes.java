@@ -35,8 +35,10 @@ final class Changes implements Part {
 
     @Override
     public String method() {
-        return LargeConfig.PROXIES + " proxies, one of them with " + LargeConfig.ROUTES + " source routes and a group of "
-                + LargeConfig.TARGETS + " targets, whose changes of all kinds come in turns. By the Java API: until the call"
+        return LargeConfig.PROXIES + " proxies, one of them with " + LargeConfig.ROUTES
+                + " source routes and a group of "
+                + LargeConfig.TARGETS
+                + " targets, whose changes of all kinds come in turns. By the Java API: until the call"
                 + " returns; the map is looked at then, and must have it. By the admin API of a process with the program's own"
                 + " JVM options: from the request until the map has it, which is looked at "
                 + Numbers.text(1e9 / LOOK_NANOS / 1e3) + " times a millisecond.";
@@ -58,13 +60,14 @@ final class Changes implements Part {
                     measure("Java API", kinds.byJava(weir.loadBalancer(), witness), Changes::call, effort, rows);
                 }
                 byAdminApi(router, kinds, effort, rows);
-rows.accept(SharedChanges.measure(router, effort));
+                rows.accept(SharedChanges.measure(router, effort));
                 return true;
             });
         }
     }
 
-    private static void byAdminApi(Router router, ChangeKinds kinds, Effort effort, Consumer<Row> rows) throws Exception {
+    private static void byAdminApi(Router router, ChangeKinds kinds, Effort effort, Consumer<Row> rows)
+            throws Exception {
         try (WeirProcess weir = new WeirProcess(
                         router.path(Router.BALANCER),
                         "change",
@@ -80,13 +83,15 @@ rows.accept(SharedChanges.measure(router, effort));
                     effort,
                     rows);
             Samples all = samples(answered);
-            rows.accept(Row.of("all by admin API, until answered", "ms", Map.of("weir", all)).noting(tail(all)));
+            rows.accept(Row.of("all by admin API, until answered", "ms", Map.of("weir", all))
+                    .noting(tail(all)));
             rows.accept(Row.of("resident after that", "MB", "weir", weir.residentMegabytes()));
         }
     }
 
     private static <C> void measure(
-            String by, List<ChangeKinds.Kind<C>> kinds, Timed<C> timed, Effort effort, Consumer<Row> rows) throws Exception {
+            String by, List<ChangeKinds.Kind<C>> kinds, Timed<C> timed, Effort effort, Consumer<Row> rows)
+            throws Exception {
         Map<String, List<Double>> millis = new LinkedHashMap<>();
         for (int i = -WARM; i < EACH * effort.rounds(); i++) {
             for (ChangeKinds.Kind<C> kind : kinds) {
@@ -98,7 +103,8 @@ rows.accept(SharedChanges.measure(router, effort));
         }
         millis.forEach((kind, each) -> {
             Samples samples = samples(each);
-            rows.accept(Row.of(kind + ", by " + by, "ms", Map.of("weir", samples)).noting(tail(samples)));
+            rows.accept(
+                    Row.of(kind + ", by " + by, "ms", Map.of("weir", samples)).noting(tail(samples)));
         });
         Samples all = samples(millis.values().stream().flatMap(List::stream).toList());
         rows.accept(Row.of(all.values().length + " changes by " + by, "ms", Map.of("weir", all))

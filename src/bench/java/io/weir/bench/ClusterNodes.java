@@ -41,7 +41,8 @@ final class ClusterNodes implements Part {
 
     @Override
     public String method() {
-        return "Nodes of one process on loopback addresses, with a keyring. Idle traffic: what members send each other, " + HEADERS
+        return "Nodes of one process on loopback addresses, with a keyring. Idle traffic: what members send each other, "
+                + HEADERS
                 + " bytes of headers added to each segment; whole nodes share facts, with a drain that goes on, and connections,"
                 + " of which there are none. Sealed"
                 + " links: two ends in a process of their own, once with the program's JVM options.";
@@ -108,7 +109,8 @@ final class ClusterNodes implements Part {
             Await.until("all have joined", () -> fabric.agree(all));
             if (whole) {
                 nodes.getFirst().drain();
-                Await.until("all is known to all", () -> nodes.stream().allMatch(node -> node.isInSync(IDLE_NODES - 1)));
+                Await.until(
+                        "all is known to all", () -> nodes.stream().allMatch(node -> node.isInSync(IDLE_NODES - 1)));
             }
             TimeUnit.SECONDS.sleep(SETTLING_SECONDS);
             double[] kilobytes = new double[effort.trafficRounds()];
@@ -126,7 +128,8 @@ final class ClusterNodes implements Part {
     }
 
     private static void sealed(Effort effort, Consumer<Row> rows) throws Exception {
-        Map<String, List<String>> machines = Map.of("all compilers", List.of(), "as weir runs", List.of("-XX:TieredStopAtLevel=1"));
+        Map<String, List<String>> machines =
+                Map.of("all compilers", List.of(), "as weir runs", List.of("-XX:TieredStopAtLevel=1"));
         for (String machine : List.of("as weir runs", "all compilers")) {
             List<String> said = SealedLinks.inProcess(machines.get(machine), effort.loadSeconds());
             rows.accept(Row.of("sealed frames of 64 KB, " + machine, "MB/s", WEIR, numbers(said.get(0))));

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.bench;
 
+import io.weir.dataplane.abi.Reason;
+import io.weir.model.Plural;
 import java.util.List;
 import java.util.Map;
-import io.weir.model.Plural;
 import java.util.Optional;
-import io.weir.dataplane.abi.Reason;
 import java.util.function.Consumer;
+
 /** Measures {@code :mode :dsr} by MAC address beside {@code :nat}. */
 final class DirectReturn implements Part {
 
@@ -29,7 +30,8 @@ final class DirectReturn implements Part {
         try (Router router = new Router()) {
             router.inside(Router.BALANCER, () -> {
                 try (Driver driver = new Driver()) {
-                    List.of(Addresses.V4, Addresses.V6).forEach(net -> measure(driver, router.wire(driver), net, effort, rows));
+                    List.of(Addresses.V4, Addresses.V6)
+                            .forEach(net -> measure(driver, router.wire(driver), net, effort, rows));
                 }
                 return true;
             });
@@ -48,8 +50,11 @@ final class DirectReturn implements Part {
             for (int flows : List.of(1, 1 << 10, 1 << 17, 1 << 20)) {
                 Map<String, Turns.Turn> turns = Map.of(
                         "nat", Packets.segment(net, NAT_PROGRAM, Packets.Way.TO_TARGET, flows, () -> natFlows.age(net)),
-                        "by MAC", Packets.segment(net, DIRECT_PROGRAM, Packets.Way.TO_TARGET, flows, () -> directFlows.age(net)));
-                Row row = new Turns(driver, effort).take((net.v4() ? "v4, " : "v6, ") + Plural.of(flows, "flow"), turns, Packets.XDP_REDIRECT);
+                        "by MAC",
+                                Packets.segment(
+                                        net, DIRECT_PROGRAM, Packets.Way.TO_TARGET, flows, () -> directFlows.age(net)));
+                Row row = new Turns(driver, effort)
+                        .take((net.v4() ? "v4, " : "v6, ") + Plural.of(flows, "flow"), turns, Packets.XDP_REDIRECT);
                 rows.accept(row.with(Goal.atMost("by MAC / nat", row.ratio("by MAC", "nat"), 0.9)));
             }
             nat.requireOnly(Reason.NONE);

@@ -141,7 +141,11 @@ final class Failover implements Part {
     static List<Row> silence(String words, Silence silence) {
         Row lost = Row.of(words + "packets lost", "packets", WEIR, silence.lost());
         Row moves = Row.of(words + "VIP moved", "times", WEIR, silence.moves());
-        Row broken = Row.of(words + "reset, closed or wrong", "connections", WEIR, silence.outcome().broken());
+        Row broken = Row.of(
+                words + "reset, closed or wrong",
+                "connections",
+                WEIR,
+                silence.outcome().broken());
         Row inSync = Row.of(words + "in sync again after", "ms", WEIR, silence.inSyncMillis());
         return List.of(
                 lost.with(Goal.atMost(WEIR, silence.lost(), 0)),
@@ -162,7 +166,10 @@ final class Failover implements Part {
                 fill(drill);
                 told.note(WEIR, Scene.death("three nodes, first death (cables cut)"), drill.strike(Blow.CUT, WATCH));
                 fill(drill);
-                told.note(WEIR, Scene.death("three nodes, second death (power off)"), drill.strike(Blow.POWER_OFF, WATCH));
+                told.note(
+                        WEIR,
+                        Scene.death("three nodes, second death (power off)"),
+                        drill.strike(Blow.POWER_OFF, WATCH));
                 fill(drill);
                 told.note(WEIR, Scene.planned("three nodes, the first one returns"), drill.comeBack(WATCH));
             }

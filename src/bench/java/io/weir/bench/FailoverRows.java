@@ -1,6 +1,5 @@
 package io.weir.bench;
 
-import java.util.function.Function;
 import static io.weir.bench.FailoverOptions.WEIR;
 
 import io.weir.failover.Drill.Result;
@@ -12,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 
 /** Makes table rows from the results of connections, with one column for each contender. */
@@ -75,13 +75,28 @@ final class FailoverRows {
     private static List<Row> rows(Scene scene, Map<String, Result> results) {
         String name = scene.words() + ": ";
         List<Row> rows = new ArrayList<>();
-        rows.add(atLeast(100, row(name + "survivors older than 0.1 s", "%", results, result -> share(
-                        result.outcome(), Group.BUSY, Group.IDLE, Group.PUSH, Group.YOUNG)))
+        rows.add(atLeast(
+                        100,
+                        row(
+                                name + "survivors older than 0.1 s",
+                                "%",
+                                results,
+                                result -> share(result.outcome(), Group.BUSY, Group.IDLE, Group.PUSH, Group.YOUNG)))
                 .noting(failures(results)));
-        rows.add(atLeast(99.9, row(name + "survivors of the last second", "%", results, result -> share(
-                result.outcome(), Group.YOUNG, Group.YOUNGEST))));
-        rows.add(atMost(0, row(name + "reset, closed or wrong", "connections", results, result ->
-                result.outcome().broken())));
+        rows.add(atLeast(
+                99.9,
+                row(
+                        name + "survivors of the last second",
+                        "%",
+                        results,
+                        result -> share(result.outcome(), Group.YOUNG, Group.YOUNGEST))));
+        rows.add(atMost(
+                0,
+                row(
+                        name + "reset, closed or wrong",
+                        "connections",
+                        results,
+                        result -> result.outcome().broken())));
         if (results.values().stream().noneMatch(result -> Double.isNaN(result.movedMillis()))) {
             rows.add(row(name + "VIP on another node after", "ms", results, Result::movedMillis));
         }
@@ -92,12 +107,24 @@ final class FailoverRows {
             rows.add(atMost(scene.stall(), row(of + "p99", "ms", results, held(group, held -> held.stall(0.99)))));
             rows.add(row(of + "max", "ms", results, held(group, held -> held.stall(1))));
         }
-        rows.add(row(name + "longest pause of the client itself", "ms", results, result ->
-                result.outcome().pauseMillis()));
-        rows.add(atMost(scene.refused(), row(name + "new connections refused for", "ms", results, result ->
-                result.outcome().fresh().refusedMillis())));
-        rows.add(row(name + "new connections that broke, or were never answered", "connections", results, result ->
-                result.outcome().fresh().broken() + result.outcome().fresh().failed()));
+        rows.add(row(
+                name + "longest pause of the client itself",
+                "ms",
+                results,
+                result -> result.outcome().pauseMillis()));
+        rows.add(atMost(
+                scene.refused(),
+                row(
+                        name + "new connections refused for",
+                        "ms",
+                        results,
+                        result -> result.outcome().fresh().refusedMillis())));
+        rows.add(row(
+                name + "new connections that broke, or were never answered",
+                "connections",
+                results,
+                result -> result.outcome().fresh().broken()
+                        + result.outcome().fresh().failed()));
         return rows;
     }
 
@@ -111,7 +138,10 @@ final class FailoverRows {
 
     /** Weir has the same goal in each mode. */
     private static Row withGoals(Row row, Function<String, Goal> goal) {
-        List<Goal> goals = row.values().keySet().stream().filter(name -> name.startsWith(WEIR)).map(goal).toList();
+        List<Goal> goals = row.values().keySet().stream()
+                .filter(name -> name.startsWith(WEIR))
+                .map(goal)
+                .toList();
         return new Row(row.name(), row.unit(), row.values(), goals, row.note());
     }
 
@@ -134,7 +164,10 @@ final class FailoverRows {
         StringBuilder note = new StringBuilder();
         results.forEach((name, result) -> {
             if (!result.outcome().failures().isEmpty()) {
-                note.append(name).append(": ").append(result.outcome().failures()).append(' ');
+                note.append(name)
+                        .append(": ")
+                        .append(result.outcome().failures())
+                        .append(' ');
             }
         });
         return note.toString().strip();

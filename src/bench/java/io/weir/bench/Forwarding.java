@@ -1,8 +1,8 @@
 package io.weir.bench;
 
-import io.weir.libbpf.BpfProgram;
 import io.weir.dataplane.abi.Reason;
 import io.weir.libbpf.BpfLink;
+import io.weir.libbpf.BpfProgram;
 import io.weir.libbpf.Xdp;
 import io.weir.traffic.FrameSource;
 import java.util.ArrayList;
@@ -59,7 +59,14 @@ final class Forwarding implements Part {
                         Prototype prototype = new Prototype(2 * CONNECTIONS, router.wire(clock), WeirTables.UDP)) {
                     prototype.installFlows(CONNECTIONS);
                     weir.installFlows(Addresses.V4, CONNECTIONS, clock.jiffies());
-                    new Measurement(router, generator, Map.of(PROTOTYPE, prototype.xdp(), WEIR, weir.xdp()), Core.of(0), effort, rows).all();
+                    new Measurement(
+                                    router,
+                                    generator,
+                                    Map.of(PROTOTYPE, prototype.xdp(), WEIR, weir.xdp()),
+                                    Core.of(0),
+                                    effort,
+                                    rows)
+                            .all();
                 }
                 return true;
             });
@@ -83,7 +90,12 @@ final class Forwarding implements Part {
 
     /** One measurement. All calls come from a thread in the load balancer's namespace. */
     private record Measurement(
-            Router router, Generator generator, Map<String, BpfProgram> programs, Core core, Effort effort, Consumer<Row> rows) {
+            Router router,
+            Generator generator,
+            Map<String, BpfProgram> programs,
+            Core core,
+            Effort effort,
+            Consumer<Row> rows) {
 
         void all() throws Exception {
             router.in(Router.BALANCER, """
@@ -129,8 +141,15 @@ final class Forwarding implements Part {
             try (BpfLink _ = attach(Router.BACKEND, "sink", Router.BACKEND_END)) {
                 from(Router.CLIENT, source -> {
                     for (int flows : List.of(1 << 10, 1 << 17)) {
-                        Row row = turns(source, "to the backend, " + flows + " flows", List.of(DROP, WEIR, NFTABLES), flows, request(), true);
-                        rows.accept(row.with(Goal.atLeast("weir / nftables", row.ratio(WEIR, NFTABLES), flows == 1 << 10 ? 1.8 : 1.4)));
+                        Row row = turns(
+                                source,
+                                "to the backend, " + flows + " flows",
+                                List.of(DROP, WEIR, NFTABLES),
+                                flows,
+                                request(),
+                                true);
+                        rows.accept(row.with(Goal.atLeast(
+                                "weir / nftables", row.ratio(WEIR, NFTABLES), flows == 1 << 10 ? 1.8 : 1.4)));
                     }
                 });
             }
@@ -157,13 +176,19 @@ final class Forwarding implements Part {
         }
 
         private Row toBackend(FrameSource source, int flows) throws Exception {
-            int conntrack = Integer.parseInt(
-                    router.in(Router.BALANCER, "cat /proc/sys/net/netfilter/nf_conntrack_max").strip());
+            int conntrack = Integer.parseInt(router.in(Router.BALANCER, "cat /proc/sys/net/netfilter/nf_conntrack_max")
+                    .strip());
             List<String> contenders = new ArrayList<>(List.of(DROP, REDIRECT, PROTOTYPE, WEIR));
             if (flows <= conntrack) {
                 contenders.add(NFTABLES);
             }
-            Row row = turns(source, "to the backend, " + flows + (flows == 1 ? " flow" : " flows"), contenders, flows, request(), true);
+            Row row = turns(
+                    source,
+                    "to the backend, " + flows + (flows == 1 ? " flow" : " flows"),
+                    contenders,
+                    flows,
+                    request(),
+                    true);
             if (flows > conntrack) {
                 row = row.noting("nftables left out: conntrack here ends at " + conntrack);
             }
@@ -177,11 +202,19 @@ final class Forwarding implements Part {
             Frame frame = Frame.udp(
                             Addresses.V4, false, Addresses.V4.target(), Addresses.TARGET_PORT, Generator.FRAME_BYTES)
                     .withMacs(router.mac(Router.SERVER_SIDE), Router.bytes(Router.BACKEND_MAC));
-            Row row = turns(source, "to the client, " + flows + (flows == 1 ? " flow" : " flows"), List.of(DROP, REDIRECT, PROTOTYPE, WEIR), flows, frame, false);
-            return row.with(Goal.atLeast("to the client / to the backend", row.median(WEIR) / forward.median(WEIR), 0.95));
+            Row row = turns(
+                    source,
+                    "to the client, " + flows + (flows == 1 ? " flow" : " flows"),
+                    List.of(DROP, REDIRECT, PROTOTYPE, WEIR),
+                    flows,
+                    frame,
+                    false);
+            return row.with(
+                    Goal.atLeast("to the client / to the backend", row.median(WEIR) / forward.median(WEIR), 0.95));
         }
 
-        private Row turns(FrameSource source, String name, List<String> contenders, int flows, Frame frame, boolean toBackend)
+        private Row turns(
+                FrameSource source, String name, List<String> contenders, int flows, Frame frame, boolean toBackend)
                 throws Exception {
             Map<String, double[]> rates = new LinkedHashMap<>();
             contenders.forEach(contender -> rates.put(contender, new double[effort.trafficRounds()]));
@@ -195,7 +228,8 @@ final class Forwarding implements Part {
             return Row.of(name, "million packets a second", values).noting(source.way());
         }
 
-        private double turn(FrameSource source, String contender, int flows, Frame frame, boolean toBackend, boolean first)
+        private double turn(
+                FrameSource source, String contender, int flows, Frame frame, boolean toBackend, boolean first)
                 throws Exception {
             String in = toBackend ? Router.CLIENT_SIDE : Router.SERVER_SIDE;
             generator.redirectTo(Router.index(toBackend ? Router.SERVER_SIDE : Router.CLIENT_SIDE));
@@ -203,7 +237,8 @@ final class Forwarding implements Part {
             switch (contender) {
                 case DROP -> links.add(generator.attach("sink", in));
                 case REDIRECT -> links.add(generator.attach("redirect", in));
-                case PROTOTYPE, WEIR -> links.add(BpfLink.xdp(programs.get(contender), Router.index(in), Xdp.Mode.NATIVE));
+                case PROTOTYPE, WEIR ->
+                    links.add(BpfLink.xdp(programs.get(contender), Router.index(in), Xdp.Mode.NATIVE));
                 default -> {}
             }
             try {
@@ -216,9 +251,13 @@ final class Forwarding implements Part {
                         generator.prepare(Addresses.V4, frame, Driver.Pick.SEQUENCE, flows, out);
                         generator.send(source, core, 10, flows);
                     }
-                    generator.prepare(Addresses.V4, frame, flows == 1 ? Driver.Pick.SAME : Driver.Pick.RANDOM, flows, out);
+                    generator.prepare(
+                            Addresses.V4, frame, flows == 1 ? Driver.Pick.SAME : Driver.Pick.RANDOM, flows, out);
                     generator.send(source, core, WARM_SECONDS);
-                    return generator.send(source, core, effort.trafficMillis() / 1e3).sunkPerSecond() / 1e6;
+                    return generator
+                                    .send(source, core, effort.trafficMillis() / 1e3)
+                                    .sunkPerSecond()
+                            / 1e6;
                 });
             } finally {
                 links.forEach(BpfLink::close);

@@ -34,7 +34,13 @@ record Frame(byte[] bytes, int addressAt, int portAt) {
 
     /** A TCP segment of {@link #BYTES} between client 0 and another endpoint. */
     static Frame tcp(
-            Addresses net, boolean toOther, byte[] other, int otherPort, int flags, long sequence, long acknowledgment) {
+            Addresses net,
+            boolean toOther,
+            byte[] other,
+            int otherPort,
+            int flags,
+            long sequence,
+            long acknowledgment) {
         ByteBuffer frame = ByteBuffer.allocate(BYTES);
         int header = header(frame, net, toOther, other, TCP);
         frame.putShort((short) (toOther ? Addresses.FIRST_CLIENT_PORT : otherPort))
@@ -80,7 +86,12 @@ record Frame(byte[] bytes, int addressAt, int portAt) {
         frame.put(Router.bytes(Router.BALANCER_MAC)).position(12).putShort((short) (net.v4() ? 0x0800 : 0x86dd));
         if (net.v4()) {
             frame.put((byte) 0x45).put((byte) 0).putShort((short) (frame.capacity() - ETHERNET));
-            frame.putInt(0).put((byte) 64).put((byte) protocol).putShort((short) 0).put(source).put(destination);
+            frame.putInt(0)
+                    .put((byte) 64)
+                    .put((byte) protocol)
+                    .putShort((short) 0)
+                    .put(source)
+                    .put(destination);
             frame.putShort(ETHERNET + 10, fold(sum(frame, ETHERNET, ETHERNET + 20)));
         } else {
             frame.putInt(0x60000000).putShort((short) (frame.capacity() - ETHERNET - 40));

@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.bench;
 
+import io.weir.dataplane.abi.Reason;
+import io.weir.testing.BackgroundProcess;
+import io.weir.testing.Leftovers;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.util.TreeMap;
-import java.util.Map;
-import java.util.function.Consumer;
-import java.util.Optional;
-import java.util.function.Function;
-import io.weir.dataplane.abi.Reason;
-import java.util.List;
-import io.weir.testing.Leftovers;
-import java.util.ArrayList;
 import java.nio.file.Path;
-import io.weir.testing.BackgroundProcess;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
 /** Measures {@code :mode :full-nat} and the PROXY protocol beside {@code :nat}, nftables and HAProxy. */
 final class FullNat implements Part {
 
@@ -27,8 +28,6 @@ final class FullNat implements Part {
     private static final String WEIR = "weir XDP";
     private static final String WEIR_TC = "weir TC";
     private static final String HAPROXY = "HAProxy";
-
-    
 
     @Override
     public String name() {
@@ -62,7 +61,8 @@ final class FullNat implements Part {
         requests(effort, rows);
     }
 
-    private static void packets(Driver driver, WeirTables.Wire wire, Addresses net, Effort effort, Consumer<Row> rows) throws IOException {
+    private static void packets(Driver driver, WeirTables.Wire wire, Addresses net, Effort effort, Consumer<Row> rows)
+            throws IOException {
         try (WeirTables nat = new WeirTables(CONNECTIONS, wire);
                 WeirTables full = new WeirTables(CONNECTIONS, wire);
                 FlowTable natFlows = new FlowTable(nat::map, Optional.empty());
@@ -76,7 +76,13 @@ final class FullNat implements Part {
                 for (int flows : List.of(1 << 10, 1 << 17, 1 << 20)) {
                     Map<String, Turns.Turn> turns = Map.of(
                             NAT, Packets.segment(net, NAT_PROGRAM, way, flows, () -> natFlows.age(net)),
-                            FULL, Packets.segment(isReply ? net.translated() : net, FULL_PROGRAM, way, flows, () -> fullFlows.age(net)));
+                            FULL,
+                                    Packets.segment(
+                                            isReply ? net.translated() : net,
+                                            FULL_PROGRAM,
+                                            way,
+                                            flows,
+                                            () -> fullFlows.age(net)));
                     String name = "established, " + (net.v4() ? "v4, " : "v6, ") + way.text + ", " + flows + " flows";
                     Row row = new Turns(driver, effort).take(name, turns, Packets.XDP_REDIRECT);
                     double most = !isReply ? 1.15 : flows == 1 << 10 ? 1.3 : 1.7;
@@ -86,8 +92,12 @@ final class FullNat implements Part {
             nat.requireOnly(Reason.NONE);
             full.requireOnly(Reason.NONE);
             if (net.v4()) {
-                Row row = Row.of("index of source ports", "bytes a connection", new TreeMap<>(Map.of(NAT, bytes(nat), FULL, bytes(full))));
-                rows.accept(row.with(Goal.atMost(FULL, row.median(FULL), 48)).with(Goal.atMost(NAT, row.median(NAT), 0)));
+                Row row = Row.of(
+                        "index of source ports",
+                        "bytes a connection",
+                        new TreeMap<>(Map.of(NAT, bytes(nat), FULL, bytes(full))));
+                rows.accept(
+                        row.with(Goal.atMost(FULL, row.median(FULL), 48)).with(Goal.atMost(NAT, row.median(NAT), 0)));
             }
         }
     }
@@ -106,17 +116,25 @@ final class FullNat implements Part {
             try (WeirProcess _ = weir(site, xdp);
                     WeirProcess _ = weir(site, tc);
                     BackgroundProcess nginx = BackgroundProcess.start(site.path(Site.BACKEND), Http.nginx(files));
-                    BackgroundProcess haproxy = BackgroundProcess.start(site.path(proxied.role()), haproxy(files, proxied))) {
-                Map<String, String> addresses = new TreeMap<>(
-                        Map.of(DIRECT, direct.backend(), WEIR, xdp.vip(), WEIR_TC, tc.vip(), HAPROXY, proxied.gateway()));
+                    BackgroundProcess haproxy =
+                            BackgroundProcess.start(site.path(proxied.role()), haproxy(files, proxied))) {
+                Map<String, String> addresses = new TreeMap<>(Map.of(
+                        DIRECT, direct.backend(), WEIR, xdp.vip(), WEIR_TC, tc.vip(), HAPROXY, proxied.gateway()));
                 addresses.values().forEach(address -> Http.awaitService(site, address, Http.HTTP));
                 Load load = new Load(site, List.of(nginx, haproxy));
 
-                Row kept = rates("keep-alive", addresses, effort, address -> load.run(address, Http.HTTP, effort.loadSeconds(), ""));
+                Row kept = rates(
+                        "keep-alive",
+                        addresses,
+                        effort,
+                        address -> load.run(address, Http.HTTP, effort.loadSeconds(), ""));
                 rows.accept(kept.with(Goal.atLeast("weir XDP / direct", kept.ratio(WEIR, DIRECT), 0.95))
                         .with(Goal.atLeast("weir XDP / HAProxy", kept.ratio(WEIR, HAPROXY), 1.5)));
                 addresses.remove(DIRECT);
-                Row fresh = rates("new connection with a header for each request", addresses, effort,
+                Row fresh = rates(
+                        "new connection with a header for each request",
+                        addresses,
+                        effort,
                         address -> load.run(address, Http.WITH_HEADER, effort.loadSeconds(), "-H 'Connection: close'"));
                 rows.accept(fresh.with(Goal.atLeast("weir XDP / HAProxy", fresh.ratio(WEIR, HAPROXY), 1.4)));
             }
@@ -125,18 +143,21 @@ final class FullNat implements Part {
         }
     }
 
-    private static Row rates(String name, Map<String, String> addresses, Effort effort, Function<String, Load.Result> load) {
+    private static Row rates(
+            String name, Map<String, String> addresses, Effort effort, Function<String, Load.Result> load) {
         Map<String, List<Load.Result>> results = new TreeMap<>();
         for (int round = 0; round < effort.trafficRounds(); round++) {
-            addresses.forEach((contender, address) -> results.computeIfAbsent(contender, _ -> new ArrayList<>()).add(load.apply(address)));
+            addresses.forEach((contender, address) ->
+                    results.computeIfAbsent(contender, _ -> new ArrayList<>()).add(load.apply(address)));
         }
         return Http.row(name, "requests a second", results, Load.Result::perSecond);
     }
 
     /** The lane's name is the XDP mode. */
     private static WeirProcess weir(Site site, Site.Lane lane) {
-        String proxy = "{:name \"p%2$d\" :mode :full-nat :listen {:interfaces [\"client0\"] :address \"%1$s\" :port %2$d :protocols [:tcp]}"
-                + " :default-target {:ip \"%3$s\" :port %2$d} %4$s}";
+        String proxy =
+                "{:name \"p%2$d\" :mode :full-nat :listen {:interfaces [\"client0\"] :address \"%1$s\" :port %2$d :protocols [:tcp]}"
+                        + " :default-target {:ip \"%3$s\" :port %2$d} %4$s}";
         String proxies = "[" + proxy.formatted(lane.vip(), Http.HTTP, lane.backend(), "")
                 + proxy.formatted(lane.vip(), Http.WITH_HEADER, lane.backend(), ":proxy-protocol :v2") + "]";
         return new WeirProcess(site.path(lane.role()), lane.role(), proxies, ":xdp-mode :" + lane.role());

@@ -154,7 +154,8 @@ final class Http implements Part {
             Site site, Map<String, Contender> contenders, Path files, List<AutoCloseable> open) throws IOException {
         Lane lane = site.lane("haproxy");
         contenders.put(HAPROXY, new Contender(lane, lane.gateway(), 80, lane.gateway(), 81));
-        return daemon(site, lane.role(), haproxy(files, """
+        return daemon(
+                site, lane.role(), haproxy(files, """
                 listen web
                     bind %1$s:80
                     server one %2$s:%3$d
@@ -186,7 +187,10 @@ final class Http implements Part {
     }
 
     static void awaitService(Site site, String address, int port) {
-        site.in(Site.CLIENT, "curl -s -o /dev/null --retry 30 --retry-delay 1 --retry-connrefused --max-time 40 http://" + address + ":" + port + "/");
+        site.in(
+                Site.CLIENT,
+                "curl -s -o /dev/null --retry 30 --retry-delay 1 --retry-connrefused --max-time 40 http://" + address
+                        + ":" + port + "/");
     }
 
     private static void keepAlive(Load load, Map<String, Contender> contenders, Effort effort, Consumer<Row> rows) {

@@ -15,7 +15,8 @@ final class KernelMemory {
     static double of(BpfMap map) throws IOException {
         return Files.readAllLines(Path.of("/proc/self/fdinfo", Integer.toString(map.descriptor()))).stream()
                 .filter(line -> line.startsWith(BYTES))
-                .mapToDouble(line -> Double.parseDouble(line.substring(BYTES.length()).strip()) / (1 << 20))
+                .mapToDouble(line ->
+                        Double.parseDouble(line.substring(BYTES.length()).strip()) / (1 << 20))
                 .sum();
     }
 }

@@ -47,8 +47,8 @@ final class LargeConfig {
     /** A thousand proxies of two targets each, all of whose weights differ by seed. */
     static String pairs(int seed) {
         int share = 20 + seed % 60;
-        String pair = "[{:ip \"172.20.%d.%d\" :port 8080 :weight " + share + "} {:ip \"172.20.%1$d.%2$d\" :port 8081 :weight "
-                + (100 - share) + "}]";
+        String pair = "[{:ip \"172.20.%d.%d\" :port 8080 :weight " + share
+                + "} {:ip \"172.20.%1$d.%2$d\" :port 8081 :weight " + (100 - share) + "}]";
         return IntStream.range(0, PROXIES)
                 .mapToObj(i -> proxy(name(i), address(i), pair.formatted(i / 200, 1 + i % 200), ""))
                 .collect(Collectors.joining("\n", "[", "]"));

@@ -26,7 +26,8 @@ final class Load {
     Load(Site site, List<BackgroundProcess> servers) {
         this.site = site;
         this.servers = servers;
-        this.softirqs = Run.shell("pgrep ksoftirqd/").lines()
+        this.softirqs = Run.shell("pgrep ksoftirqd/")
+                .lines()
                 .map(process -> Path.of("/proc", process.strip(), "schedstat"))
                 .toList();
     }
@@ -39,7 +40,8 @@ final class Load {
         long before = spent();
         String said = site.in(
                 Site.CLIENT,
-                "wrk -t1 -c64 -d" + seconds + "s --latency " + options + " http://" + address + ":" + port + "/; times");
+                "wrk -t1 -c64 -d" + seconds + "s --latency " + options + " http://" + address + ":" + port
+                        + "/; times");
         double cpu = (spent() - before) / 1e3 + clientMicros(said);
         Matcher requests = REQUESTS.matcher(said);
         if (!requests.find()) {

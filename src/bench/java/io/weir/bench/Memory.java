@@ -100,7 +100,7 @@ final class Memory implements Part {
         }
         String counted = site.in(lane.role(), "curl -sf '" + API + "connections/count'");
         // The table is filled in batches, so it has a few more.
-if (Integer.parseInt(counted.replaceAll("\\D", "")) < FLOWS) {
+        if (Integer.parseInt(counted.replaceAll("\\D", "")) < FLOWS) {
             throw new IllegalStateException("the node sees fewer connections than were made: " + counted);
         }
         double most = DoubleStream.of(resident).max().orElseThrow();

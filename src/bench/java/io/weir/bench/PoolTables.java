@@ -1,25 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.bench;
 
-import io.weir.model.IpAddress;
-import io.weir.dataplane.abi.PoolAbi;
-import java.lang.foreign.MemorySegment;
-import io.weir.dataplane.flows.KernelPersistence;
-import java.util.stream.IntStream;
-import io.weir.model.Cidr;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+
+import io.weir.dataplane.abi.Jiffies;
+import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
-import io.weir.model.Endpoint;
+import io.weir.dataplane.abi.PoolAbi;
+import io.weir.dataplane.abi.ServiceAbi;
+import io.weir.dataplane.flows.KernelPersistence;
 import io.weir.libbpf.MappedArray;
+import io.weir.model.Cidr;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import io.weir.persistence.PersistenceEntry;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Optional;
-import io.weir.persistence.PersistenceEntry;
-import io.weir.dataplane.abi.MapShape;
-import java.nio.ByteBuffer;
-import java.lang.foreign.Arena;
 import java.util.Random;
-import io.weir.dataplane.abi.ServiceAbi;
-import io.weir.dataplane.abi.Jiffies;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
+import java.util.stream.IntStream;
+
 /** Gives the IPv4 listener of {@link WeirTables} eight targets, and one of the keys of a pool. */
 record PoolTables(WeirTables tables, Driver driver, int hz) {
 
@@ -95,7 +97,8 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
     private void limits() {
         try (MappedArray loads = tables.map(MapShape.LOADS).map();
                 MappedArray settings = tables.map(MapShape.SETTINGS).map()) {
-            IntStream.range(0, TARGETS).forEach(n -> loads.writeInt(FIRST_TARGET + n, PoolAbi.Load.LIMIT.offset(), 1 << 24));
+            IntStream.range(0, TARGETS)
+                    .forEach(n -> loads.writeInt(FIRST_TARGET + n, PoolAbi.Load.LIMIT.offset(), 1 << 24));
             settings.writeInt(0, NodeAbi.Settings.FLAGS.offset(), NodeAbi.SETTINGS_LIMIT_CONNECTIONS);
         }
     }
@@ -105,8 +108,12 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
         new KernelPersistence(tables.map(MapShape.PERSISTENCE), new Jiffies(hz), driver::jiffies)
                 .merge(IntStream.range(0, 50_000)
                         .mapToObj(client -> new PersistenceEntry(
-                                new PersistenceEntry.Key(0, Cidr.of(IpAddress.ofBytes(NET.clientOf(client << Addresses.PORT_BITS)))),
-                                Optional.of(new Endpoint(IpAddress.ofBytes(NET.target()), Optional.empty(), Addresses.TARGET_PORT + client % TARGETS)),
+                                new PersistenceEntry.Key(
+                                        0, Cidr.of(IpAddress.ofBytes(NET.clientOf(client << Addresses.PORT_BITS)))),
+                                Optional.of(new Endpoint(
+                                        IpAddress.ofBytes(NET.target()),
+                                        Optional.empty(),
+                                        Addresses.TARGET_PORT + client % TARGETS)),
                                 Duration.ZERO,
                                 Duration.ofSeconds(STORED_SECONDS)))
                         .toList());
@@ -121,9 +128,13 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
         PoolAbi.AccessKey.PREFIX_LENGTH.set(key, 96 + 24);
         MemorySegment denied = arena.allocate(JAVA_INT);
         int clients = ByteBuffer.wrap(NET.client()).getInt() >>> 20;
-        new Random(1).ints().filter(network -> network >>> 20 != clients).limit(prefixes).forEach(network -> {
-            PoolAbi.AccessKey.CLIENT.set(key, 0, Integer.toUnsignedLong(network & ~0xff));
-            tables.map(MapShape.ACCESS_LISTS).update(key, denied);
-        });
+        new Random(1)
+                .ints()
+                .filter(network -> network >>> 20 != clients)
+                .limit(prefixes)
+                .forEach(network -> {
+                    PoolAbi.AccessKey.CLIENT.set(key, 0, Integer.toUnsignedLong(network & ~0xff));
+                    tables.map(MapShape.ACCESS_LISTS).update(key, denied);
+                });
     }
 }

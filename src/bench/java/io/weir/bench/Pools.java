@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.bench;
 
-import java.util.TreeMap;
-import java.nio.channels.SocketChannel;
+import io.weir.bench.PoolTables.Key;
 import io.weir.dataplane.abi.Reason;
-import java.util.List;
+import io.weir.libbpf.NetworkNamespace;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.nio.channels.SocketChannel;
 import java.util.EnumMap;
 import java.util.EnumSet;
-import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.InetAddress;
-import io.weir.libbpf.NetworkNamespace;
-import java.util.Map;
-import java.util.function.Consumer;
 import java.util.HashMap;
-import io.weir.bench.PoolTables.Key;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /** Measures what the keys of a pool cost a SYN, and what a refusal costs a client. */
 final class Pools implements Part {
@@ -66,8 +66,14 @@ final class Pools implements Part {
             for (Driver.Pick pick : List.of(Driver.Pick.SEQUENCE, Driver.Pick.RANDOM)) {
                 Driver.Plan plan = new Driver.Plan(Addresses.V4, Packets.synAlone(Addresses.V4), pick, 1L << 30);
                 Map<String, Turns.Turn> turns = new HashMap<>();
-                all.keySet().forEach(key -> turns.put(key.text, new Turns.Turn(plan, 1 + key.ordinal(), () -> {}, OPENINGS)));
-                Row row = new Turns(driver, effort).take(pick == Driver.Pick.RANDOM ? "SYN, random clients" : "SYN, client after client", turns, Packets.XDP_REDIRECT);
+                all.keySet()
+                        .forEach(key ->
+                                turns.put(key.text, new Turns.Turn(plan, 1 + key.ordinal(), () -> {}, OPENINGS)));
+                Row row = new Turns(driver, effort)
+                        .take(
+                                pick == Driver.Pick.RANDOM ? "SYN, random clients" : "SYN, client after client",
+                                turns,
+                                Packets.XDP_REDIRECT);
                 for (Key key : EnumSet.complementOf(EnumSet.of(Key.NONE))) {
                     row = row.with(Goal.atMost(key.text + " / none", row.ratio(key.text, Key.NONE.text), 1.1));
                 }
@@ -89,10 +95,20 @@ final class Pools implements Part {
                       :default-target [{:ip "%2$s" :port %4$d :weight 9} {:ip "%2$s" :port %3$d :weight 1}]}]
                     """.formatted(lane.vip(), lane.backend(), OPEN, CLOSED);
             try (WeirProcess _ = new WeirProcess(site.path(lane.role()), lane.role(), proxies, ":xdp-mode :native");
-                    ServerSocket _ = NetworkNamespace.run(site.path(Site.BACKEND), () -> new ServerSocket(OPEN, 4 * CONNECTS))) {
-                Row row = Row.of("connect", "µs", NetworkNamespace.run(site.path(Site.CLIENT), () -> new TreeMap<>(Map.of(
-                        "accepted", connects(lane.vip(), OPEN), "refused first", connects(lane.vip(), CLOSED)))));
-                rows.accept(row.with(Goal.atMost("refused first", row.median("refused first"), 2 * row.median("accepted") + 1000)));
+                    ServerSocket _ =
+                            NetworkNamespace.run(site.path(Site.BACKEND), () -> new ServerSocket(OPEN, 4 * CONNECTS))) {
+                Row row = Row.of(
+                        "connect",
+                        "µs",
+                        NetworkNamespace.run(
+                                site.path(Site.CLIENT),
+                                () -> new TreeMap<>(Map.of(
+                                        "accepted",
+                                        connects(lane.vip(), OPEN),
+                                        "refused first",
+                                        connects(lane.vip(), CLOSED)))));
+                rows.accept(row.with(
+                        Goal.atMost("refused first", row.median("refused first"), 2 * row.median("accepted") + 1000)));
             }
         }
     }

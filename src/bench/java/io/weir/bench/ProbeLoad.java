@@ -114,7 +114,8 @@ final class ProbeLoad implements HealthProber.Sink {
                 })
                 .sorted()
                 .toArray();
-        int failures = results.values().stream().mapToInt(series -> series.failures).sum();
+        int failures =
+                results.values().stream().mapToInt(series -> series.failures).sum();
         return String.format(
                 java.util.Locale.ROOT,
                 "measured %d %d %.3f %.3f %.3f %.4f",

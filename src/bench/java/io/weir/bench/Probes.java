@@ -73,7 +73,8 @@ final class Probes implements Part {
 
     private static void measure(Path node, String type, int seconds, Consumer<Row> rows) {
         try (BackgroundProcess prober = BackgroundProcess.start(node, program(type, seconds))) {
-            List<String> words = List.of(prober.await(said -> said.startsWith("measured ")).split(" "));
+            List<String> words =
+                    List.of(prober.await(said -> said.startsWith("measured ")).split(" "));
             String checks = type + " checks";
             double failures = Double.parseDouble(words.get(2));
             rows.accept(Row.of(checks, "in " + seconds + " s", WEIR, Double.parseDouble(words.get(1)))
@@ -92,7 +93,11 @@ final class Probes implements Part {
         List<String> words = new ArrayList<>(List.of("taskset", "-c", "0"));
         words.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         words.addAll(List.of(
-                "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx128m", "-Xss512k", "-XX:ReservedCodeCacheSize=48m"));
+                "-XX:+UseSerialGC",
+                "-XX:TieredStopAtLevel=1",
+                "-Xmx128m",
+                "-Xss512k",
+                "-XX:ReservedCodeCacheSize=48m"));
         words.addAll(List.of("-cp", System.getProperty("java.class.path"), ProbeLoad.class.getName()));
         words.addAll(List.of(type, "" + TARGETS, "" + seconds));
         return words;

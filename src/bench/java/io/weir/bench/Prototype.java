@@ -31,11 +31,14 @@ final class Prototype implements AutoCloseable {
     /** @param protocol of its listener and its flows */
     Prototype(int entries, WeirTables.Wire wire, int protocol) {
         this.protocol = protocol;
-        this.object = BenchObject.load(
-                "prototype", Map.of("nat_entries", entries), Map.of(), "prototype", "age_entries");
+        this.object =
+                BenchObject.load("prototype", Map.of("nat_entries", entries), Map.of(), "prototype", "age_entries");
         this.wire = wire;
         Addresses net = Addresses.V4;
-        ByteBuffer vip = ByteBuffer.allocate(8).put(net.vip()).put(Delta.port(Addresses.VIP_PORT)).put((byte) protocol);
+        ByteBuffer vip = ByteBuffer.allocate(8)
+                .put(net.vip())
+                .put(Delta.port(Addresses.VIP_PORT))
+                .put((byte) protocol);
         BpfMap vips = object.map("nat_vips");
         vips.update(copy(vip.array()), arena.allocateFrom(JAVA_INT, 0));
         StructMemory backend = struct("nat_backend");
@@ -84,10 +87,12 @@ final class Prototype implements AutoCloseable {
 
     private void fill(StructMemory way, boolean forward) {
         way.set("interface", forward ? wire.serverSide() : wire.clientSide());
-        way.put("macs", ByteBuffer.allocate(12)
-                .put(forward ? wire.serverMac() : wire.clientMac())
-                .put(forward ? wire.serverSideMac() : wire.clientSideMac())
-                .array());
+        way.put(
+                "macs",
+                ByteBuffer.allocate(12)
+                        .put(forward ? wire.serverMac() : wire.clientMac())
+                        .put(forward ? wire.serverSideMac() : wire.clientSideMac())
+                        .array());
     }
 
     private StructMemory struct(String type) {

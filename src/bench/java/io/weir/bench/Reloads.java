@@ -22,7 +22,8 @@ final class Reloads implements Part {
 
     @Override
     public String method() {
-        return LargeConfig.PROXIES + " proxies of two targets each in a process with the program's own JVM options, all weights"
+        return LargeConfig.PROXIES
+                + " proxies of two targets each in a process with the program's own JVM options, all weights"
                 + " changed in the file. POST reload: until the answer, which names every change. weir reload: the whole verb,"
                 + " with the launcher of a source tree and a JVM of its own.";
     }

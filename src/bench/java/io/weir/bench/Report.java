@@ -75,7 +75,8 @@ final class Report {
         figures.forEach(figure -> text.append(String.format(
                 "  %-8s %-58s %s%n", figure.part(), figure.row(), figure.goal().text())));
         failures.forEach(failure -> text.append(failure).append("\n"));
-        long reached = figures.stream().filter(figure -> figure.goal().reached()).count();
+        long reached =
+                figures.stream().filter(figure -> figure.goal().reached()).count();
         return text + "\n" + reached + " of " + figures.size() + " figures reached";
     }
 
@@ -98,13 +99,14 @@ final class Report {
         json.put("name", row.name());
         json.put("unit", row.unit());
         Map<String, Object> values = new LinkedHashMap<>();
-        row.values().forEach((contender, samples) -> values.put(
-                contender,
-                Map.of(
-                        "median", samples.median(),
-                        "min", samples.min(),
-                        "max", samples.max(),
-                        "samples", samples.values())));
+        row.values()
+                .forEach((contender, samples) -> values.put(
+                        contender,
+                        Map.of(
+                                "median", samples.median(),
+                                "min", samples.min(),
+                                "max", samples.max(),
+                                "samples", samples.values())));
         json.put("values", values);
         json.put("goals", row.goals().stream().map(Report::json).toList());
         if (!row.note().isEmpty()) {
@@ -115,9 +117,13 @@ final class Report {
 
     private static Map<String, Object> json(Goal goal) {
         return Map.of(
-                "what", goal.what(),
-                "value", goal.value(),
-                goal.atMost() ? "at-most" : "at-least", goal.limit(),
-                "reached", goal.reached());
+                "what",
+                goal.what(),
+                "value",
+                goal.value(),
+                goal.atMost() ? "at-most" : "at-least",
+                goal.limit(),
+                "reached",
+                goal.reached());
     }
 }

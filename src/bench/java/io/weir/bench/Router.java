@@ -128,7 +128,9 @@ final class Router implements AutoCloseable {
 
     /** The MAC of an interface. Call it inside the namespace. */
     byte[] mac(String name) {
-        return bytes(namespaces.in(BALANCER, "ip -o link show " + name + " | sed 's/.*ether \\([^ ]*\\).*/\\1/'").strip());
+        return bytes(namespaces
+                .in(BALANCER, "ip -o link show " + name + " | sed 's/.*ether \\([^ ]*\\).*/\\1/'")
+                .strip());
     }
 
     static byte[] bytes(String mac) {

@@ -83,7 +83,8 @@ final class Scrape implements Part {
     static BackgroundProcess nginx(Site site, Path files) throws IOException {
         Path file = files.resolve("nginx.conf");
         Files.writeString(file, NGINX.formatted(files));
-        return BackgroundProcess.start(site.path(Site.BACKEND), List.of("nginx", "-p", files.toString(), "-c", file.toString()));
+        return BackgroundProcess.start(
+                site.path(Site.BACKEND), List.of("nginx", "-p", files.toString(), "-c", file.toString()));
     }
 
     private static void measure(Site site, Site.Lane lane, WeirProcess weir, Effort effort, Consumer<Row> rows) {
@@ -91,10 +92,12 @@ final class Scrape implements Part {
         for (int round = 0; round < 20 && answered < 2 * TARGETS; round++) {
             connect(site, lane);
             String count = "grep -cE '^lb_(backend|health_check)_latency_seconds_count' || true";
-            answered = Integer.parseInt(site.in(lane.role(), PAGE + " | " + count).strip());
+            answered =
+                    Integer.parseInt(site.in(lane.role(), PAGE + " | " + count).strip());
         }
         if (answered < 2 * TARGETS) {
-            throw new IllegalStateException("only " + answered + " histograms of " + 2 * TARGETS + " were there in time");
+            throw new IllegalStateException(
+                    "only " + answered + " histograms of " + 2 * TARGETS + " were there in time");
         }
         scrape(site, lane, WARM);
         int scrapes = 4 * effort.rounds();
@@ -111,8 +114,9 @@ final class Scrape implements Part {
     private static void connect(Site site, Site.Lane lane) {
         site.in(
                 Site.CLIENT,
-                "for port in $(seq 1000 " + (999 + PROXIES) + "); do curl -s -o /dev/null -H 'Connection: close' \"http://"
-                        + lane.vip() + ":$port/?[1-" + CONNECTIONS + "]\"; done");
+                "for port in $(seq 1000 " + (999 + PROXIES)
+                        + "); do curl -s -o /dev/null -H 'Connection: close' \"http://" + lane.vip() + ":$port/?[1-"
+                        + CONNECTIONS + "]\"; done");
     }
 
     /** The milliseconds of each scrape. */
@@ -120,7 +124,8 @@ final class Scrape implements Part {
         String pages = IntStream.range(0, times)
                 .mapToObj(i -> PAGE + " -o /dev/null -w '%{time_total}\\n'")
                 .collect(Collectors.joining("; "));
-        return site.in(lane.role(), pages).lines()
+        return site.in(lane.role(), pages)
+                .lines()
                 .mapToDouble(seconds -> Double.parseDouble(seconds) * 1e3)
                 .toArray();
     }

@@ -1,12 +1,12 @@
 package io.weir.bench;
 
-import io.weir.cluster.link.OutgoingLink;
 import io.weir.cluster.link.Callee;
 import io.weir.cluster.link.Identity;
 import io.weir.cluster.link.Keyring;
 import io.weir.cluster.link.LinkKind;
 import io.weir.cluster.link.LinkSecurity;
 import io.weir.cluster.link.Links;
+import io.weir.cluster.link.OutgoingLink;
 import io.weir.cluster.link.PeerAddress;
 import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
@@ -38,7 +38,9 @@ public final class SealedLinks {
         words.addAll(options);
         words.addAll(List.of("-XX:+UseSerialGC", "-Xmx256m", "-cp", System.getProperty("java.class.path")));
         words.addAll(List.of(SealedLinks.class.getName(), String.valueOf(seconds)));
-        Process process = new ProcessBuilder(words).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+        Process process = new ProcessBuilder(words)
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
         String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         if (process.waitFor() != 0) {
             throw new IllegalStateException("two ends of a link ended with " + process.exitValue() + ": " + said);
@@ -62,12 +64,13 @@ public final class SealedLinks {
         try (Links to = links("to", keys, arrived);
                 Links from = links("from", keys, new AtomicLong())) {
             to.start();
-            OutgoingLink link = from.keep(Callee.at(new PeerAddress("127.0.0.1", to.port())), LinkKind.FLOWS, new OutgoingLink.Listener() {
-                @Override
-                public void up(Identity peer) {
-                    up.countDown();
-                }
-            });
+            OutgoingLink link = from.keep(
+                    Callee.at(new PeerAddress("127.0.0.1", to.port())), LinkKind.FLOWS, new OutgoingLink.Listener() {
+                        @Override
+                        public void up(Identity peer) {
+                            up.countDown();
+                        }
+                    });
             up.await();
             byte[] frame = new byte[bytes];
             for (int round = 0; round <= ROUNDS; round++) {
@@ -84,12 +87,19 @@ public final class SealedLinks {
                 }
             }
         }
-        return rates.stream().map(rate -> String.format(Locale.ROOT, "%.1f", rate)).collect(Collectors.joining(" "));
+        return rates.stream()
+                .map(rate -> String.format(Locale.ROOT, "%.1f", rate))
+                .collect(Collectors.joining(" "));
     }
 
     private static Links links(String name, Keyring keys, AtomicLong arrived) throws IOException {
-        Identity self = new Identity(
-                new NodeId(name), UUID.randomUUID(), new PeerAddress("127.0.0.1", 7946), Duration.ZERO);
-        return new Links(IpAddress.parse("127.0.0.1"), 0, new LinkSecurity(keys, false), () -> self, (kind, peer, frame) -> arrived.incrementAndGet());
+        Identity self =
+                new Identity(new NodeId(name), UUID.randomUUID(), new PeerAddress("127.0.0.1", 7946), Duration.ZERO);
+        return new Links(
+                IpAddress.parse("127.0.0.1"),
+                0,
+                new LinkSecurity(keys, false),
+                () -> self,
+                (kind, peer, frame) -> arrived.incrementAndGet());
     }
 }

@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.bench;
 
-import java.util.ArrayList;
-import java.util.stream.Collectors;
+import io.weir.host.StateDirectory;
+import io.weir.testing.Leftovers;
+import io.weir.testing.Run;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import io.weir.host.StateDirectory;
-import io.weir.testing.Run;
-import java.util.stream.IntStream;
-import java.util.Map;
-import java.util.List;
+import java.util.ArrayList;
 import java.util.Arrays;
-import io.weir.testing.Leftovers;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
 /** Measures the time until a change is in force on three nodes with revisions. */
 final class SharedChanges {
 
@@ -23,38 +24,43 @@ final class SharedChanges {
     private SharedChanges() {}
 
     /** Call this in the namespace of the balancer. The other two nodes are in those of the client and the backend. */
-static Row measure(Router router, Effort effort) throws IOException {
-String proxies = IntStream.range(0, 10)
-.mapToObj(i -> "{:name \"p%d\" :listen {:port %d} :default-target [\"10.0.0.1:80\" \"10.0.0.2:80\"]}".formatted(i, 1000 + i))
-.collect(Collectors.joining("\n", "[", "]"));
-Path keyring = Files.writeString(Files.createTempFile(Leftovers.ownName(Bench.NAME) + "-", ".keyring"), "0123456789abcdef".repeat(4));
-List<WeirProcess> nodes = new ArrayList<>();
-try (AdminCalls calls = new AdminCalls()) {
-for (String role : List.of(Router.BALANCER, Router.CLIENT, Router.BACKEND)) {
-router.in(role, "ip link set lo up");
-nodes.add(new WeirProcess(router.path(role), role, proxies, """
+    static Row measure(Router router, Effort effort) throws IOException {
+        String proxies = IntStream.range(0, 10)
+                .mapToObj(i -> "{:name \"p%d\" :listen {:port %d} :default-target [\"10.0.0.1:80\" \"10.0.0.2:80\"]}"
+                        .formatted(i, 1000 + i))
+                .collect(Collectors.joining("\n", "[", "]"));
+        Path keyring = Files.writeString(
+                Files.createTempFile(Leftovers.ownName(Bench.NAME) + "-", ".keyring"), "0123456789abcdef".repeat(4));
+        List<WeirProcess> nodes = new ArrayList<>();
+        try (AdminCalls calls = new AdminCalls()) {
+            for (String role : List.of(Router.BALANCER, Router.CLIENT, Router.BACKEND)) {
+                router.in(role, "ip link set lo up");
+                nodes.add(new WeirProcess(router.path(role), role, proxies, """
                         :xdp-mode :tc :max-connections 10000 :revisions true :admin-api {:enabled true}
                         :cluster {:enabled true :node-id "%s" :bind-address :auto :keyring-file "%s"
                                   :seeds ["172.16.1.1:7946" "172.16.1.2:7946" "172.16.2.2:7946"]}""".formatted(role, keyring)));
-}
-nodes.forEach(WeirProcess::awaitReady);
+            }
+            nodes.forEach(WeirProcess::awaitReady);
             double[] millis = new double[WARM + EACH * effort.rounds()];
             for (int i = 0; i < millis.length; i++) {
                 long start = System.nanoTime();
-                String answer = calls.ask(new AdminCalls.Call("PUT", "proxies/p0/targets/10.0.0.1:80?weight=" + (i % 50 + 1), ""));
+                String answer = calls.ask(
+                        new AdminCalls.Call("PUT", "proxies/p0/targets/10.0.0.1:80?weight=" + (i % 50 + 1), ""));
                 millis[i] = (System.nanoTime() - start) / 1e6;
                 if (!answer.contains("in force on " + NODES + " nodes")) {
                     throw new IOException("a change is not on all nodes: " + answer);
                 }
             }
             Samples samples = new Samples(Arrays.copyOfRange(millis, WARM, millis.length));
-            return Row.of("a revision of 10 proxies on three nodes, until answered", "ms", Map.of("weir", samples)).with(Goal.atMost("p99", samples.quantile(0.99), 100));
+            return Row.of("a revision of 10 proxies on three nodes, until answered", "ms", Map.of("weir", samples))
+                    .with(Goal.atMost("p99", samples.quantile(0.99), 100));
         } finally {
             nodes.forEach(WeirProcess::close);
-Files.delete(keyring);
+            Files.delete(keyring);
             for (WeirProcess node : nodes) {
                 for (String name : List.of("revisions", "state")) {
-                    Run.command("rm", "-rf", StateDirectory.file(name, node.pins()).toString());
+                    Run.command(
+                            "rm", "-rf", StateDirectory.file(name, node.pins()).toString());
                 }
             }
         }

@@ -3,9 +3,9 @@ package io.weir.bench;
 import io.weir.cluster.Membership;
 import io.weir.cluster.SharedFacts;
 import io.weir.cluster.facts.LocalChecks;
-import io.weir.engine.loop.Engine;
 import io.weir.engine.facts.Event;
 import io.weir.engine.image.Tallies;
+import io.weir.engine.loop.Engine;
 import io.weir.flow.FlowRecord;
 import io.weir.flow.NoFlows;
 import io.weir.flow.ReplicationThread;
@@ -33,14 +33,18 @@ final class SharingNode implements AutoCloseable {
         engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
         engine.submit(new Event.Apply(MemoryDataplane.TWO_TARGETS)).join();
         flows = ReplicationThread.start(
-                membership.self(), new NoFlows(), new NoShadows(), Cluster.DEFAULT.gossip().pushPull());
+                membership.self(),
+                new NoFlows(),
+                new NoShadows(),
+                Cluster.DEFAULT.gossip().pushPull());
         membership.replicateFlows(flows);
         facts.start(membership, engine, LocalChecks.NONE);
     }
 
     /** Makes a decision that all peers must receive. */
     void drain() {
-        engine.submit(new Event.StartDrain(Optional.empty(), MemoryDataplane.FIRST, Optional.empty())).join();
+        engine.submit(new Event.StartDrain(Optional.empty(), MemoryDataplane.FIRST, Optional.empty()))
+                .join();
     }
 
     boolean isInSync(int peers) {

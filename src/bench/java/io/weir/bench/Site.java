@@ -61,13 +61,19 @@ final class Site implements AutoCloseable {
         namespaces.make(name);
         namespaces.connect(name, "client0", CLIENT, client);
         namespaces.connect(name, "server0", BACKEND, backend);
-        in(name, "echo 1 >/proc/sys/net/ipv4/ip_forward; ip address add " + lane.gateway()
-                + "/24 dev client0; ip address add 10.2." + lane.number() + ".1/24 dev server0");
-        in(CLIENT, "ip address add 10.1." + lane.number() + ".2/24 dev " + client + "; ip route add "
-                + lane.vip() + " via " + lane.gateway() + "; ip route add 10.2." + lane.number() + ".0/24 via "
-                + lane.gateway());
-        in(BACKEND, "ip address add " + lane.backend() + "/24 dev " + backend + "; ip route add 10.1."
-                + lane.number() + ".0/24 via 10.2." + lane.number() + ".1");
+        in(
+                name,
+                "echo 1 >/proc/sys/net/ipv4/ip_forward; ip address add " + lane.gateway()
+                        + "/24 dev client0; ip address add 10.2." + lane.number() + ".1/24 dev server0");
+        in(
+                CLIENT,
+                "ip address add 10.1." + lane.number() + ".2/24 dev " + client + "; ip route add "
+                        + lane.vip() + " via " + lane.gateway() + "; ip route add 10.2." + lane.number() + ".0/24 via "
+                        + lane.gateway());
+        in(
+                BACKEND,
+                "ip address add " + lane.backend() + "/24 dev " + backend + "; ip route add 10.1." + lane.number()
+                        + ".0/24 via 10.2." + lane.number() + ".1");
         return lane;
     }
 

@@ -34,7 +34,8 @@ final class Sni implements Part {
 
     @Override
     public String method() {
-        return "A lean client (" + CONNECTIONS + " handshakes at a time; one for latency) and server, through each contender in turn."
+        return "A lean client (" + CONNECTIONS
+                + " handshakes at a time; one for latency) and server, through each contender in turn."
                 + " 'plain': a proxy without SNI routes. 'recorded flights' is not TLS: the ends only exchange the bytes of a"
                 + " handshake. CPU: of the whole machine, which must be idle otherwise.";
     }
@@ -67,7 +68,8 @@ final class Sni implements Part {
     /** The results of all rounds, by contender. */
     private record Rounds(Map<String, List<Result>> results) {
 
-        static Rounds take(TlsEnds ends, Kind kind, List<Contender> contenders, int connections, int rounds, int millis) {
+        static Rounds take(
+                TlsEnds ends, Kind kind, List<Contender> contenders, int connections, int rounds, int millis) {
             Map<String, List<Result>> results = new LinkedHashMap<>();
             try (BackgroundProcess _ = ends.serve(kind)) {
                 for (int round = 0; round < rounds; round++) {
@@ -84,7 +86,8 @@ final class Sni implements Part {
             Map<String, Samples> values = new LinkedHashMap<>();
             List<String> notes = new ArrayList<>();
             results.forEach((contender, all) -> {
-                values.put(contender, new Samples(all.stream().mapToDouble(figure).toArray()));
+                values.put(
+                        contender, new Samples(all.stream().mapToDouble(figure).toArray()));
                 long broken = all.stream().mapToLong(Result::broken).sum();
                 if (broken > 0) {
                     notes.add(broken + " broke through " + contender);
@@ -97,7 +100,13 @@ final class Sni implements Part {
     private static void handshakes(TlsEnds ends, List<Contender> contenders, Effort effort, Consumer<Row> rows) {
         Map<Kind, Row> costs = new EnumMap<>(Kind.class);
         for (Kind kind : List.of(Kind.FULL, Kind.RESUMED, Kind.RECORDED)) {
-            Rounds rounds = Rounds.take(ends, kind, contenders, CONNECTIONS, ROUNDS_FACTOR * effort.trafficRounds(), 400 * effort.loadSeconds());
+            Rounds rounds = Rounds.take(
+                    ends,
+                    kind,
+                    contenders,
+                    CONNECTIONS,
+                    ROUNDS_FACTOR * effort.trafficRounds(),
+                    400 * effort.loadSeconds());
             Row rate = rounds.row(kind.text, "handshakes a second", Result::perSecond);
             for (Hook hook : Hook.values()) {
                 rate = rate.with(Goal.atLeast(hook + " SNI / HAProxy", rate.ratio(hook.byName(), HAPROXY), 1.5));
@@ -128,12 +137,16 @@ final class Sni implements Part {
         return row.of(contender).with(row.of(other), (its, others) -> its - others);
     }
 
-    private static void latency(Site site, TlsEnds ends, List<Contender> contenders, Effort effort, Consumer<Row> rows) {
+    private static void latency(
+            Site site, TlsEnds ends, List<Contender> contenders, Effort effort, Consumer<Row> rows) {
         Rounds rounds = Rounds.take(ends, Kind.FULL, contenders, 1, effort.trafficRounds(), 400 * effort.loadSeconds());
         double trip = roundTripMillis(site, contenders.getFirst().lane());
         Row median = rounds.row("one at a time, " + Kind.FULL.text + ", p50", "ms", Result::medianMillis);
         for (Hook hook : Hook.values()) {
-            median = median.with(Goal.atMost(hook + " SNI - plain", excess(median, hook.byName(), hook.plain()).median(), trip + 1));
+            median = median.with(Goal.atMost(
+                    hook + " SNI - plain",
+                    excess(median, hook.byName(), hook.plain()).median(),
+                    trip + 1));
         }
         rows.accept(median.noting("the limit is a round trip to the target + 1 ms"));
         rows.accept(rounds.row("one at a time, " + Kind.FULL.text + ", p99", "ms", Result::slowMillis));
@@ -142,14 +155,16 @@ final class Sni implements Part {
     /** The shortest of some pings from a load balancer's place to the backend. All lanes are alike. */
     private static double roundTripMillis(Site site, Site.Lane lane) {
         return Double.parseDouble(site.in(
-                lane.role(), "LC_ALL=C ping -q -c 20 -i 0.01 " + lane.backend() + " | sed -n 's,^rtt.* = \\([0-9.]*\\)/.*,\\1,p'"));
+                lane.role(),
+                "LC_ALL=C ping -q -c 20 -i 0.01 " + lane.backend() + " | sed -n 's,^rtt.* = \\([0-9.]*\\)/.*,\\1,p'"));
     }
 
     /** With offloads, veth passes packets without checksums to XDP, so only the TC mode is measured then. */
     private static void bulk(Site site, TlsEnds ends, List<Contender> contenders, Effort effort, Consumer<Row> rows) {
         rows.accept(stream(ends, contenders, effort, "offloads off"));
         List<Contender> suited = contenders.stream()
-                .filter(contender -> !List.of(Hook.XDP.plain(), Hook.XDP.byName()).contains(contender.name()))
+                .filter(contender ->
+                        !List.of(Hook.XDP.plain(), Hook.XDP.byName()).contains(contender.name()))
                 .toList();
         suited.forEach(contender -> site.offloads(contender.lane(), true));
         rows.accept(stream(ends, suited, effort, "offloads on"));

@@ -78,10 +78,11 @@ final class SniContenders {
     }
 
     private void weir(Hook hook, Lane lane) {
-        String proxy = "{:name \"%s\" :listen {:interfaces [\"client0\"] :address \"" + lane.vip() + "\" :port %s :protocols [:tcp]}"
-                + " :default-target {:ip \"" + lane.backend() + "\" :port %s} %s}";
+        String proxy = "{:name \"%s\" :listen {:interfaces [\"client0\"] :address \"" + lane.vip()
+                + "\" :port %s :protocols [:tcp]}" + " :default-target {:ip \"" + lane.backend() + "\" :port %s} %s}";
         String route = "{:sni-hostname \"%s\" :target {:ip \"" + lane.backend() + "\" :port %s}}";
-        String routes = route.formatted(TlsEnds.NAME, TlsEnds.NAMED_PORT) + otherNames(name -> route.formatted(name, CLOSED));
+        String routes =
+                route.formatted(TlsEnds.NAME, TlsEnds.NAMED_PORT) + otherNames(name -> route.formatted(name, CLOSED));
         String proxies = proxy.formatted("plain", PLAIN, TlsEnds.PLAIN_PORT, "")
                 + proxy.formatted("named", BY_NAME, CLOSED, ":sni-routes [" + routes + "]");
         started.accept(new WeirProcess(site.path(lane.role()), lane.role(), "[" + proxies + "]", hook.settings));
@@ -112,7 +113,8 @@ final class SniContenders {
                     server one %4$s:%5$s
                 backend closed
                     server one %4$s:%6$s
-                """.formatted(lane.gateway(), BY_NAME, routes, lane.backend(), TlsEnds.NAMED_PORT, CLOSED));
+                """.formatted(
+                        lane.gateway(), BY_NAME, routes, lane.backend(), TlsEnds.NAMED_PORT, CLOSED));
         proxy(HAPROXY, lane, List.of("haproxy", "-db", "-f", configuration.toString()));
     }
 
@@ -131,7 +133,8 @@ final class SniContenders {
                     upstream closed { server %4$s:%6$s; }
                     server { listen %1$s:%2$s backlog=4096; ssl_preread on; proxy_pass $group; }
                 }
-                """.formatted(lane.gateway(), BY_NAME, routes, lane.backend(), TlsEnds.NAMED_PORT, CLOSED));
+                """.formatted(
+                        lane.gateway(), BY_NAME, routes, lane.backend(), TlsEnds.NAMED_PORT, CLOSED));
         proxy("nginx", lane, List.of("nginx", "-c", configuration.toString(), "-p", files.toString()));
     }
 
@@ -139,7 +142,9 @@ final class SniContenders {
         site.in(lane.role(), "echo '1024 65000' >/proc/sys/net/ipv4/ip_local_port_range");
         BackgroundProcess process = BackgroundProcess.start(site.path(lane.role()), command);
         started.accept(process);
-        Await.until(name + " listens", () -> !process.isAlive() || !site.in(lane.role(), "ss -Hltn").isBlank());
+        Await.until(
+                name + " listens",
+                () -> !process.isAlive() || !site.in(lane.role(), "ss -Hltn").isBlank());
         if (!process.isAlive()) {
             throw new IllegalStateException(name + " did not start: " + process.said());
         }

@@ -43,7 +43,8 @@ final class Soak {
         try (Drill drill = new Drill(Bench.NAME, 2, WeirBalancer::new);
                 Vigil vigil = new Vigil(drill, file)) {
             drill.fill(CONNECTIONS, 1, 1);
-            Silence silence = drill.look(Duration.ofMinutes(options.soakMinutes()), () -> loops.addAll(loops(drill.rack())));
+            Silence silence =
+                    drill.look(Duration.ofMinutes(options.soakMinutes()), () -> loops.addAll(loops(drill.rack())));
             String words = options.soakMinutes() + " minutes, all processors busy: ";
             double busy = vigil.first().busy(vigil.now());
             double stolen = vigil.first().stolen(vigil.now());

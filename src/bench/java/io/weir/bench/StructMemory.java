@@ -8,7 +8,8 @@ import java.lang.foreign.ValueLayout;
 record StructMemory(Btf btf, Btf.Struct type, MemorySegment memory) {
 
     static StructMemory of(Btf btf, String type, MemorySegment memory) {
-        return new StructMemory(btf, btf.struct(type).orElseThrow(() -> new IllegalArgumentException("no " + type)), memory);
+        return new StructMemory(
+                btf, btf.struct(type).orElseThrow(() -> new IllegalArgumentException("no " + type)), memory);
     }
 
     void set(String field, long value) {

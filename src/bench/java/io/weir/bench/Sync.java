@@ -1,7 +1,7 @@
 package io.weir.bench;
 
-import io.weir.flow.FlowKind;
 import io.weir.dataplane.flows.ShadowTable;
+import io.weir.flow.FlowKind;
 import io.weir.flow.FlowRecord;
 import io.weir.flow.OwnFlows;
 import io.weir.flow.PeerLink;
@@ -163,7 +163,7 @@ final class Sync implements Part {
 
         @Override
         public FlowKind holds() {
- return FlowKind.NEWEST;
+            return FlowKind.NEWEST;
         }
 
         @Override

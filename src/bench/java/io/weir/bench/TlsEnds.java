@@ -45,7 +45,13 @@ final class TlsEnds {
      * @param slowMillis what 99 of 100 handshakes took at most
      */
     record Result(
-            double seconds, double machineSeconds, long handshakes, long bytes, long broken, double medianMillis, double slowMillis) {
+            double seconds,
+            double machineSeconds,
+            long handshakes,
+            long bytes,
+            long broken,
+            double medianMillis,
+            double slowMillis) {
 
         double perSecond() {
             return handshakes / seconds;
@@ -66,11 +72,21 @@ final class TlsEnds {
         this.files = files;
         for (String program : List.of("record", "server", "client")) {
             Run.command(
-                    Clang.compiler(), "-O2", "-Wall", "-Wextra", "-Werror", "-o", files + "/" + program,
-                    SOURCES + "/" + program + ".c", SOURCES + "/talk.c", "-lssl", "-lcrypto");
+                    Clang.compiler(),
+                    "-O2",
+                    "-Wall",
+                    "-Wextra",
+                    "-Werror",
+                    "-o",
+                    files + "/" + program,
+                    SOURCES + "/" + program + ".c",
+                    SOURCES + "/talk.c",
+                    "-lssl",
+                    "-lcrypto");
         }
-        Run.shell("cd " + files + "; openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 1 -subj /CN="
-                + NAME + " -keyout key.pem -out certificate.pem; ./record " + NAME);
+        Run.shell("cd " + files
+                + "; openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 1 -subj /CN=" + NAME
+                + " -keyout key.pem -out certificate.pem; ./record " + NAME);
     }
 
     /** Starts the server, and waits until it listens. */
@@ -91,7 +107,8 @@ final class TlsEnds {
         try {
             Result result = JSON.readValue(said, Result.class);
             if (result.handshakes() == 0 || result.broken() * 100 > result.handshakes()) {
-                throw new IllegalStateException("connections through " + contender.name() + " failed (" + kind.text + "): " + result);
+                throw new IllegalStateException(
+                        "connections through " + contender.name() + " failed (" + kind.text + "): " + result);
             }
             return result;
         } catch (JsonProcessingException malformed) {

@@ -40,8 +40,7 @@ final class Turns {
         });
         for (int round = 0; round < effort.rounds(); round++) {
             for (Map.Entry<String, Turn> entry : ordered.entrySet()) {
-                nanos.get(entry.getKey())[round] =
-                        burst(entry.getValue(), packets.get(entry.getKey()), action);
+                nanos.get(entry.getKey())[round] = burst(entry.getValue(), packets.get(entry.getKey()), action);
             }
         }
         Map<String, Samples> values = new LinkedHashMap<>();

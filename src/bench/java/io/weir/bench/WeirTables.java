@@ -1,9 +1,5 @@
 package io.weir.bench;
 
-import java.io.IOException;
-import io.weir.dataplane.maps.SettingsTable;
-import io.weir.dataplane.maps.PortIndex;
-import io.weir.dataplane.maps.SourceTable;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
@@ -19,12 +15,16 @@ import io.weir.dataplane.abi.VipFilter;
 import io.weir.dataplane.flows.OwnFlowTable;
 import io.weir.dataplane.flows.ShadowTable;
 import io.weir.dataplane.maps.BpfObjects;
+import io.weir.dataplane.maps.PortIndex;
+import io.weir.dataplane.maps.SettingsTable;
+import io.weir.dataplane.maps.SourceTable;
 import io.weir.flow.OwnFlows;
 import io.weir.libbpf.BpfMap;
 import io.weir.libbpf.BpfProgram;
 import io.weir.libbpf.MappedArray;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
+import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -163,7 +163,14 @@ final class WeirTables implements AutoCloseable {
                 sources.number(IpAddress.ofBytes(net.translated().clientOf(flow)));
             }
             writeHop(table.clientHop());
-            table.add(net, protocol, count, net.v4() ? 0 : 1, 0, jiffies, flow -> FlowAbi.Flow.MODE.set(flow, FlowAbi.MODE_FULL_NAT));
+            table.add(
+                    net,
+                    protocol,
+                    count,
+                    net.v4() ? 0 : 1,
+                    0,
+                    jiffies,
+                    flow -> FlowAbi.Flow.MODE.set(flow, FlowAbi.MODE_FULL_NAT));
         }
     }
 
@@ -289,10 +296,10 @@ final class WeirTables implements AutoCloseable {
         TargetAbi.TargetKey.PORT.set(key, port);
         TargetAbi.TargetKey.FAMILY.set(key, net.family());
         map(MapShape.TARGET_INDICES).update(key, number(index));
-}
+    }
 
-private void writeTarget(int index, Addresses net, int offset) {
-writeEndpoint(index, net, Addresses.TARGET_PORT);
+    private void writeTarget(int index, Addresses net, int offset) {
+        writeEndpoint(index, net, Addresses.TARGET_PORT);
         try (MappedArray slots = map(MapShape.SLOTS).map();
                 MappedArray groups = map(MapShape.GROUPS).map()) {
             for (int slot = 0; slot < SLOTS; slot++) {
@@ -305,9 +312,9 @@ writeEndpoint(index, net, Addresses.TARGET_PORT);
             members.writeShorts(Math.ceilDiv(offset, SLOTS_A_MEMBER), (short) 1, (short) 0, (short) index);
         }
         MemorySegment service = ServiceAbi.Service.LAYOUT.allocate(arena);
-ServiceAbi.Service.FLAGS.set(service, ServiceAbi.SERVICE_PICK_UP);
-writeService(net, TCP, service);
-writeService(net, UDP, service);
+        ServiceAbi.Service.FLAGS.set(service, ServiceAbi.SERVICE_PICK_UP);
+        writeService(net, TCP, service);
+        writeService(net, UDP, service);
     }
 
     void writeService(Addresses net, int protocol, MemorySegment service) {

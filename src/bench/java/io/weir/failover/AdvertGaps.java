@@ -29,8 +29,7 @@ final class AdvertGaps {
 
         String words() {
             return String.format(
-                    "%s %s no advert of %s for %d ms",
-                    device, sent ? "sent" : "heard", sender, length.toMillis());
+                    "%s %s no advert of %s for %d ms", device, sent ? "sent" : "heard", sender, length.toMillis());
         }
     }
 

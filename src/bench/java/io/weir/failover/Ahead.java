@@ -18,15 +18,8 @@ final class Ahead {
 
     /** The command line of one of our programs with a higher priority. */
     static List<String> java(Class<?> program, String... arguments) {
-        List<String> words = new ArrayList<>(List.of(
-                "setsid",
-                "nice",
-                "-n",
-                "-10",
-                "sh",
-                "-c",
-                AHEAD_OF_OTHER_SESSIONS,
-                "sh"));
+        List<String> words =
+                new ArrayList<>(List.of("setsid", "nice", "-n", "-10", "sh", "-c", AHEAD_OF_OTHER_SESSIONS, "sh"));
         words.addAll(program("-Xshare:auto", "256m", program));
         words.addAll(List.of(arguments));
         return words;

@@ -27,7 +27,8 @@ import java.util.regex.Pattern;
  */
 final class Arrivals implements AutoCloseable {
 
-    private static final Pattern ADDED = Pattern.compile("\\[([-0-9T:.]+)\\] [0-9].* " + Pattern.quote(Rack.VIP) + "/.*");
+    private static final Pattern ADDED =
+            Pattern.compile("\\[([-0-9T:.]+)\\] [0-9].* " + Pattern.quote(Rack.VIP) + "/.*");
 
     private final List<Process> monitors = new ArrayList<>();
     private final BlockingQueue<Move> arrivals = new LinkedBlockingQueue<>();
@@ -64,7 +65,8 @@ final class Arrivals implements AutoCloseable {
                 .redirectErrorStream(true)
                 .start();
         monitors.add(monitor);
-        BufferedReader lines = new BufferedReader(new InputStreamReader(monitor.getInputStream(), StandardCharsets.UTF_8));
+        BufferedReader lines =
+                new BufferedReader(new InputStreamReader(monitor.getInputStream(), StandardCharsets.UTF_8));
         do {
             rack.in(place.role(), "ip addr add 127.0.0.9/32 dev lo && ip addr del 127.0.0.9/32 dev lo");
         } while (!lines.ready());

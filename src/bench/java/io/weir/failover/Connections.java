@@ -79,15 +79,16 @@ public final class Connections {
 
     private String answer(String... words) {
         try {
-            return CheckingClient.DONE + switch (words[0]) {
-                case "hold" -> hold(Integer.parseInt(words[1]));
-                case "open" -> openEach(Integer.parseInt(words[1]));
-                case "mark" -> order(() -> survey.mark(held, young, System.nanoTime()));
-                case "struck" -> struck(Instant.parse(words[1]));
-                case "survey" ->
-                    JSON.writeValueAsString(survey(Duration.parse(words[1]), Duration.parse(words[2])));
-                default -> throw new IllegalArgumentException("unknown: " + words[0]);
-            };
+            return CheckingClient.DONE
+                    + switch (words[0]) {
+                        case "hold" -> hold(Integer.parseInt(words[1]));
+                        case "open" -> openEach(Integer.parseInt(words[1]));
+                        case "mark" -> order(() -> survey.mark(held, young, System.nanoTime()));
+                        case "struck" -> struck(Instant.parse(words[1]));
+                        case "survey" ->
+                            JSON.writeValueAsString(survey(Duration.parse(words[1]), Duration.parse(words[2])));
+                        default -> throw new IllegalArgumentException("unknown: " + words[0]);
+                    };
         } catch (IOException | RuntimeException failed) {
             return String.valueOf(failed).replace('\n', ' ');
         }
@@ -96,10 +97,7 @@ public final class Connections {
     private void run() {
         try {
             for (long last = System.nanoTime(); ; ) {
-                room.selector()
-                        .select(
-                                key -> ((Talk) key.attachment()).ready(key, System.nanoTime()),
-                                Wheel.pause());
+                room.selector().select(key -> ((Talk) key.attachment()).ready(key, System.nanoTime()), Wheel.pause());
                 for (Runnable order = orders.poll(); order != null; order = orders.poll()) {
                     order.run();
                 }

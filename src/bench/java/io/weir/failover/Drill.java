@@ -68,7 +68,8 @@ public final class Drill implements AutoCloseable {
         this.rack = new Rack(prefix, hosts);
         try {
             this.directory = Files.createTempDirectory(Leftovers.ownName(prefix) + "-drill");
-            // The server starts first: a target that is down at the start gets its weight back in steps, and at different times
+            // The server starts first: a target that is down at the start gets its weight back in steps, and at
+            // different times
             // on each node.
             this.server = DrillServer.start(rack);
             for (Place place : rack.places()) {

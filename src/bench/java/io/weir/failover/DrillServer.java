@@ -44,10 +44,10 @@ public final class DrillServer {
 
     /** Starts the server on the backend, on both ports. */
     public static BackgroundProcess start(Rack rack) {
-return start(rack, Rack.BACKEND);
-}
+        return start(rack, Rack.BACKEND);
+    }
 
-static BackgroundProcess start(Rack rack, String role) {
+    static BackgroundProcess start(Rack rack, String role) {
         BackgroundProcess server = BackgroundProcess.start(
                 rack.path(role),
                 Ahead.java(DrillServer.class, String.valueOf(Rack.PORT), String.valueOf(Rack.BACKEND_PORT)));

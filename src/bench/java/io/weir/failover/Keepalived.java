@@ -120,7 +120,9 @@ public final class Keepalived implements AutoCloseable {
 
     /** The running processes, children first, because a parent would replace a child. */
     public List<Long> processes() {
-        return daemon.filter(BackgroundProcess::isAlive).map(BackgroundProcess::processes).orElse(List.of());
+        return daemon.filter(BackgroundProcess::isAlive)
+                .map(BackgroundProcess::processes)
+                .orElse(List.of());
     }
 
     /** Waits for a text in its log since the last start. */

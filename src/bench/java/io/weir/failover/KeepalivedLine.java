@@ -21,8 +21,8 @@ record KeepalivedLine(Instant time, String words) {
         }
         try {
             LocalDateTime time = LocalDateTime.parse(line.substring(0, end), TIME);
-            return Optional.of(new KeepalivedLine(
-                    time.atZone(ZoneId.systemDefault()).toInstant(), line.substring(end + 2)));
+            return Optional.of(
+                    new KeepalivedLine(time.atZone(ZoneId.systemDefault()).toInstant(), line.substring(end + 2)));
         } catch (DateTimeParseException other) {
             return Optional.empty();
         }

@@ -19,8 +19,7 @@ final class Lateness {
 
         /** The time that two delays have in common; negative if there is none. */
         private Late and(Late other) {
-            return new Late(
-                    due.isAfter(other.due) ? due : other.due, ran.isBefore(other.ran) ? ran : other.ran);
+            return new Late(due.isAfter(other.due) ? due : other.due, ran.isBefore(other.ran) ? ran : other.ran);
         }
     }
 

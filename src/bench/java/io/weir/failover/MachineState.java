@@ -21,7 +21,8 @@ public record MachineState(String load, long ticks, long idle, long steal, long 
     /** @param threads the files of the ksoftirqd threads */
     static MachineState now(List<Path> threads) {
         try {
-            String[] fields = Files.readAllLines(Path.of("/proc/stat")).getFirst().split(" +");
+            String[] fields =
+                    Files.readAllLines(Path.of("/proc/stat")).getFirst().split(" +");
             long all = 0;
             for (int i = 1; i <= 8; i++) { // user … steal
                 all += Long.parseLong(fields[i]);
@@ -56,6 +57,9 @@ public record MachineState(String load, long ticks, long idle, long steal, long 
     String words(MachineState later) {
         return String.format(
                 "machine: load %s, busy %.0f %%, steal %.0f %%, ksoftirqd waited %d ms",
-                later.load, busy(later), stolen(later), Duration.ofNanos(later.waited - waited).toMillis());
+                later.load,
+                busy(later),
+                stolen(later),
+                Duration.ofNanos(later.waited - waited).toMillis());
     }
 }

@@ -89,7 +89,8 @@ public final class NatBalancer implements Balancer {
         try {
             Files.writeString(
                     files.resolve("conntrackd.conf"),
-                    DAEMON.formatted(place.address(), rack.others(place).getFirst().address(), files));
+                    DAEMON.formatted(
+                            place.address(), rack.others(place).getFirst().address(), files));
             Files.writeString(files.resolve("rules.nft"), RULES.formatted(Rack.VIP, Rack.VIP6));
             Path script = Files.writeString(files.resolve("notify"), NOTIFY.formatted(files));
             Run.command("chmod", "+x", script.toString());
@@ -108,8 +109,7 @@ public final class NatBalancer implements Balancer {
         }
         rack.in(
                 place.role(),
-                "nft -f " + files.resolve("rules.nft")
-                        + "; sysctl -qw net.netfilter.nf_conntrack_tcp_be_liberal=1");
+                "nft -f " + files.resolve("rules.nft") + "; sysctl -qw net.netfilter.nf_conntrack_tcp_be_liberal=1");
         daemon = Optional.of(BackgroundProcess.start(
                 rack.path(place.role()),
                 List.of("conntrackd", "-C", files.resolve("conntrackd.conf").toString())));
@@ -144,7 +144,9 @@ public final class NatBalancer implements Balancer {
 
     @Override
     public List<Long> processes() {
-        return daemon.filter(BackgroundProcess::isAlive).map(BackgroundProcess::processes).orElse(List.of());
+        return daemon.filter(BackgroundProcess::isAlive)
+                .map(BackgroundProcess::processes)
+                .orElse(List.of());
     }
 
     @Override

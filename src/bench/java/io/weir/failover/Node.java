@@ -58,8 +58,10 @@ public final class Node implements AutoCloseable {
     /** The same, and waits until all processes have ended. */
     void end() {
         kill();
-        processes().map(ProcessHandle::of).flatMap(Optional::stream).forEach(process -> process.onExit()
-                .join());
+        processes()
+                .map(ProcessHandle::of)
+                .flatMap(Optional::stream)
+                .forEach(process -> process.onExit().join());
     }
 
     private Stream<Long> processes() {

@@ -17,8 +17,8 @@ public final class Rack implements AutoCloseable {
 
     public static final String CLIENT = "client";
     public static final String BACKEND = "backend";
-public static final String SECOND_BACKEND = "backend-2";
-public static final String ROUTER = "router";
+    public static final String SECOND_BACKEND = "backend-2";
+    public static final String ROUTER = "router";
     public static final String VIP = "192.0.2.10";
     public static final String VIP6 = "2001:db8::10";
 
@@ -45,7 +45,8 @@ public static final String ROUTER = "router";
     public enum Place {
         ONE("lb-1", 251),
         TWO("lb-2", 252),
-        THREE("lb-3", 253), FOUR("lb-4", 250);
+        THREE("lb-3", 253),
+        FOUR("lb-4", 250);
 
         private final String role;
         private final int number;
@@ -115,7 +116,8 @@ public static final String ROUTER = "router";
         in(
                 BACKEND,
                 "for number in 1 2; do ip addr add 10.0.0.$number/24 dev eth0;"
-                        + " ip addr add 2001:db8:1::$number/64 dev eth0 nodad; done; ip route add default via " + GATEWAY
+                        + " ip addr add 2001:db8:1::$number/64 dev eth0 nodad; done; ip route add default via "
+                        + GATEWAY
                         + "; ip route add default via " + GATEWAY6);
     }
 
@@ -138,8 +140,10 @@ public static final String ROUTER = "router";
      */
     private void plug(String role, String device, String bridge, String port, int group) {
         namespaces.connect(role, device, SWITCH, port);
-        in(SWITCH, "ip link set " + port + " master " + bridge + " group " + group + "; bridge link set dev " + port + " flood off; "
-                + queue(port));
+        in(
+                SWITCH,
+                "ip link set " + port + " master " + bridge + " group " + group + "; bridge link set dev " + port
+                        + " flood off; " + queue(port));
         in(role, queue(device));
     }
 
@@ -166,33 +170,42 @@ public static final String ROUTER = "router";
         StringBuilder v6 = new StringBuilder("; ip -6 route replace " + (toVip ? VIP6 : "default"));
         for (Place place : over) {
             v4.append(" nexthop via ").append(toVip ? "192.0.2." : "10.0.0.").append(place.number);
-            v6.append(" nexthop via ").append(toVip ? "2001:db8::" : "2001:db8:1::").append(place.number);
+            v6.append(" nexthop via ")
+                    .append(toVip ? "2001:db8::" : "2001:db8:1::")
+                    .append(place.number);
         }
         return v4.append(v6).toString();
     }
 
     /**
- * Adds a router between all hosts, at 192.0.2.1 and the backends' gateway, by which the client reaches the VIPs. The second backend
- * address moves to a host of its own, so that a packet for the wrong one is noticed.
- */
-void route() {
-host(ROUTER, 1);
-plug(ROUTER, "eth0", "front", "router-0", 0);
-plug(ROUTER, "eth1", "back", "router-1", 0);
-in(ROUTER, "sysctl -qw net.ipv4.fib_multipath_hash_policy=1 net.ipv6.fib_multipath_hash_policy=1;"
-+ " sysctl -qw net.ipv4.conf.all.rp_filter=0 net.ipv4.conf.eth1.rp_filter=0;"
-+ " ip addr add 192.0.2.1/24 dev eth0; ip addr add 2001:db8::1/64 dev eth0;"
-+ " ip addr add " + GATEWAY + "/24 dev eth1; ip addr add " + GATEWAY6 + "/64 dev eth1");
-// The client shares a switch with the nodes, and must not learn a shorter way.
-in(CLIENT, "sysctl -qw net.ipv4.conf.all.accept_redirects=0 net.ipv4.conf.eth0.accept_redirects=0 net.ipv6.conf.eth0.accept_redirects=0;"
-+ " ip route add " + VIP + " via 192.0.2.1; ip route add " + VIP6 + " via 2001:db8::1");
-in(BACKEND, "ip addr del 10.0.0.2/24 dev eth0; ip addr del 2001:db8:1::2/64 dev eth0");
-host(SECOND_BACKEND, 0);
-plug(SECOND_BACKEND, "eth0", "back", SECOND_BACKEND, 0);
-in(SECOND_BACKEND, "ip addr add 10.0.0.2/24 dev eth0; ip addr add 2001:db8:1::2/64 dev eth0; ip route add default via " + GATEWAY + "; ip route add default via " + GATEWAY6);
-}
+     * Adds a router between all hosts, at 192.0.2.1 and the backends' gateway, by which the client reaches the VIPs. The second backend
+     * address moves to a host of its own, so that a packet for the wrong one is noticed.
+     */
+    void route() {
+        host(ROUTER, 1);
+        plug(ROUTER, "eth0", "front", "router-0", 0);
+        plug(ROUTER, "eth1", "back", "router-1", 0);
+        in(
+                ROUTER,
+                "sysctl -qw net.ipv4.fib_multipath_hash_policy=1 net.ipv6.fib_multipath_hash_policy=1;"
+                        + " sysctl -qw net.ipv4.conf.all.rp_filter=0 net.ipv4.conf.eth1.rp_filter=0;"
+                        + " ip addr add 192.0.2.1/24 dev eth0; ip addr add 2001:db8::1/64 dev eth0;"
+                        + " ip addr add " + GATEWAY + "/24 dev eth1; ip addr add " + GATEWAY6 + "/64 dev eth1");
+        // The client shares a switch with the nodes, and must not learn a shorter way.
+        in(
+                CLIENT,
+                "sysctl -qw net.ipv4.conf.all.accept_redirects=0 net.ipv4.conf.eth0.accept_redirects=0 net.ipv6.conf.eth0.accept_redirects=0;"
+                        + " ip route add " + VIP + " via 192.0.2.1; ip route add " + VIP6 + " via 2001:db8::1");
+        in(BACKEND, "ip addr del 10.0.0.2/24 dev eth0; ip addr del 2001:db8:1::2/64 dev eth0");
+        host(SECOND_BACKEND, 0);
+        plug(SECOND_BACKEND, "eth0", "back", SECOND_BACKEND, 0);
+        in(
+                SECOND_BACKEND,
+                "ip addr add 10.0.0.2/24 dev eth0; ip addr add 2001:db8:1::2/64 dev eth0; ip route add default via "
+                        + GATEWAY + "; ip route add default via " + GATEWAY6);
+    }
 
-/** Routes both directions through the host that has the VIP by VRRP. */
+    /** Routes both directions through the host that has the VIP by VRRP. */
     void gather() {
         in(CLIENT, "ip route del " + VIP + "; ip -6 route del " + VIP6);
         in(BACKEND, "ip route replace default via " + GATEWAY + "; ip -6 route replace default via " + GATEWAY6);

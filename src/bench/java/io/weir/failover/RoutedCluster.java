@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.failover;
 
-import java.util.regex.Pattern;
-import java.util.Collection;
 import io.weir.failover.Rack.Place;
 import io.weir.testing.BackgroundProcess;
 import io.weir.testing.BuiltProgram;
@@ -15,12 +13,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.EnumMap;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -33,7 +32,8 @@ public final class RoutedCluster implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofSeconds(90);
 
     /** The router of the manual. */
-    private static final Path ROUTER = Path.of(System.getProperty("weir.root", "."), "cluster-config", "bird-router.conf");
+    private static final Path ROUTER =
+            Path.of(System.getProperty("weir.root", "."), "cluster-config", "bird-router.conf");
 
     private final Rack rack;
     private final String mode;
@@ -86,15 +86,25 @@ public final class RoutedCluster implements AutoCloseable {
     /** Only the paths are changed, because all nodes share one disk here. */
     private void setUp(Place place) {
         Path home = home(place.role());
-        String peers = rack.others(place).stream().map(other -> " --peer " + other.address()).collect(Collectors.joining());
+        String peers = rack.others(place).stream()
+                .map(other -> " --peer " + other.address())
+                .collect(Collectors.joining());
         rack.in(place.role(), "sysctl -qw net.ipv4.ip_forward=0 net.ipv6.conf.all.forwarding=0");
-        run(place, ("setup --yes --mode %s --etc %s --vip %s --vip %s --port %d -t 10.0.0.1 -t 10.0.0.2 -t 2001:db8:1::1 -t 2001:db8:1::2"
-                + " --bgp 192.0.2.1 --bgp 2001:db8::1%s").formatted(mode, home, Rack.VIP, Rack.VIP6, Rack.PORT, peers).split(" "));
-        edit(place, text -> text.replace("/etc/weir/keyring", home(Place.ONE.role()) + "/weir/keyring")
-                .replace("/var/lib/weir", home.toString())
-                .replace(":api-key-file \"/etc/weir/api-key\"}", "} :metrics {:enabled true} :pin-path \"" + pins(place) + "\"")
-                .replace(":cluster {", ":cluster {:node-id \"" + place.role() + "\" ")
-                .replace(":bgp {", ":bgp {:control-socket \"" + home.resolve("bird.ctl") + "\" "));
+        run(
+                place,
+                ("setup --yes --mode %s --etc %s --vip %s --vip %s --port %d -t 10.0.0.1 -t 10.0.0.2 -t 2001:db8:1::1 -t 2001:db8:1::2"
+                                + " --bgp 192.0.2.1 --bgp 2001:db8::1%s")
+                        .formatted(mode, home, Rack.VIP, Rack.VIP6, Rack.PORT, peers)
+                        .split(" "));
+        edit(
+                place,
+                text -> text.replace("/etc/weir/keyring", home(Place.ONE.role()) + "/weir/keyring")
+                        .replace("/var/lib/weir", home.toString())
+                        .replace(
+                                ":api-key-file \"/etc/weir/api-key\"}",
+                                "} :metrics {:enabled true} :pin-path \"" + pins(place) + "\"")
+                        .replace(":cluster {", ":cluster {:node-id \"" + place.role() + "\" ")
+                        .replace(":bgp {", ":bgp {:control-socket \"" + home.resolve("bird.ctl") + "\" "));
     }
 
     public void edit(Place place, UnaryOperator<String> change) {
@@ -108,26 +118,49 @@ public final class RoutedCluster implements AutoCloseable {
     /** Each host would have processors of its own, so the others' work must not delay BFD. */
     private BackgroundProcess bird(String role, Path file) {
         Run.command("mkdir", "-p", home(role).toString());
-        return BackgroundProcess.start(rack.path(role), List.of("chrt", "--fifo", "10", "bird", "-f", "-c", file.toString(), "-s", home(role).resolve("bird.ctl").toString()));
+        return BackgroundProcess.start(
+                rack.path(role),
+                List.of(
+                        "chrt",
+                        "--fifo",
+                        "10",
+                        "bird",
+                        "-f",
+                        "-c",
+                        file.toString(),
+                        "-s",
+                        home(role).resolve("bird.ctl").toString()));
     }
 
     private List<String> words(Place place, String... arguments) {
-        return Stream.concat(Stream.of("env", "STATE_DIRECTORY=" + home(place.role())), BuiltProgram.words(arguments).stream()).toList();
+        return Stream.concat(
+                        Stream.of("env", "STATE_DIRECTORY=" + home(place.role())),
+                        BuiltProgram.words(arguments).stream())
+                .toList();
     }
 
     private String run(Place place, String... arguments) {
-        return rack.in(place.role(), words(place, arguments).stream().map(word -> "'" + word + "'").collect(Collectors.joining(" ")));
+        return rack.in(
+                place.role(),
+                words(place, arguments).stream().map(word -> "'" + word + "'").collect(Collectors.joining(" ")));
     }
 
     /** Runs a command with the node's file. It must succeed, and else its words are in the exception. */
     public String weir(Place place, String... arguments) {
-        return run(place, Stream.concat(Stream.of(arguments), Stream.of("-c", configuration(place).toString())).toArray(String[]::new));
+        return run(
+                place,
+                Stream.concat(
+                                Stream.of(arguments),
+                                Stream.of("-c", configuration(place).toString()))
+                        .toArray(String[]::new));
     }
 
     /** Starts BIRD unless it runs, and the node. */
     public void start(Place place) {
         birds.computeIfAbsent(place, _ -> bird(place.role(), home(place.role()).resolve("bird/bird.conf")));
-        BackgroundProcess daemon = BackgroundProcess.start(rack.path(place.role()), words(place, "run", "-c", configuration(place).toString()));
+        BackgroundProcess daemon = BackgroundProcess.start(
+                rack.path(place.role()),
+                words(place, "run", "-c", configuration(place).toString()));
         daemons.put(place, daemon);
         daemon.await(line -> line.contains(" ready: "));
     }
@@ -157,39 +190,65 @@ public final class RoutedCluster implements AutoCloseable {
 
     /** Waits until the router sends both VIPs to exactly these nodes. */
     public void awaitRoutes(Place... places) {
-        List<String> wanted = Stream.of(places).map(place -> place.address().substring("10.0.0.".length())).sorted().toList();
-        await("the router has the next hops " + wanted, () -> nextHops("-4", Rack.VIP).equals(wanted) && nextHops("-6", Rack.VIP6).equals(wanted));
+        List<String> wanted = Stream.of(places)
+                .map(place -> place.address().substring("10.0.0.".length()))
+                .sorted()
+                .toList();
+        await(
+                "the router has the next hops " + wanted,
+                () -> nextHops("-4", Rack.VIP).equals(wanted)
+                        && nextHops("-6", Rack.VIP6).equals(wanted));
     }
 
     private List<String> nextHops(String family, String vip) {
-        return Pattern.compile("via \\S*[.:](\\d+) ").matcher(rack.in(Rack.ROUTER, "ip " + family + " route show " + vip)).results().map(hop -> hop.group(1)).sorted().toList();
+        return Pattern.compile("via \\S*[.:](\\d+) ")
+                .matcher(rack.in(Rack.ROUTER, "ip " + family + " route show " + vip))
+                .results()
+                .map(hop -> hop.group(1))
+                .sorted()
+                .toList();
     }
 
     /** The processor time of all nodes' processes so far. */
-public Duration spent() {
-return daemons.values().stream().map(daemon -> ProcessHandle.of(daemon.pid()).flatMap(process -> process.info().totalCpuDuration()).orElseThrow()).reduce(Duration.ZERO, Duration::plus);
-}
+    public Duration spent() {
+        return daemons.values().stream()
+                .map(daemon -> ProcessHandle.of(daemon.pid())
+                        .flatMap(process -> process.info().totalCpuDuration())
+                        .orElseThrow())
+                .reduce(Duration.ZERO, Duration::plus);
+    }
 
-public List<String> metrics(Place place) {
-        return rack.in(place.role(), "curl -s http://127.0.0.1:9090/metrics || true").lines().toList();
+    public List<String> metrics(Place place) {
+        return rack.in(place.role(), "curl -s http://127.0.0.1:9090/metrics || true")
+                .lines()
+                .toList();
     }
 
     /** Waits until these nodes know each other's connections. */
     public void awaitSync(Place... places) {
-        List<String> wanted = List.of("lb_cluster_nodes_total{state=\"alive\"} " + places.length, "lb_cluster_in_sync 1", "lb_unprotected_connections 0");
-        await("the nodes are in sync", () -> Stream.of(places).allMatch(place -> metrics(place).containsAll(wanted)));
+        List<String> wanted = List.of(
+                "lb_cluster_nodes_total{state=\"alive\"} " + places.length,
+                "lb_cluster_in_sync 1",
+                "lb_unprotected_connections 0");
+        await(
+                "the nodes are in sync",
+                () -> Stream.of(places).allMatch(place -> metrics(place).containsAll(wanted)));
     }
 
     private void await(String what, BooleanSupplier condition) {
         if (!Until.within(PATIENCE, condition)) {
-            throw new IllegalStateException("waited in vain until " + what + "; the router has " + rack.in(Rack.ROUTER, "ip route; ip -6 route")
-                    + daemons.values().stream().flatMap(daemon -> daemon.said().stream()).collect(Collectors.joining("\n")));
+            throw new IllegalStateException(
+                    "waited in vain until " + what + "; the router has " + rack.in(Rack.ROUTER, "ip route; ip -6 route")
+                            + daemons.values().stream()
+                                    .flatMap(daemon -> daemon.said().stream())
+                                    .collect(Collectors.joining("\n")));
         }
     }
 
     @Override
     public void close() {
-        Stream.of(daemons.values(), birds.values(), others).flatMap(Collection::stream).toList().parallelStream().forEach(BackgroundProcess::close);
+        Stream.of(daemons.values(), birds.values(), others).flatMap(Collection::stream).toList().parallelStream()
+                .forEach(BackgroundProcess::close);
         rack.close();
         Leftovers.remove(Leftovers.ownName(rack.prefix())); // with the pins, which the next cluster would adopt
     }

@@ -118,8 +118,11 @@ final class Survey {
         Map<String, Long> failures = new HashMap<>();
         marked.forEach((group, talks) -> {
             talks.forEach(talk -> talk.failure().ifPresent(why -> failures.merge(why, 1L, Long::sum)));
-            long broken = talks.stream().filter(talk -> talk.failure().isPresent()).count();
-            long silent = talks.stream().filter(talk -> talk.isBehind(from(talk), now)).count();
+            long broken =
+                    talks.stream().filter(talk -> talk.failure().isPresent()).count();
+            long silent = talks.stream()
+                    .filter(talk -> talk.isBehind(from(talk), now))
+                    .count();
             long[] stalls = talks.stream()
                     .filter(talk -> talk.failure().isEmpty() && !talk.isBehind(from(talk), now))
                     .mapToLong(Talk::longest)
@@ -132,9 +135,8 @@ final class Survey {
 
     private Fresh fresh(long now, int perSecond) {
         List<Talk> told = attempts.stream()
-                .filter(talk -> talk.established() != 0
-                        || talk.failure().isPresent()
-                        || now - talk.started() > UNANSWERED)
+                .filter(talk ->
+                        talk.established() != 0 || talk.failure().isPresent() || now - talk.started() > UNANSWERED)
                 .toList();
         List<Talk> refused = told.stream()
                 .filter(talk -> talk.established() == 0 || talk.established() - talk.started() > UNANSWERED)

@@ -180,9 +180,7 @@ final class Talk {
         if (ended) {
             return false;
         }
-        return kind == Kind.PUSH
-                ? now - heard > BEHIND
-                : heard <= since || asked != 0 && now - asked > BEHIND;
+        return kind == Kind.PUSH ? now - heard > BEHIND : heard <= since || asked != 0 && now - asked > BEHIND;
     }
 
     boolean isEstablished() {

@@ -13,8 +13,8 @@ final class Timed {
 
     /** Runs a shell line in a namespace and returns when it started. Ignores its exit status. */
     static Instant now(Path namespace, String line) {
-        String said = Run.command(
-                "nsenter", "--net=" + namespace, "chrt", "--fifo", "10", "sh", "-c", "date +%s%N; " + line);
+        String said =
+                Run.command("nsenter", "--net=" + namespace, "chrt", "--fifo", "10", "sh", "-c", "date +%s%N; " + line);
         long nanos = Long.parseLong(said.lines().findFirst().orElseThrow());
         return Instant.ofEpochSecond(nanos / NANOS, nanos % NANOS);
     }

@@ -50,7 +50,8 @@ public final class Vigil implements AutoCloseable {
     public Vigil(Drill drill, Path file) {
         this.drill = drill;
         this.journal = new Journal(file);
-        this.threads = Run.shell("pgrep ksoftirqd/").lines()
+        this.threads = Run.shell("pgrep ksoftirqd/")
+                .lines()
                 .map(process -> Path.of("/proc", process.strip(), "schedstat"))
                 .toList();
         this.first = MachineState.now(threads);
@@ -87,7 +88,8 @@ public final class Vigil implements AutoCloseable {
     /** Starts a program and waits for its first line. */
     private void listen(List<String> words, Consumer<String> taker) {
         try {
-            Process process = new ProcessBuilder(words).redirectErrorStream(true).start();
+            Process process =
+                    new ProcessBuilder(words).redirectErrorStream(true).start();
             processes.add(process);
             BufferedReader lines = process.inputReader(StandardCharsets.UTF_8);
             if (lines.readLine() == null) {
@@ -116,7 +118,8 @@ public final class Vigil implements AutoCloseable {
         lateness.add(processor, late);
         journal.note(
                 late.ran(),
-                "processor " + processor + " ran a real-time process " + late.length().toMillis() + " ms late");
+                "processor " + processor + " ran a real-time process "
+                        + late.length().toMillis() + " ms late");
     }
 
     private void advert(Place place, AdvertGaps of, String line) {
@@ -144,8 +147,8 @@ public final class Vigil implements AutoCloseable {
         for (Place place : drill.rack().places()) {
             List<String> said = drill.node(place).keepalived().said();
             for (String line : said.subList(read.getOrDefault(place, 0), said.size())) {
-                KeepalivedLine.parse(line).ifPresent(found ->
-                        journal.note(found.time(), place.role() + " keepalived: " + found.words()));
+                KeepalivedLine.parse(line)
+                        .ifPresent(found -> journal.note(found.time(), place.role() + " keepalived: " + found.words()));
             }
             read.put(place, said.size());
         }

@@ -1,9 +1,8 @@
 package io.weir.failover;
 
-import java.util.function.UnaryOperator;
 import io.weir.failover.Rack.Place;
-import io.weir.testing.BuiltProgram;
 import io.weir.testing.BackgroundProcess;
+import io.weir.testing.BuiltProgram;
 import io.weir.testing.Leftovers;
 import io.weir.testing.Run;
 import java.io.IOException;
@@ -18,6 +17,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -52,14 +52,22 @@ public final class WeirBalancer implements Balancer {
 
     /** The same, and every connection takes an SNI route to the backends' other port. */
     public static WeirBalancer byName(Rack rack, Place place, Path files) {
-        return new WeirBalancer(rack, place, files, text -> fullNat(text).replaceAll(
-                ":default-target \\[\"([^\"]*):[0-9]+\"",
-                ":sni-routes [{:sni-hostname \"" + Wire.NAME + "\" :target \"$1:" + Rack.PORT + "\"}] $0"));
+        return new WeirBalancer(
+                rack,
+                place,
+                files,
+                text -> fullNat(text)
+                        .replaceAll(
+                                ":default-target \\[\"([^\"]*):[0-9]+\"",
+                                ":sni-routes [{:sni-hostname \"" + Wire.NAME + "\" :target \"$1:" + Rack.PORT
+                                        + "\"}] $0"));
     }
 
     private static String fullNat(String text) {
         return text.replace(":listen", ":mode :full-nat :listen")
-                .replace(":max-connections", ":source-addresses [\"" + Rack.GATEWAY + "\" \"" + Rack.GATEWAY6 + "\"] :max-connections");
+                .replace(
+                        ":max-connections",
+                        ":source-addresses [\"" + Rack.GATEWAY + "\" \"" + Rack.GATEWAY6 + "\"] :max-connections");
     }
 
     private WeirBalancer(Rack rack, Place place, Path files, UnaryOperator<String> change) {
@@ -85,8 +93,10 @@ public final class WeirBalancer implements Balancer {
                 .map(other -> "\"" + other.address() + ":7946\"")
                 .collect(Collectors.joining(" "));
         return Files.readString(EXAMPLES.resolve("ha-pair.edn"))
-.replace(":bind-address :auto", ":node-id \"" + place.role() + "\" :bind-address \"" + place.address() + "\"")
-.replaceAll(":seeds \\[.*]", ":seeds [" + seeds + "]")
+                .replace(
+                        ":bind-address :auto",
+                        ":node-id \"" + place.role() + "\" :bind-address \"" + place.address() + "\"")
+                .replaceAll(":seeds \\[.*]", ":seeds [" + seeds + "]")
                 .replace("/etc/weir/keyring", keyring.toString())
                 .replace("/run/weir/vrrp", file.resolveSibling("vrrp").toString())
                 .replace(":settings\n {", ":settings\n {:pin-path \"" + pins + "\"\n  ");
@@ -98,7 +108,8 @@ public final class WeirBalancer implements Balancer {
 
     @Override
     public void start() {
-        daemon = Optional.of(BackgroundProcess.start(rack.path(place.role()), BuiltProgram.words("run", "-c", file.toString())));
+        daemon = Optional.of(
+                BackgroundProcess.start(rack.path(place.role()), BuiltProgram.words("run", "-c", file.toString())));
         daemon.get().await(line -> line.contains(" ready: "));
         await("it is ready", () -> Run.status(EXAMPLES.resolve("weir-ready").toString(), pins.toString()) == 0);
     }
@@ -142,19 +153,24 @@ public final class WeirBalancer implements Balancer {
     }
 
     public List<String> metrics() {
-        return rack.in(place.role(), "curl -s http://127.0.0.1:9090/metrics || true").lines().toList();
+        return rack.in(place.role(), "curl -s http://127.0.0.1:9090/metrics || true")
+                .lines()
+                .toList();
     }
 
     private void await(String what, BooleanSupplier condition) {
         if (!Until.within(PATIENCE, condition)) {
-            throw new IllegalStateException(place.role() + ": waited in vain, " + PATIENCE.toSeconds() + " s, until " + what
-                    + "; it says: " + metrics().stream().filter(CLUSTER.asPredicate()).toList());
+            throw new IllegalStateException(
+                    place.role() + ": waited in vain, " + PATIENCE.toSeconds() + " s, until " + what + "; it says: "
+                            + metrics().stream().filter(CLUSTER.asPredicate()).toList());
         }
     }
 
     @Override
     public List<Long> processes() {
-        return daemon.filter(BackgroundProcess::isAlive).map(BackgroundProcess::processes).orElse(List.of());
+        return daemon.filter(BackgroundProcess::isAlive)
+                .map(BackgroundProcess::processes)
+                .orElse(List.of());
     }
 
     @Override
@@ -176,13 +192,13 @@ public final class WeirBalancer implements Balancer {
     /** @return the exit code */
     public int detach(String... options) {
         return command("detach", options);
-}
+    }
 
-/** Runs a verb with the node's file, and returns the exit code. */
-public int command(String verb, String... options) {
-List<String> words = new ArrayList<>(List.of("nsenter", "--net=" + rack.path(place.role()), "--"));
-words.addAll(BuiltProgram.words(verb, "-c", file.toString()));
-words.addAll(List.of(options));
+    /** Runs a verb with the node's file, and returns the exit code. */
+    public int command(String verb, String... options) {
+        List<String> words = new ArrayList<>(List.of("nsenter", "--net=" + rack.path(place.role()), "--"));
+        words.addAll(BuiltProgram.words(verb, "-c", file.toString()));
+        words.addAll(List.of(options));
         return Run.status(words.toArray(String[]::new));
     }
 }

@@ -1,7 +1,7 @@
 package io.weir.failover;
 
-import java.nio.charset.StandardCharsets;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 
 /** The protocol between the drill's client and server. */
 final class Wire {
