@@ -23,7 +23,8 @@ _weir() {
     case "$previous|${arguments[0]} ${#arguments[@]}" in
     --proxy\|* | *\|health\ 1 | *\|backend\ 1 | *\|target\ 2) offered=$(_weir_names proxy-name) ;;
     *\|setup\ *) ;;
-    --target\|* | *\|drain\ 1 | *\|undrain\ 1) offered=$(_weir_names '\(target-id\|name\)') ;;
+    --target\|*) offered=$(_weir_names target-id) ;;
+    *\|drain\ 1 | *\|undrain\ 1) offered=$(_weir_names '\(target-id\|name\)') ;;
     *\|health\ 2 | *\|target\ 3) offered=$(_weir_names target-id "${arguments[-1]}") ;;
     *\|target\ 1) offered=$'add\nremove\nweight' ;;
     *\|cluster\ 1) offered=$'status\nnodes\nsync\ndiff\ninvite' ;;

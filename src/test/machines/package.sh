@@ -65,6 +65,7 @@ lb systemctl --quiet is-active weir || fail "it does not run after the installat
 ! serves_any >/dev/null || fail "somebody answers before anything is configured"
 user=$(lb sh -c 'stat -c %U "/proc/$(systemctl show weir --value -p MainPID)"')
 [[ $user == weir ]] || fail "it runs as $user"
+lb test -s /usr/share/doc/weir/docs/troubleshooting.md || fail "the package lacks the manual"
 say "installed: it runs as $user, and serves nothing"
 
 lb weir setup --yes --vip 192.0.2.80 --vip 2001:db8::80 --target 10.0.0.1:80 --target '[2001:db8:1::1]:80' >/dev/null

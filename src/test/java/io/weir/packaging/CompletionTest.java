@@ -31,6 +31,7 @@ class CompletionTest {
             'weir drain o'                      | one
             'weir drain --proxy web 10.0.0.1:8' | 80 81
             'weir trace --proxy w'              | web
+            'weir trace --target '              | 10.0.0.1:80 10.0.0.1:81 [fd00::1]:5432
             'weir target weight web '           | 10.0.0.1:80 10.0.0.1:81
             'weir drain --'                     | options
             'weir health -c '                   | options
@@ -41,7 +42,7 @@ class CompletionTest {
         String script = """
                 _complete_weir() { COMPREPLY=(options); }
                 . packaging/weir.bash
-                PATH=$1:$PATH COMP_LINE=$2 COMP_POINT=${#2} COMP_WORDBREAKS=' :'
+                export LC_ALL=C PATH=$1:$PATH COMP_LINE=$2 COMP_POINT=${#2} COMP_WORDBREAKS=' :'
                 _weir
                 echo -n "${COMPREPLY[*]}"
                 """;

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.packaging;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.testing.BuiltProgram;
+import io.weir.testing.Run;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What the program writes for the package: manual pages, and the completion for bash, which that for zsh asks. */
+class PackageFilesTest {
+
+    /** What zsh's completion system gives the function. */
+    private static final String SYSTEM = """
+            compadd() { print -r -- ${(P)2} }
+            _files() { print files }
+            fpath=($1) words=(${=2}) CURRENT=$#words
+            autoload _weir && _weir
+            """;
+
+    @TempDir
+    private static Path files;
+
+    @BeforeAll
+    static void install() throws IOException {
+        List<String> words = BuiltProgram.words(files.toString(), "packaging/weir.edn");
+        words.set(words.indexOf("io.weir.Main"), "io.weir.PackageFiles");
+        Run.command(words.toArray(String[]::new));
+        Files.writeString(
+                files.resolve("weir.bash"),
+                Files.readString(Path.of("packaging/weir.bash")),
+                StandardOpenOption.APPEND);
+        Files.writeString(
+                files.resolve("_weir"),
+                Files.readString(Path.of("packaging/weir.zsh"))
+                        .replace("/usr/share/bash-completion/completions/weir", files + "/weir.bash"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"weir doc, doctor", "weir setup --vi, --vip", "weir check -c /etc/passw, files", "weir cluster d, diff"
+    })
+    void verbs_options_and_files_are_completed(String typed, String offered) {
+        assertThat(Run.command("zsh", "-f", "-c", SYSTEM, "zsh", files.toString(), typed))
+                .isEqualTo(offered + "\n");
+    }
+
+    @Test
+    void the_manual_pages_name_the_files_and_point_to_nothing_that_they_lack() {
+        assertThat(files.resolve("weir.8"))
+                .content()
+                .contains(".SH FILES", "/etc/weir/weir.edn", "127.0.0.1:8081", "/usr/share/doc/weir");
+        assertThat(files.resolve("weir.edn.5"))
+                .content()
+                .contains(":listen")
+                .doesNotContain("table above", "see above", "see below");
+    }
+}
