@@ -58,6 +58,18 @@ class ImportCommandsTest {
     }
 
     @Test
+    void keepaliveds_new_file_is_printed_alone_if_it_has_vrrp() throws IOException {
+        assertThat(weir("import", "--vrrp", file("good", KEEPALIVED))).isZero();
+        assertThat(out.toString())
+                .contains("vrrp_instance one", "weir_ready")
+                .doesNotContain("virtual_server", ":proxies");
+
+        assertThat(weir("import", "--vrrp", file("alone", KEEPALIVED.substring(KEEPALIVED.indexOf("virtual_server")))))
+                .isEqualTo(2);
+        assertThat(err.toString()).contains("has no vrrp_instance");
+    }
+
+    @Test
     void setup_writes_both_files_and_names_the_copy_to_go_back_to() throws IOException {
         String old = file("keepalived/keepalived.conf", KEEPALIVED);
         file("keepalived/keepalived.conf.old", "older");

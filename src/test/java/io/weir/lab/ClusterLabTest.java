@@ -285,6 +285,10 @@ class ClusterLabTest {
             Await.until(
                     "its owner tells it",
                     () -> get(1, "cluster/status").at("/sync/own").asInt() == 1);
+            JsonNode explained =
+                    get(2, "'explain?client=192.0.2.10:" + conversation.local().getPort() + "&vip=" + VIP + ":80'");
+            assertThat(explained.path("steps").toString()).contains("lb-1 carries it, and this node holds it ready");
+            assertThat(explained.path("target").asText()).isEqualTo(SERVER + ":8080");
 
             die(1);
             take(node(2));

@@ -51,6 +51,7 @@ class DiagnosisTest {
             {:name "strict" :listen {:address "192.0.2.80" :port 94} :default-target "10.80.1.2:80" :when-no-name :reject
              :sni-routes [{:sni-hostname "a.test" :target "10.80.2.2:80"}]}
             {:name "unseen" :listen {:address "192.0.2.80" :port 95} :default-target "10.80.1.2:95"}
+            {:name "counted" :listen {:address "192.0.2.80" :port 98} :default-target "10.80.2.2:98"}
             {:name "short" :listen {:address "192.0.2.80" :port 97} :default-target "10.80.2.2:82" :udp-timeout-sec 1}
             """;
 
@@ -64,9 +65,9 @@ class DiagnosisTest {
         site = Site.twoArm(2, Site.Frames.WHOLE);
         weir = new Weir(site.balancer(), "weir");
         console = new Console(site.balancer());
-        site.client().address("eth0", STRANGER + "/24", "192.0.2.12/24");
+        site.client().address("eth0", STRANGER + "/24", "192.0.2.12/24", "192.0.2.13/24");
         List.of(80, 83, 84).forEach(port -> Backend.start(site.serverHost(1), "web1", port));
-        List.of(80, 82).forEach(port -> Backend.start(site.serverHost(2), "web2", port));
+        List.of(80, 82, 98).forEach(port -> Backend.start(site.serverHost(2), "web2", port));
         run();
     }
 
@@ -79,7 +80,7 @@ class DiagnosisTest {
         return """
                 {:proxies [%s]
                  :settings {:pin-path "%s" :xdp-mode :%s :admin-api {:enabled true} :syn-timeout-sec 1 :vrrp-notify-fifo "%s"
-                            :access-log {:enabled true :path "%s"}}}
+                            :closing-timeout-sec 600 :access-log {:enabled true :path "%s"}}}
                 """.formatted(
                 PROXIES, weir.pins(), mode, site.lab().file("vrrp"), site.lab().file("access.log"));
     }
@@ -189,6 +190,23 @@ class DiagnosisTest {
     }
 
     @Test
+    void a_closed_connection_is_not_open_although_its_record_is_still_there() throws IOException {
+        site.lab().closes(Conversation.tcp(site.client(), Site.VIP_V4, 98)).ask();
+        try (Conversation brief = Conversation.tcp(site.client(), Site.VIP_V4, 98)) {
+            brief.ask();
+        }
+
+        Await.until(
+                "one of two is open",
+                () -> console.get("traffic")
+                        .path("targets")
+                        .valueStream()
+                        .anyMatch(row -> row.path("proxy-name").asText().equals("counted")
+                                && row.at("/volume/active").asInt() == 2
+                                && row.at("/volume/open").asInt() == 1));
+    }
+
+    @Test
     void a_flood_is_counted_whole_and_logged_at_a_bounded_rate() {
         int clients = 3000;
         long began = System.nanoTime();
@@ -247,6 +265,7 @@ class DiagnosisTest {
             String number = seen.server().substring("web".length());
             assertThat(answer.path("target").asText()).isEqualTo("10.80." + number + ".2:80");
             assertThat(answer.path("source").asText()).isEqualTo("10.80." + number + ".1");
+            assertThat(answer.path("next-hop").asText()).isEqualTo("10.80." + number + ".2");
             assertThat(answer.path("interface-name").asText()).isEqualTo("back" + number);
         }
     }
@@ -276,6 +295,32 @@ class DiagnosisTest {
         assertThat(weir.start(List.of(), "explain", STRANGER, "192.0.2.80:80").finish())
                 .anyMatch(line -> line.matches("rule +:deny 192.0.2.11.*"))
                 .anyMatch(line -> line.matches("refused +denied: .*"));
+    }
+
+    @Test
+    void explain_is_told_of_datagrams_and_of_names_by_its_options() throws IOException {
+        Conversation datagrams = site.lab().closes(Conversation.udp(site.client(), Site.VIP_V4, 91));
+        datagrams.ask();
+        String client = Site.CLIENT_V4 + ":" + datagrams.local().getPort();
+
+        assertThat(weir.start(List.of(), "explain", client, "192.0.2.80:91", "--udp")
+                        .finish())
+                .anyMatch(line -> line.matches("record .* on this node.*"));
+        assertThat(weir.start(List.of(), "explain", client, "192.0.2.80:87", "--sni", "a.shop.test", "--json")
+                        .finish())
+                .anyMatch(line -> line.matches(".*\"target\" ?: ?\"10.80.2.2:80\".*"));
+    }
+
+    @Test
+    void a_trace_of_a_target_leaves_out_the_others() throws IOException {
+        Program trace = trace("--client", "192.0.2.13", "--target", "10.80.2.2", "-n", "6");
+        for (int round = 0; round < 4; round++) {
+            site.lab()
+                    .closes(Conversation.tcp(site.client(), InetAddress.ofLiteral("192.0.2.13"), Site.VIP_V4, 86, 5000))
+                    .seen();
+        }
+
+        assertThat(trace.finish()).hasSize(6).allMatch(line -> line.contains("10.80.2.2:80"));
     }
 
     @ParameterizedTest

@@ -67,6 +67,23 @@ class TopFrameTest {
     }
 
     @Test
+    void failures_are_shown_at_their_target_or_at_their_proxy() throws IOException {
+        TopFrame frame = TopFrame.between(failing(10, 4, 1), failing(12, 18, 7));
+        assertThat(frame.lines("head", TopRow.Order.NEW, false, 100, 24))
+                .anyMatch(line -> line.matches("a +t1 +50 +0 +7 +1 .*"))
+                .anyMatch(line -> line.contains("3/s of b fail without a target"));
+    }
+
+    private static TopFrame.Sample failing(long seconds, int atTarget, int unserved) throws IOException {
+        TopFrame.Sample sample =
+                look(seconds, row("a", "t1", 0, 1, 0, 0).replaceFirst("\\{", "{\"failed\":" + atTarget + ","));
+        return new TopFrame.Sample(
+                sample.nanos(),
+                sample.targets(),
+                Json.read(("{\"b\":" + unserved + "}").getBytes(StandardCharsets.UTF_8)));
+    }
+
+    @Test
     void a_counter_that_began_anew_is_no_negative_rate() throws IOException {
         TopFrame frame = TopFrame.between(look(1, row("a", "t", 100, 0, 50, 50)), look(2, row("a", "t", 3, 0, 5, 7)));
         assertThat(frame.rows().getFirst().opened()).isEqualTo(3);
