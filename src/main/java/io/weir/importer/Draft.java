@@ -77,7 +77,7 @@ final class Draft {
                         new Service(origin, Forms.unique(name, serviceNames), some, alike.routing(), options, lists))));
     }
 
-    private static void requireFamily(Listener listener, Routing routing) {
+    private void requireFamily(Listener listener, Routing routing) {
         IpAddress.Family family = listener.address().family();
         if (routing.pools().stream()
                 .noneMatch(pool -> pool.options.containsKey("encapsulation")
@@ -86,6 +86,17 @@ final class Draft {
             throw new Unsupported("Weir sends " + clients + " clients only to " + clients
                     + " servers, and there is none; name the servers' " + clients
                     + " addresses too, or remove this listener");
+        }
+        List<Server> serving = routing.pools().stream()
+                .flatMap(pool -> pool.servers.stream())
+                .filter(server -> server.mayServe(family))
+                .toList();
+        if (family == IpAddress.Family.V6
+                && !serving.isEmpty()
+                && serving.stream().allMatch(Server::isNamed)) {
+            remarks.differs(
+                    listener.origin(),
+                    "IPv6 clients are served only if the servers' names have IPv6 addresses; look that up before you switch");
         }
     }
 
@@ -137,8 +148,11 @@ final class Draft {
         if (interval != intervalMs || timeout != timeoutMs) {
             remarks.differs(
                     origin,
-                    "Weir checks every %d ms and waits %d ms, because its interval is 1 to 300 s and its timeout at most that"
-                            .formatted(interval, timeout));
+                    "Weir checks every %d ms and waits %d ms, because its interval is 1 to 300 s and its timeout at most that%s"
+                            .formatted(
+                                    interval,
+                                    timeout,
+                                    timeout < timeoutMs ? "; lengthen both if a sound server may answer later" : ""));
         }
         if (rise > 10 || fall > 10) {
             remarks.differs(origin, "at most 10 checks in a row decide; lengthen :interval-ms for more patience");

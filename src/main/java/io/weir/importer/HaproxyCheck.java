@@ -84,14 +84,16 @@ final class HaproxyCheck {
                     line, "Weir checks the server's own address; write a check of :type :command for another one");
         }
         long interval = HaproxyReader.millis(line, options.getOrDefault("inter", "2000"));
-        // The timeout for the answer begins when the connection stands. Without one, the whole check may take the
-        // interval.
+        // The timeout for the answer begins when the connection stands, so connecting gets what the interval leaves.
+        // Without
+        // one, the whole check may take the interval.
+        long answer = timeouts.getOrDefault("check", interval);
         long timeout =
-                timeouts.containsKey("check") ? timeouts.get("check") + timeouts.getOrDefault("connect", 0L) : interval;
+                Math.max(answer, Math.min(answer + timeouts.getOrDefault("connect", 0L), Math.min(interval, 60_000)));
         keys.putAll(draft.timing(
                 line,
                 interval,
-                Math.min(timeout, Math.min(interval, 60_000)),
+                timeout,
                 line.number(options.getOrDefault("rise", "2")),
                 line.number(options.getOrDefault("fall", "3"))));
         return keys;

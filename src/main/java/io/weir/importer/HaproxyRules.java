@@ -20,6 +20,9 @@ final class HaproxyRules {
 
     private final List<Rule<Directive>> backends = new ArrayList<>();
     private final List<Rule<String>> servers = new ArrayList<>();
+    /** By list, the accepts whose conditions Weir cannot decide. They matter only if a refusal follows. */
+    private final Map<String, Map<Directive, String>> undecided = new LinkedHashMap<>();
+
     private final Remarks remarks;
     private final HaproxyFile file;
     private final HaproxyConditions conditions;
@@ -109,8 +112,25 @@ final class HaproxyRules {
     }
 
     private void access(String list, Directive line, int condition, boolean refuses) {
-        Rule<Boolean> rule = new Rule<>(conditions.of(line, condition), refuses);
-        refusals.computeIfAbsent(list, _ -> new ArrayList<>()).add(rule);
+        Map<Directive, String> before = undecided.computeIfAbsent(list, _ -> new LinkedHashMap<>());
+        if (refuses) {
+            before.forEach(remarks::breaks);
+            before.clear();
+        }
+        try {
+            Rule<Boolean> rule = new Rule<>(conditions.of(line, condition), refuses);
+            refusals.computeIfAbsent(list, _ -> new ArrayList<>()).add(rule);
+        } catch (Unsupported unsupported) {
+            if (refuses) {
+                throw unsupported;
+            }
+            before.put(line, String.valueOf(unsupported.getMessage()));
+        }
+    }
+
+    /** Called after the last directive. */
+    void finish() {
+        undecided.values().forEach(accepts -> accepts.keySet().forEach(remarks::meaningless));
     }
 
     private static <T> Optional<T> first(List<Rule<T>> rules, Connection connection) {

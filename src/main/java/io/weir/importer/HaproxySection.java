@@ -66,6 +66,7 @@ final class HaproxySection {
         }
         rules.declareAcls(directives);
         remarks.each(directives, this::take);
+        rules.finish();
         httpOptions.values().forEach(this::ofHttp);
         if (!section.keyword().equals("frontend")) {
             pool.finish(timeouts, isHttp);
@@ -73,6 +74,15 @@ final class HaproxySection {
     }
 
     private void take(Directive line) {
+        if (section.keyword().equals("frontend") && Patterns.matches(line.keyword(), "server(-template)?")) {
+            throw line.refusal("a frontend has no servers");
+        }
+        if (section.keyword().equals("backend") && Patterns.matches(line.keyword(), "bind|(use|default)_backend")) {
+            if (section.block.contains(line)) { // The defaults are for frontends too.
+                remarks.differs(line, "HAProxy ignores this in a backend too; move it to a frontend, or remove it");
+            }
+            return;
+        }
         switch (line.keyword()) {
             case "bind" -> bind(line, 1);
             case "mode" -> mode(line);
@@ -147,7 +157,7 @@ final class HaproxySection {
             throw line.refusal("there is no timeout '" + name + "'");
         }
         timeouts.put(name, HaproxyReader.millis(line, time));
-        if (!name.matches("client|server|tunnel|connect|check")) {
+        if (!name.matches("client|server|tunnel|check")) {
             remarks.meaningless(line);
         }
     }
@@ -235,6 +245,11 @@ final class HaproxySection {
         for (HaproxySection part :
                 Stream.concat(Stream.of(this), backends.values().stream()).toList()) {
             matchKeys.addAll(part.rules.matchKeys());
+            if (part.isHttp && !isHttp) {
+                part.ofClients.values().stream()
+                        .filter(line -> line.keyword().equals("mode"))
+                        .forEach(line -> part.remark("mode", line));
+            }
             idle = Math.max(
                     idle, Math.max(part.timeouts.getOrDefault("server", 0L), part.timeouts.getOrDefault("tunnel", 0L)));
         }

@@ -17,10 +17,10 @@ final class KeepalivedCheck {
 
     /** What a checker takes from its real server, and that from its virtual server. */
     static final Set<String> INHERITED =
-            Remarks.keywords("delay_loop connect_timeout retry nb_get_retry delay_before_retry virtualhost");
+            Remarks.keywords("delay_loop connect_timeout retry delay_before_retry virtualhost");
 
     private static final Set<String> MEANINGLESS = Remarks.keywords("""
-            alpha warmup log_all_failures http_protocol fast_recovery enable_sni tls_compliant bindto bind_if bind_port fwmark user regex_stack
+            alpha warmup log_all_failures http_protocol fast_recovery enable_sni tls_compliant fwmark user regex_stack
             min_reply_length max_reply_length""");
     private static final Set<String> READ = Remarks.keywords("""
             connect_ip connect_port url path status_code regex helo_name name misc_path misc_timeout payload require_reply host type""");
@@ -77,8 +77,9 @@ final class KeepalivedCheck {
      * @param served the port on which Weir would check it unless told otherwise, or 0
      */
     Map<String, String> of(Directive real, int port, int served) {
-        List<Directive> checkers =
-                real.block.stream().filter(KeepalivedCheck::isChecker).toList();
+        List<Directive> checkers = real.block.stream()
+                .filter(line -> isChecker(line) && !isSkipped(line))
+                .toList();
         if (checkers.isEmpty()) {
             return Map.of();
         }
@@ -90,8 +91,8 @@ final class KeepalivedCheck {
         checkers.stream().filter(other -> other != checker).forEach(this::further);
         Map<String, Directive> lines = new HashMap<>();
         Stream.concat(ofVirtualServer.stream(), real.block.stream().filter(line -> INHERITED.contains(line.keyword())))
-                .forEach(line -> put(line, lines));
-        checker.block.forEach(line -> take(line, lines));
+                .forEach(line -> lines.put(line.keyword(), line));
+        checker.block.forEach(line -> take(checker, line, lines));
         Map<String, String> keys = new LinkedHashMap<>();
         keys.put("type", TYPES.getOrDefault(checker.keyword(), ""));
         remarks.read(checker, () -> content(checker, lines, keys));
@@ -113,19 +114,30 @@ final class KeepalivedCheck {
                 "a target has one check with one request, so this one is left out; write one of :type :command to ask for more");
     }
 
-    private static void put(Directive line, Map<String, Directive> lines) {
-        lines.put(line.keyword().equals("nb_get_retry") ? "retry" : line.keyword(), line);
+    private boolean isSkipped(Directive checker) {
+        boolean isEmpty = checker.keyword().equals("MISC_CHECK")
+                && checker.all("misc_path").findAny().isEmpty();
+        if (isEmpty) {
+            remarks.differs(checker, "it has no misc_path, so keepalived skips it too; name its program, or remove it");
+        }
+        return isEmpty;
     }
 
-    private void take(Directive line, Map<String, Directive> lines) {
-        String keyword = line.keyword();
+    private void take(Directive checker, Directive line, Map<String, Directive> lines) {
+        // Only the checkers of HTTP ever had the old word.
+        String keyword =
+                line.keyword().equals("nb_get_retry") && checker.keyword().endsWith("_GET") ? "retry" : line.keyword();
         if (Patterns.matches(keyword, "url|host") && lines.containsKey(keyword)) {
             further(line);
         } else if (READ.contains(keyword) || INHERITED.contains(keyword)) {
-            put(line, lines);
-            line.block.forEach(inner -> take(inner, lines));
+            lines.put(keyword, line);
+            line.block.forEach(inner -> take(checker, inner, lines));
         } else if (MEANINGLESS.contains(keyword)) {
             remarks.meaningless(line);
+        } else if (Patterns.matches(keyword, "bindto|bind_if|bind_port")) {
+            remarks.differs(
+                    line,
+                    "a check comes from the address that this host's route to the server has; let the server accept that one");
         } else if (keyword.equals("digest")) {
             remarks.differs(line, "only the status is checked; name a text of the page as :expect");
         } else if (Patterns.matches(keyword, "misc_dynamic|regex_.*")) {
@@ -178,8 +190,7 @@ final class KeepalivedCheck {
                                         : Forms.regex("(?s).")));
             }
             case "MISC_CHECK" -> {
-                Directive path = Optional.ofNullable(lines.get("misc_path"))
-                        .orElseThrow(() -> checker.refusal("this checker has no misc_path"));
+                Directive path = checker.all("misc_path").toList().getLast();
                 List<String> words = KeepalivedReader.words(path.word(1), false);
                 keys.put(
                         "command",
@@ -200,9 +211,7 @@ final class KeepalivedCheck {
     private Map<String, String> timing(Directive checker, Map<String, Directive> lines) {
         boolean isScript = checker.keyword().equals("MISC_CHECK");
         double interval = value(lines, "delay_loop", 60);
-        double timeout = isScript
-                ? value(lines, "misc_timeout", Math.min(interval, 60))
-                : value(lines, "connect_timeout", Math.min(interval, 5));
+        double timeout = isScript ? value(lines, "misc_timeout", interval) : value(lines, "connect_timeout", 5);
         int retries =
                 (int) value(lines, "retry", isScript ? 0 : checker.keyword().equals("DNS_CHECK") ? 3 : 1);
         if (retries > 0 && value(lines, "delay_before_retry", checker.keyword().endsWith("_GET") ? 3 : 1) < interval) {

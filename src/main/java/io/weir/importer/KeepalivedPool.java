@@ -3,6 +3,7 @@ package io.weir.importer;
 
 import io.weir.model.IpAddress;
 import io.weir.model.PortRange;
+import io.weir.model.Spelling;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -16,7 +17,18 @@ final class KeepalivedPool {
 
     private static final Set<String> MEANINGLESS = Remarks.keywords("""
             nat_mask alpha omega ha_suspend warmup smtp_alert snmp_name inhibit_on_failure sorry_server_inhibit ip_family lthreshold sh-fallback
-            mh-fallback flag-1 flag-3 log_all_failures""");
+            mh-fallback flag-1 flag-3 log_all_failures nb_get_retry""");
+
+    /** A word that is one slip away from these is no keyword of any fork either. */
+    private static final List<String> USUAL = List.of(
+            "weight",
+            "nat_mask",
+            "delay_loop",
+            "lb_algo",
+            "lb_kind",
+            "protocol",
+            "persistence_timeout",
+            "inhibit_on_failure");
 
     private final Draft draft;
     private final Remarks remarks;
@@ -110,7 +122,13 @@ final class KeepalivedPool {
         if (MEANINGLESS.contains(line.keyword())) {
             remarks.meaningless(line);
         } else if (!KeepalivedCheck.INHERITED.contains(line.keyword())) {
-            remarks.unknown(line);
+            Spelling.mistyped(line.keyword(), USUAL)
+                    .ifPresentOrElse(
+                            meant -> remarks.differs(
+                                    line,
+                                    "keepalived does not know this word, and ignores it too; '" + meant
+                                            + "' may be meant"),
+                            () -> remarks.unknown(line));
         }
     }
 
@@ -235,7 +253,10 @@ final class KeepalivedPool {
                 pool.options.put("algorithm", ":least-connections");
                 remarks.differs(line, "Weir takes the server with the fewest connections for its weight");
             }
-            default -> throw line.refusal("'" + scheduler + "' is no scheduler of IPVS");
+            default -> {
+                pool.options.put("algorithm", ":least-connections");
+                remarks.differs(line, "this is no scheduler of IPVS, so wlc holds, as in keepalived; correct it");
+            }
         }
     }
 
@@ -274,6 +295,8 @@ final class KeepalivedPool {
         if (servers > 1 && last("sorry_server").isPresent()) {
             pool.options.put("min-targets", String.valueOf(Math.min(servers, 1024)));
             remarks.differs(line, "Weir counts servers, not weights, and those that are left serve beside the backup");
+        } else {
+            remarks.meaningless(line);
         }
     }
 }

@@ -73,6 +73,10 @@ final class NginxUpstreams {
         if (Patterns.matches(place, "https?://.*")) {
             throw new Unsupported(Remarks.NO_HTTP);
         }
+        if (place.contains("$")) {
+            throw origin.refusal("nginx expands no variable in '" + place
+                    + "'; if this file is a template, import what envsubst makes of it");
+        }
         int colon = place.lastIndexOf(':');
         if (colon < 0) {
             throw origin.refusal("'" + place + "' has no port, and there is no upstream of that name");

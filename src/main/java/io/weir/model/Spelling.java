@@ -4,6 +4,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -39,6 +40,12 @@ public final class Spelling {
                                 && !parts(candidate).equals(parts(compared)))
                         .thenComparing(candidate -> edits(compared, candidate)))
                 .orElseThrow();
+    }
+
+    /** The candidate that is one edit away, if there is one. */
+    public static Optional<String> mistyped(String word, Collection<String> candidates) {
+        return Optional.of(nearest(word, candidates))
+                .filter(near -> word.length() <= MAX_COMPARED && edits(word, near) == 1);
     }
 
     /** The parts between hyphens. Words for the same are one: {@code error-threshold-pct} has those of {@code error-rate-threshold}. */

@@ -85,6 +85,9 @@ class ImportTest {
             K SSL_GET{ url { path /a status_code 200-204 301 } nb_get_retry 4 } => :type :https :path "/a" :expected-codes ["200-204" 301] :interval-ms 60000 :timeout-ms 5000 :healthy-threshold 1 :unhealthy-threshold 5
             K MISC_CHECK {¶misc_path "/bin/ask 'a b' c"¶} => :commands {"ask" ["/bin/ask" "a b" "c"]}
             K notify_down "/bin/tell $(id)" => 10.0.0.1:80' unhealthy') exec /bin/tell '$(id)';;
+            K TCP_CHECK {¶nb_get_retry 4¶} => :unhealthy-threshold 2
+            H timeout check 1s¶timeout connect 5s¶default-server inter 3s => :interval-ms 3000 :timeout-ms 3000
+            H tcp-request content reject if { src 10.0.0.1 }¶tcp-request content accept if HTTP => :deny ["10.0.0.1"]
             K uthreshold 7 => :max-connections 7
             V lvs_method TUN type gue port 6000 => :mode :dsr :encapsulation :gue :gue-port 6000
             V lb_kind dr => :mode :nat
@@ -108,6 +111,7 @@ class ImportTest {
             H bind ":$OTHER" => OTHER is not set
             H option forwardfor¶mode http => HTTP
             H http-request deny => mode tcp
+            H tcp-request content accept if HTTP¶tcp-request content reject if { src 10.0.0.1 } => not by HTTP
             H tcp-request connection reject if { src_conn_rate gt 9 } => :rate-limits
             H tcp-request connection reject unless { src -f missing } => does not exist
             H tcp-request connection reject if { src bad.example.com } => not names
@@ -145,6 +149,8 @@ class ImportTest {
             H log "a => in:3: a quote is not closed
             N proxy_timeout 1s => in:3: 'proxy_timeout' does not end with a ';'
             N listen 81¶proxy_timeout 1s; => in:3: 'proxy_timeout' is no option of listen
+            - frontend f¶bind :1¶server a 10.0.0.1:1 => in:3: a frontend has no servers
+            - upstream u { server ${UP}:1; } server { listen 1; proxy_pass u; } => envsubst
             N } => in:4: this '}' closes nothing
             N include in; => nested too deeply
             V real_server web 80 => in:3: 'web' is no IP address
@@ -198,11 +204,24 @@ class ImportTest {
                 .anySatisfy(line -> assertThat(line).contains("breaks: ", cause));
     }
 
-    @Test
-    void a_pattern_whose_end_is_open_is_named() throws Exception {
-        assertThat(imported("H use-server b if { req.ssl_sni -m reg ^a\\.example\\.com }")
-                        .remarks())
-                .anySatisfy(line -> assertThat(line).contains("differs: ", "names that go on after it"));
+    @ParameterizedTest
+    @CsvSource(delimiterString = " => ", quoteCharacter = '`', textBlock = """
+            H use-server b if { req.ssl_sni -m reg ^a\\.example\\.com } => names that go on after it
+            H timeout check 10s => waits 2000 ms
+            - listen s¶bind :::80¶server a app.example.com:80 => only if the servers' names have IPv6 addresses
+            - frontend f¶bind :1¶default_backend b¶backend b¶mode http¶server a 10.0.0.1 => connections, not requests
+            - frontend f¶bind :1¶default_backend b¶backend b¶use_backend b if { hdr(a) b }¶server a 10.0.0.1 => ignores this in a backend
+            K TCP_CHECK {¶delay_loop 2¶} => waits 2000 ms
+            K TCP_CHECK {¶bindto 10.0.0.9¶} => let the server accept
+            K MISC_CHECK {¶} => keepalived skips it
+            K weigth 3 => 'weight' may be meant
+            V lb_algo balance => wlc holds
+            """)
+    void a_harmless_difference_is_named(String input, String cause) throws Exception {
+        Import imported = imported(input);
+
+        assertThat(imported.remarks()).anySatisfy(line -> assertThat(line).contains("differs: ", cause));
+        assertThat(imported.breaks()).as("%s", imported.remarks()).isFalse();
     }
 
     @Test
