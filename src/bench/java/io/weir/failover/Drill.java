@@ -69,8 +69,7 @@ public final class Drill implements AutoCloseable {
         try {
             this.directory = Files.createTempDirectory(Leftovers.ownName(prefix) + "-drill");
             // The server starts first: a target that is down at the start gets its weight back in steps, and at
-            // different times
-            // on each node.
+            // different times on each node.
             this.server = DrillServer.start(rack);
             for (Place place : rack.places()) {
                 nodes.put(place, Node.on(rack, place, directory, maker));

@@ -84,9 +84,8 @@ final class HaproxyCheck {
                     line, "Weir checks the server's own address; write a check of :type :command for another one");
         }
         long interval = HaproxyReader.millis(line, options.getOrDefault("inter", "2000"));
-        // The timeout for the answer begins when the connection stands, so connecting gets what the interval leaves.
-        // Without
-        // one, the whole check may take the interval.
+        // Without a timeout for the answer, the whole check may take the interval. That timeout begins when the
+        // connection stands, so connecting gets what is left of the interval.
         long answer = timeouts.getOrDefault("check", interval);
         long timeout =
                 Math.max(answer, Math.min(answer + timeouts.getOrDefault("connect", 0L), Math.min(interval, 60_000)));

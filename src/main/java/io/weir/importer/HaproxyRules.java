@@ -20,6 +20,7 @@ final class HaproxyRules {
 
     private final List<Rule<Directive>> backends = new ArrayList<>();
     private final List<Rule<String>> servers = new ArrayList<>();
+
     /** By list, the accepts whose conditions Weir cannot decide. They matter only if a refusal follows. */
     private final Map<String, Map<Directive, String>> undecided = new LinkedHashMap<>();
 

@@ -75,7 +75,7 @@ final class HaproxySection {
 
     private void take(Directive line) {
         if (section.keyword().equals("frontend") && Patterns.matches(line.keyword(), "server(-template)?")) {
-            throw line.refusal("a frontend has no servers");
+            throw line.refusal("a frontend has no servers; move this line to a backend, or make the section a listen");
         }
         if (section.keyword().equals("backend") && Patterns.matches(line.keyword(), "bind|(use|default)_backend")) {
             if (section.block.contains(line)) { // The defaults are for frontends too.
@@ -246,9 +246,7 @@ final class HaproxySection {
                 Stream.concat(Stream.of(this), backends.values().stream()).toList()) {
             matchKeys.addAll(part.rules.matchKeys());
             if (part.isHttp && !isHttp) {
-                part.ofClients.values().stream()
-                        .filter(line -> line.keyword().equals("mode"))
-                        .forEach(line -> part.remark("mode", line));
+                Optional.ofNullable(part.ofClients.get("mode")).ifPresent(line -> part.remark("mode", line));
             }
             idle = Math.max(
                     idle, Math.max(part.timeouts.getOrDefault("server", 0L), part.timeouts.getOrDefault("tunnel", 0L)));

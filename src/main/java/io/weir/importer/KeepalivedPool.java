@@ -19,7 +19,7 @@ final class KeepalivedPool {
             nat_mask alpha omega ha_suspend warmup smtp_alert snmp_name inhibit_on_failure sorry_server_inhibit ip_family lthreshold sh-fallback
             mh-fallback flag-1 flag-3 log_all_failures nb_get_retry""");
 
-    /** A word that is one slip away from these is no keyword of any fork either. */
+    /** An unknown word may protect in a fork of keepalived. One that is a slip away from these is only mistyped. */
     private static final List<String> USUAL = List.of(
             "weight",
             "nat_mask",
