@@ -12,7 +12,6 @@ import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.HashSet;
@@ -23,8 +22,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** One node with a proxy for each way in which a connection can fail. */
 @LabTest
@@ -43,7 +40,6 @@ class DiagnosisTest {
             {:name "names" :listen {:address "192.0.2.80" :port 87} :default-target "10.80.1.2:80"
              :sni-routes [{:sni-hostname "*.shop.test" :target "10.80.2.2:80"}]}
             {:name "flooded" :listen {:address "192.0.2.80" :port 88} :allow ["203.0.113.0/24"] :default-target "10.80.1.2:80"}
-            {:name "traced" :listen {:address "192.0.2.80" :port 89} :allow ["203.0.113.0/24"] :default-target "10.80.1.2:80"}
             {:name "astray" :listen {:address "192.0.2.80" :port 90} :default-target "10.99.0.2:80"}
             {:name "first" :listen {:address "192.0.2.80" :port 91} :default-target "10.80.1.2:80"}
             {:name "second" :listen {:address "192.0.2.80" :port 92} :default-target "10.80.1.2:80"}
@@ -65,24 +61,24 @@ class DiagnosisTest {
         site = Site.twoArm(2, Site.Frames.WHOLE);
         weir = new Weir(site.balancer(), "weir");
         console = new Console(site.balancer());
-        site.client().address("eth0", STRANGER + "/24", "192.0.2.12/24", "192.0.2.13/24");
+        site.client().address("eth0", STRANGER + "/24", "192.0.2.12/24");
         List.of(80, 83, 84).forEach(port -> Backend.start(site.serverHost(1), "web1", port));
         List.of(80, 82, 98).forEach(port -> Backend.start(site.serverHost(2), "web2", port));
         run();
     }
 
     private static void run() {
-        node = weir.begin(configuration("native"));
+        node = weir.begin(configuration());
         node.await(line -> line.contains(" ready: "));
     }
 
-    private static String configuration(String mode) {
+    private static String configuration() {
         return """
                 {:proxies [%s]
-                 :settings {:pin-path "%s" :xdp-mode :%s :admin-api {:enabled true} :syn-timeout-sec 1 :vrrp-notify-fifo "%s"
+                 :settings {:pin-path "%s" :xdp-mode :native :admin-api {:enabled true} :syn-timeout-sec 1 :vrrp-notify-fifo "%s"
                             :closing-timeout-sec 600 :access-log {:enabled true :path "%s"}}}
                 """.formatted(
-                PROXIES, weir.pins(), mode, site.lab().file("vrrp"), site.lab().file("access.log"));
+                PROXIES, weir.pins(), site.lab().file("vrrp"), site.lab().file("access.log"));
     }
 
     @AfterAll
@@ -312,108 +308,6 @@ class DiagnosisTest {
     }
 
     @Test
-    void a_trace_of_a_target_leaves_out_the_others() throws IOException {
-        Program trace = trace("--client", "192.0.2.13", "--target", "10.80.2.2", "-n", "6");
-        for (int round = 0; round < 4; round++) {
-            site.lab()
-                    .closes(Conversation.tcp(site.client(), InetAddress.ofLiteral("192.0.2.13"), Site.VIP_V4, 86, 5000))
-                    .seen();
-        }
-
-        assertThat(trace.finish()).hasSize(6).allMatch(line -> line.contains("10.80.2.2:80"));
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"tc", "generic", "native"})
-    void trace_shows_both_sides_of_each_packet_and_wireshark_reads_them(String mode) throws IOException {
-        weir.write(configuration(mode));
-        console.post("reload", "");
-        assertThat(console.get("interfaces").findValuesAsText("mode")).containsOnly(mode);
-        Path file = site.lab().file(mode + ".pcapng");
-        Program trace = trace("--proxy", "web", "--client", "2001:db8::10", "-n", "3", "--pcap", file.toString());
-
-        site.lab().closes(Conversation.tcp(site.client(), Site.VIP_V4, 80)).ask();
-        site.lab().closes(Conversation.tcp(site.client(), Site.VIP_V6, 80)).ask();
-
-        List<String> lines = trace.finish();
-        assertThat(lines)
-                .hasSize(3)
-                .allMatch(line -> line.contains(" web ") && line.contains(" => ") && !line.contains("192.0.2"));
-        assertThat(lines.getFirst()).matches(".* front .*\\[2001:db8::80]:80.* => .*\\[fd80:1::2]:80.* forwarded.*");
-        assertThat(site.balancer()
-                        .run(
-                                "tshark -Qr " + file
-                                        + " -P -c 4 -T fields -e ipv6.src -e ipv6.dst -e tcp.flags -e frame.comment 2>/dev/null")
-                        .lines())
-                .map(line -> line.replace('\t', ' ').replaceAll(" \\(.*", ""))
-                .containsExactly(
-                        "2001:db8::10 2001:db8::80 0x0002 in: forwarded",
-                        "2001:db8::10 fd80:1::2 0x0002 out: forwarded",
-                        "fd80:1::2 2001:db8::10 0x0012 in: forwarded",
-                        "2001:db8::80 2001:db8::10 0x0012 out: forwarded");
-    }
-
-    @Test
-    void one_trace_runs_at_a_time_is_bounded_and_ends_when_its_reader_dies() {
-        Program first = trace("--client", STRANGER);
-        Path kept = site.lab().write("kept.pcapng", "earlier frames");
-        Program.End second =
-                weir.start(List.of(), "trace", "--pcap", kept.toString()).end();
-        assertThat(kept).hasContent("earlier frames");
-        assertThat(second.errors().toString()).contains("another trace runs");
-        assertThat(Crowd.ask(200, () -> Conversation.tcp(site.client(), Site.VIP_V4, 80)))
-                .as("others are not disturbed")
-                .containsOnlyKeys("web1", "web2");
-
-        site.client().in(() -> {
-            try (DatagramSocket socket = new DatagramSocket(new InetSocketAddress(STRANGER, 0))) {
-                for (int i = 0; i < 20_000; i++) {
-                    socket.send(new DatagramPacket(new byte[1], 1, new InetSocketAddress(Site.VIP_V4, 89)));
-                }
-            }
-            return null;
-        });
-        first.await(line -> line.contains("packets were left out"));
-        first.kill();
-
-        awaitNoTrace();
-    }
-
-    @Test
-    void a_trace_of_what_is_not_there_is_refused_or_ends() {
-        assertThat(weir.start(List.of(), "trace", "--target", "10.9.9.9")
-                        .end()
-                        .errors()
-                        .toString())
-                .contains("there is no target 10.9.9.9");
-
-        console.post("proxies", """
-{"name": "brief", "listen": {"address": "192.0.2.80", "port": 96}, "default-target": "10.80.1.2:80"}""");
-        Program trace = trace("--proxy", "brief");
-        console.delete("proxies/brief");
-
-        assertThat(trace.end().errors().toString()).contains("the proxy was removed");
-    }
-
-    @Test
-    void a_trace_can_be_piped_into_wireshark() throws IOException {
-        awaitNoTrace();
-        Program piped = site.balancer()
-                .start(
-                        "bash",
-                        "-c",
-                        String.join(" ", weir.words("trace", "--proxy", "first", "-n", "1", "--pcap", "-"))
-                                + " | tshark -r - -T fields -e frame.comment");
-        piped.await(line -> line.contains("tracing"));
-        site.lab().closes(Conversation.tcp(site.client(), Site.VIP_V4, 91)).ask();
-
-        assertThat(piped.finish())
-                .satisfiesExactly(
-                        in -> assertThat(in).startsWith("in: forwarded"),
-                        out -> assertThat(out).startsWith("out: forwarded"));
-    }
-
-    @Test
     void a_backup_says_where_the_traffic_is() throws IOException {
         Files.writeString(site.lab().file("vrrp"), "INSTANCE \"clients\" BACKUP 100\n", StandardOpenOption.WRITE);
         Await.until(
@@ -425,23 +319,6 @@ class DiagnosisTest {
             assertThat(end.output() + " " + end.errors()).contains("the traffic is on the other node");
         }
         Files.writeString(site.lab().file("vrrp"), "INSTANCE \"clients\" MASTER 100\n", StandardOpenOption.WRITE);
-    }
-
-    private static Program trace(String... options) {
-        awaitNoTrace();
-        Program trace = weir.start(
-                List.of(), Stream.concat(Stream.of("trace"), Stream.of(options)).toArray(String[]::new));
-        trace.await(line -> line.contains("tracing"));
-        return trace;
-    }
-
-    /** The data path traces while its settings name a time in the future. */
-    private static void awaitNoTrace() {
-        Await.until(
-                "the trace has ended",
-                () -> site.balancer()
-                        .run("bpftool map dump pinned " + weir.pins() + "/*/settings")
-                        .contains("\"trace_until\": 0"));
     }
 
     /** One datagram from each of so many ports. */
@@ -472,7 +349,7 @@ class DiagnosisTest {
 
     /** Without those that other tests let fail. */
     private static List<String> counts() {
-        return counts("(?!flooded|traced|unseen).*");
+        return counts("(?!flooded|unseen).*");
     }
 
     private static List<String> counts(String proxies) {

@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.testing.LabTest;
+import java.io.IOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** {@code weir trace} beside a node that forwards and denies. */
+@LabTest
+class TraceTest {
+
+    private static final String STRANGER = "192.0.2.11";
+    private static final String PROXIES = """
+            {:name "web" :listen {:addresses ["192.0.2.80" "2001:db8::80"] :port 80} :deny ["192.0.2.11"]
+             :default-target [{:ip "10.80.1.2" :port 80 :weight 3} {:ip "10.80.2.2" :port 80 :weight 1} {:ip "fd80:1::2" :port 80 :weight 1}]}
+            {:name "turns" :listen {:address "192.0.2.80" :port 86} :algorithm :round-robin :mode :full-nat :default-target ["10.80.1.2:80" "10.80.2.2:80"]}
+            {:name "traced" :listen {:address "192.0.2.80" :port 89} :allow ["203.0.113.0/24"] :default-target "10.80.1.2:80"}
+            {:name "first" :listen {:address "192.0.2.80" :port 91} :default-target "10.80.1.2:80"}
+            """;
+
+    private static Site site;
+    private static Weir weir;
+    private static Console console;
+
+    @BeforeAll
+    static void start() {
+        site = Site.twoArm(2, Site.Frames.WHOLE);
+        weir = new Weir(site.balancer(), "weir");
+        console = new Console(site.balancer());
+        site.client().address("eth0", STRANGER + "/24", "192.0.2.13/24");
+        Backend.start(site.serverHost(1), "web1", 80);
+        Backend.start(site.serverHost(2), "web2", 80);
+        weir.begin(configuration("native")).await(line -> line.contains(" ready: "));
+    }
+
+    private static String configuration(String mode) {
+        return "{:proxies [%s] :settings {:pin-path \"%s\" :xdp-mode :%s :admin-api {:enabled true}}}"
+                .formatted(PROXIES, weir.pins(), mode);
+    }
+
+    @AfterAll
+    static void stop() {
+        site.close();
+    }
+
+    @Test
+    void a_trace_of_a_target_leaves_out_the_others() throws IOException {
+        Program trace = trace("--client", "192.0.2.13", "--target", "10.80.2.2", "-n", "6");
+        for (int round = 0; round < 4; round++) {
+            site.lab()
+                    .closes(Conversation.tcp(site.client(), InetAddress.ofLiteral("192.0.2.13"), Site.VIP_V4, 86, 5000))
+                    .seen();
+        }
+
+        assertThat(trace.finish()).hasSize(6).allMatch(line -> line.contains("10.80.2.2:80"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"tc", "generic", "native"})
+    void trace_shows_both_sides_of_each_packet_and_wireshark_reads_them(String mode) throws IOException {
+        weir.write(configuration(mode));
+        console.post("reload", "");
+        assertThat(console.get("interfaces").findValuesAsText("mode")).containsOnly(mode);
+        Path file = site.lab().file(mode + ".pcapng");
+        Program trace = trace("--proxy", "web", "--client", "2001:db8::10", "-n", "3", "--pcap", file.toString());
+
+        site.lab().closes(Conversation.tcp(site.client(), Site.VIP_V4, 80)).ask();
+        site.lab().closes(Conversation.tcp(site.client(), Site.VIP_V6, 80)).ask();
+
+        List<String> lines = trace.finish();
+        assertThat(lines)
+                .hasSize(3)
+                .allMatch(line -> line.contains(" web ") && line.contains(" => ") && !line.contains("192.0.2"));
+        assertThat(lines.getFirst()).matches(".* front .*\\[2001:db8::80]:80.* => .*\\[fd80:1::2]:80.* forwarded.*");
+        assertThat(site.balancer()
+                        .run(
+                                "tshark -Qr " + file
+                                        + " -P -c 4 -T fields -e ipv6.src -e ipv6.dst -e tcp.flags -e frame.comment 2>/dev/null")
+                        .lines())
+                .map(line -> line.replace('\t', ' ').replaceAll(" \\(.*", ""))
+                .containsExactly(
+                        "2001:db8::10 2001:db8::80 0x0002 in: forwarded",
+                        "2001:db8::10 fd80:1::2 0x0002 out: forwarded",
+                        "fd80:1::2 2001:db8::10 0x0012 in: forwarded",
+                        "2001:db8::80 2001:db8::10 0x0012 out: forwarded");
+    }
+
+    @Test
+    void one_trace_runs_at_a_time_is_bounded_and_ends_when_its_reader_dies() {
+        Program first = trace("--client", STRANGER);
+        Path kept = site.lab().write("kept.pcapng", "earlier frames");
+        Program.End second =
+                weir.start(List.of(), "trace", "--pcap", kept.toString()).end();
+        assertThat(kept).hasContent("earlier frames");
+        assertThat(second.errors().toString()).contains("another trace runs");
+        assertThat(Crowd.ask(200, () -> Conversation.tcp(site.client(), Site.VIP_V4, 80)))
+                .as("others are not disturbed")
+                .containsOnlyKeys("web1", "web2");
+
+        site.client().in(() -> {
+            try (DatagramSocket socket = new DatagramSocket(new InetSocketAddress(STRANGER, 0))) {
+                for (int i = 0; i < 20_000; i++) {
+                    socket.send(new DatagramPacket(new byte[1], 1, new InetSocketAddress(Site.VIP_V4, 89)));
+                }
+            }
+            return null;
+        });
+        first.await(line -> line.contains("packets were left out"));
+        first.kill();
+
+        awaitNoTrace();
+    }
+
+    @Test
+    void a_trace_of_what_is_not_there_is_refused_or_ends() {
+        assertThat(weir.start(List.of(), "trace", "--target", "10.9.9.9")
+                        .end()
+                        .errors()
+                        .toString())
+                .contains("there is no target 10.9.9.9");
+
+        console.post("proxies", """
+{"name": "brief", "listen": {"address": "192.0.2.80", "port": 96}, "default-target": "10.80.1.2:80"}""");
+        Program trace = trace("--proxy", "brief");
+        console.delete("proxies/brief");
+
+        assertThat(trace.end().errors().toString()).contains("the proxy was removed");
+    }
+
+    @Test
+    void a_trace_can_be_piped_into_wireshark() throws IOException {
+        awaitNoTrace();
+        Program piped = site.balancer()
+                .start(
+                        "bash",
+                        "-c",
+                        String.join(" ", weir.words("trace", "--proxy", "first", "-n", "1", "--pcap", "-"))
+                                + " | tshark -r - -T fields -e frame.comment");
+        piped.await(line -> line.contains("tracing"));
+        site.lab().closes(Conversation.tcp(site.client(), Site.VIP_V4, 91)).ask();
+
+        assertThat(piped.finish())
+                .satisfiesExactly(
+                        in -> assertThat(in).startsWith("in: forwarded"),
+                        out -> assertThat(out).startsWith("out: forwarded"));
+    }
+
+    private static Program trace(String... options) {
+        awaitNoTrace();
+        Program trace = weir.start(
+                List.of(), Stream.concat(Stream.of("trace"), Stream.of(options)).toArray(String[]::new));
+        trace.await(line -> line.contains("tracing"));
+        return trace;
+    }
+
+    /** The data path traces while its settings name a time in the future. */
+    private static void awaitNoTrace() {
+        Await.until(
+                "the trace has ended",
+                () -> site.balancer()
+                        .run("bpftool map dump pinned " + weir.pins() + "/*/settings")
+                        .contains("\"trace_until\": 0"));
+    }
+}
