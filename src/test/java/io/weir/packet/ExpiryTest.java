@@ -229,8 +229,11 @@ class ExpiryTest extends SurroundedTest {
             story.handshake();
             story.path().objects().startExpiry();
             for (int i = 0; i < 4; i++) {
+                // Expiry could find the flow silent just as the packet comes, and count that a moment later.
+                rest(story, NodeAbi.EXPIRY_PAUSE_SECONDS);
                 story.later(Setup.TCP_MEMORY_SECONDS - 100);
                 story.asks(story.tcp(CLIENT, VIP, ACK));
+                rest(story, 0);
                 passAll(story);
             }
             story.answers(story.tcp(TARGET, CLIENT, RST)); // which is no early one
