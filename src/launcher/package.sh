@@ -7,7 +7,7 @@
 PACKAGING_PACKAGES=(strip=binutils git=git)
 
 # What the node uses of Java. jdk.crypto.ec: TLS; jdk.zipfs: the dashboard's files.
-JAVA_MODULES=java.base,java.logging,java.management,java.naming,java.xml,jdk.crypto.ec,jdk.management,jdk.unsupported,jdk.zipfs
+JAVA_MODULES=java.base,java.logging,java.management,java.naming,java.xml,jdk.crypto.ec,jdk.management,jdk.net,jdk.unsupported,jdk.zipfs
 
 # Where the package has its Java, and its jars, which are the same on all processors.
 HOME_OF_PACKAGE=usr/lib/weir

@@ -11,6 +11,7 @@ import io.weir.model.ProxyOption;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Doubt;
 import io.weir.policy.HealthTrack;
+import io.weir.probe.ProcessReaper;
 import io.weir.probe.Program;
 import java.io.IOException;
 import java.time.Duration;
@@ -30,6 +31,7 @@ public final class HealthNotifier implements AutoCloseable {
     private static final Duration MAX_WAIT = Duration.ofSeconds(1);
 
     private final Engine engine;
+    private final ProcessReaper reaper = new ProcessReaper();
     private final Thread thread = Thread.ofVirtual().name("weir-notify").unstarted(this::follow);
 
     /** The targets whose last notification said that they are unhealthy. */
@@ -90,7 +92,7 @@ public final class HealthNotifier implements AutoCloseable {
         try {
             List<String> words =
                     state.desired().orElseThrow().settings().commands().get(name);
-            Optional.ofNullable(words == null ? null : Program.run(words, environment, TIMEOUT))
+            Optional.ofNullable(words == null ? null : Program.run(words, environment, TIMEOUT, reaper))
                     .filter(outcome -> !outcome.isSuccess())
                     .ifPresent(outcome -> LOG.warn("command {} for target {}: {}", name, target, outcome.text()));
         } catch (IOException unstarted) {
@@ -101,5 +103,6 @@ public final class HealthNotifier implements AutoCloseable {
     @Override
     public void close() {
         thread.interrupt();
+        reaper.close();
     }
 }

@@ -7,6 +7,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.UnknownHostException;
 import java.util.Optional;
+import jdk.net.ExtendedSocketOptions;
 
 /** Whether somebody answers on a TCP port. */
 public final class Reachability {
@@ -27,6 +28,9 @@ public final class Reachability {
 
     private static Optional<String> connect(InetSocketAddress to) {
         try (Socket socket = new Socket()) {
+            // A reset replaces the last ACK of the handshake, or MySQL would count a failed login against this host.
+            socket.setOption(ExtendedSocketOptions.TCP_QUICKACK, false);
+            socket.setSoLinger(true, 0);
             socket.connect(to, TIMEOUT_MS);
             return Optional.empty();
         } catch (IOException e) {

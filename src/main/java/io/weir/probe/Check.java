@@ -25,7 +25,7 @@ sealed interface Check
     CheckResult run(Probe probe, CheckConnection connection) throws IOException;
 
     /** @param commands see {@link io.weir.model.Settings#commands} */
-    static Check of(HealthCheck.Type type, Supplier<Map<String, List<String>>> commands) {
+    static Check of(HealthCheck.Type type, Supplier<Map<String, List<String>>> commands, ProcessReaper reaper) {
         return switch (type) {
             case NONE -> new NoCheck();
             case TCP, TLS -> new StreamCheck();
@@ -37,7 +37,7 @@ sealed interface Check
             case REDIS -> new RedisCheck();
             case SMTP -> new SmtpCheck();
             case PING -> new PingCheck();
-            case COMMAND -> new CommandCheck(commands.get());
+            case COMMAND -> new CommandCheck(commands.get(), reaper);
         };
     }
 }

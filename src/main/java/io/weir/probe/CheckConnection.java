@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import jdk.net.ExtendedSocketOptions;
 
 /**
  * The connection of one health check. One deadline covers the whole check: when it passes, the socket is closed, which
@@ -89,6 +90,16 @@ final class CheckConnection implements AutoCloseable {
         Socket stream = probe.hasTls() ? tls.over(socket, probe, this) : socket;
         enter(Phase.ANSWER);
         return stream;
+    }
+
+    /**
+     * Waits for the target's SYN-ACK, and answers it with a reset when this connection is closed. The kernel holds the last ACK of the
+     * handshake back for 200 ms, so the target's program never gets the connection. MySQL and MariaDB would count it as a failed login.
+     */
+    void halfOpen(Probe probe) throws IOException {
+        socket.setOption(ExtendedSocketOptions.TCP_QUICKACK, false);
+        socket.setSoLinger(true, 0);
+        stream(probe);
     }
 
     Dialogue dialogue(Probe probe) throws IOException {

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 
 /** {@code :type :command}: a program of the node's own file, which passes with exit code 0. */
-record CommandCheck(Map<String, List<String>> commands) implements Check {
+record CommandCheck(Map<String, List<String>> commands, ProcessReaper reaper) implements Check {
 
     @Override
     public CheckResult run(Probe probe, CheckConnection connection) throws IOException {
@@ -20,7 +20,10 @@ record CommandCheck(Map<String, List<String>> commands) implements Check {
         probe.name().ifPresent(host -> environment.put("WEIR_HOST", host));
         try {
             Program.Outcome outcome =
-                    Program.run(words, environment, probe.check().timeout());
+                    Program.run(words, environment, probe.check().timeout(), reaper);
+            if (reaper.isClosed()) { // it may have killed the program
+                return new CheckResult.NotMade("health checks have ended");
+            }
             CheckError error = outcome.exitCode().isPresent() ? CheckError.UNEXPECTED_STATUS : CheckError.TIMEOUT;
             return outcome.isSuccess()
                     ? connection.passed(outcome.text())

@@ -17,8 +17,7 @@ import java.util.function.Supplier;
 
 /**
  * Makes single health checks. Each runs on a virtual thread and over its own connection. It leaves this host like a
- * connection of any other program. A TCP check closes its connection regularly. A reset would avoid a minute of
- * TIME_WAIT on this host, but many servers log every reset.
+ * connection of any other program.
  */
 public final class HealthChecks implements AutoCloseable {
 
@@ -28,6 +27,7 @@ public final class HealthChecks implements AutoCloseable {
     private final Tls tls;
     private final Detours detours;
     private final Supplier<Map<String, List<String>>> commands;
+    private final ProcessReaper reaper = new ProcessReaper();
     private final Set<CheckConnection> running = ConcurrentHashMap.newKeySet();
     private final ScheduledThreadPoolExecutor deadlines = new ScheduledThreadPoolExecutor(
             1, Thread.ofPlatform().name("weir-checks").daemon().factory());
@@ -67,7 +67,7 @@ public final class HealthChecks implements AutoCloseable {
                 if (deadlines.isShutdown()) { // close() has cancelled the deadlines, and may have missed this check
                     connection.abandon();
                 }
-                return Check.of(probe.check().type(), commands).run(probe, connection);
+                return Check.of(probe.check().type(), commands, reaper).run(probe, connection);
             } catch (IOException failed) {
                 CheckResult result = connection.failureResult(failed);
                 return connection.isConnecting() ? explain(result, probe) : result;
@@ -125,5 +125,6 @@ public final class HealthChecks implements AutoCloseable {
     public void close() {
         deadlines.shutdownNow();
         running.forEach(CheckConnection::abandon);
+        reaper.close();
     }
 }

@@ -11,9 +11,10 @@ import java.util.stream.Stream;
 
 /** {@code :type :mysql}, for MySQL and MariaDB. It always goes through the login, because a server blocks a host whose connections break off before that (max_connect_errors). Without a {@code :user}, a server that denies access works. */
 record MysqlCheck() implements Check {
+    static final String DEFAULT_USER = "weir";
+
     private static final char OK = 0;
     private static final char GREETING = 10;
-    private static final char OTHER_METHOD = 0xfe;
     private static final char ERROR = 0xff;
     private static final String QUIT = "\1";
     private static final String QUERY = "\3";
@@ -22,8 +23,21 @@ record MysqlCheck() implements Check {
     private static final String LOGIN =
             Dialogue.littleEndian(0x88201, 4) + Dialogue.littleEndian(1 << 24, 4) + (char) 33 + "\0".repeat(23);
 
-    /** Access is denied, also for lack of a password or of TLS. */
-    private static final List<String> DENIED = Stream.of(1045, 1698, 3159)
+    /** The request for MariaDB's ed25519 method. An answer of another length than a signature's counts as a broken handshake. */
+    private static final String ED25519 = (char) 0xfe + "client_ed25519\0";
+
+    private static final int SIGNATURE_BYTES = 64;
+
+    /** An account can have several methods, and a method several rounds. */
+    private static final int LAST_LOGIN_PACKET = 15;
+
+    /**
+     * Errors about the account, not the server. A server treats an unknown user like an account with a random method, so any of them can
+     * come: access denied (1045, 1698), a method that is unsupported or not loaded (1251, 1275, 1524), an expired password (1820, 1862),
+     * TLS required (3159), and a locked account (3118, 3955, 4150, 4151).
+     */
+    private static final List<String> DENIED = Stream.of(
+                    1045, 1698, 1251, 1275, 1524, 1820, 1862, 3159, 3118, 3955, 4150, 4151)
             .map(code -> ERROR + Dialogue.littleEndian(code, 2))
             .toList();
 
@@ -36,15 +50,7 @@ record MysqlCheck() implements Check {
     public CheckResult run(Probe probe, CheckConnection connection) throws IOException {
         CheckOptions options = probe.check().options();
         Dialogue dialogue = connection.dialogue(probe);
-        String answer = receive(dialogue);
-        if (answer.charAt(0) != GREETING) {
-            throw failure(answer);
-        }
-        answer = receive(
-                dialogue.send(packet(1, LOGIN + options.user().orElse("weir") + "\0\0mysql_native_password\0")));
-        if (answer.charAt(0) == OTHER_METHOD) {
-            answer = receive(dialogue.send(packet(3, "")));
-        }
+        String answer = logIn(dialogue, options.user().orElse(DEFAULT_USER));
         if (answer.charAt(0) != OK) {
             if (options.user().isPresent() || DENIED.stream().noneMatch(answer::startsWith)) {
                 throw failure(answer);
@@ -53,13 +59,31 @@ record MysqlCheck() implements Check {
         }
         CheckResult result = connection.passed("logged in to MySQL");
         if (options.role().isPresent()) {
-            String readOnly = dialogue.send(packet(0, QUERY + "select @@read_only + 0"))
-                    .expect(ROW)
-                    .group(1);
+            String columns = receive(dialogue.send(packet(0, QUERY + "select @@read_only + 0")));
+            if (columns.charAt(0) == ERROR) {
+                throw failure(columns);
+            }
+            String readOnly = dialogue.expect(ROW).group(1);
             result = connection.hasRole(readOnly.equals("0"), options.role().get());
         }
         dialogue.send(packet(0, QUIT));
         return result;
+    }
+
+    /** Waits for the greeting, and logs in with an empty password. Returns the server's last packet. */
+    static String logIn(Dialogue dialogue, String user) throws IOException {
+        String answer = receive(dialogue);
+        if (answer.charAt(0) != GREETING) {
+            throw failure(answer);
+        }
+        answer = receive(dialogue.send(packet(1, LOGIN + user + "\0\0mysql_native_password\0")));
+        for (int number = 3;
+                number <= LAST_LOGIN_PACKET && answer.charAt(0) != OK && answer.charAt(0) != ERROR;
+                number += 2) {
+            answer = receive(
+                    dialogue.send(packet(number, answer.startsWith(ED25519) ? "\0".repeat(SIGNATURE_BYTES) : "")));
+        }
+        return answer;
     }
 
     private static String packet(int number, String body) {

@@ -4,24 +4,27 @@ package io.weir.probe;
 import io.weir.model.CheckOptions;
 import io.weir.probe.Dialogue.UnexpectedException;
 import java.io.IOException;
-import java.util.Objects;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** {@code :type :postgres}, by version 3.0 of its protocol. A server works if it asks for a password or rejects the user, but not while it starts, stops or has no free connection. */
 record PostgresCheck() implements Check {
     private static final int VERSION = 3 << 16;
 
-    /** The class of SQLSTATE. */
-    private static final String NOT_AUTHORIZED = "28";
+    /**
+     * SQLSTATEs about the check's user or database, not the server: not authorized (class 28), and a database that is missing, forbidden
+     * or closed.
+     */
+    private static final Pattern DENIED = Pattern.compile("28...|3D000|42501|55000");
 
-    /** A request for a password, an ErrorResponse with its code and message, or ReadyForQuery. */
-    private static final Pattern LOGIN = Pattern.compile(
-            "(?s)^R\\x00{3}.\\x00{3}[^\\x00]|\\x00C(?<state>[0-9A-Z]{5})\\x00M(?<error>[^\\x00]*)\\x00|(?<ready>Z\\x00{3}\\x05I)");
+    /** The type and length of a message. */
+    private static final Pattern HEADER = Pattern.compile("(?s)^([A-Za-z])\\x00\\x00(.)(.)");
 
-    /** A DataRow with one boolean, and all up to ReadyForQuery. */
-    private static final Pattern ROW =
-            Pattern.compile("(?s)D\\x00{3}\\x0b\\x00\\x01\\x00{3}\\x01([tf]).*Z\\x00{3}\\x05I");
+    private static final String AUTHENTICATION_OK = "R\0\0\0\0";
+
+    /** The start of a DataRow with one column of one byte. */
+    private static final String ROW = "D\0\1\0\0\0\1";
 
     @Override
     public CheckResult run(Probe probe, CheckConnection connection) throws IOException {
@@ -29,26 +32,59 @@ record PostgresCheck() implements Check {
         String startup = Dialogue.bigEndian(VERSION, 4) + "user\0"
                 + options.user().orElse("weir") + "\0database\0postgres\0application_name\0weir\0\0";
         Dialogue dialogue = connection.dialogue(probe).send(message("", startup));
-        MatchResult answer = dialogue.expect(LOGIN);
-        boolean isLoggedIn = answer.group("ready") != null;
-        String state = Objects.requireNonNullElse(answer.group("state"), "");
-        if (!isLoggedIn && (options.role().isPresent() || !state.isEmpty() && !state.startsWith(NOT_AUTHORIZED))) {
-            throw new UnexpectedException("PostgreSQL: "
-                    + (state.isEmpty()
-                            ? "it asks for a password, so its role is not known"
-                            : Dialogue.printable(answer.group("error"))));
+        String answer = receive(dialogue, "REZ");
+        if (answer.equals(AUTHENTICATION_OK)) {
+            answer = receive(dialogue, "EZ");
         }
         CheckResult result = connection.passed("PostgreSQL takes connections");
+        if (!answer.startsWith("Z")) {
+            boolean isDenied =
+                    answer.startsWith("R") || DENIED.matcher(field(answer, 'C')).matches();
+            if (options.role().isPresent() || !isDenied) {
+                throw failure(answer);
+            }
+            return result;
+        }
         if (options.role().isPresent()) {
-            String inRecovery = dialogue.send(message("Q", "select pg_is_in_recovery()\0"))
-                    .expect(ROW)
-                    .group(1);
-            result = connection.hasRole(inRecovery.equals("f"), options.role().get());
+            String row = receive(dialogue.send(message("Q", "select pg_is_in_recovery()\0")), "DE");
+            if (!row.startsWith(ROW)) {
+                throw failure(row);
+            }
+            receive(dialogue, "Z");
+            result = connection.hasRole(row.equals(ROW + "f"), options.role().get());
         }
-        if (isLoggedIn) {
-            dialogue.send(message("X", ""));
-        }
+        dialogue.send(message("X", ""));
         return result;
+    }
+
+    /** Returns the type and body of the next message of one of these types. Others are skipped, such as warnings, which look like errors. */
+    private static String receive(Dialogue dialogue, String types) throws IOException {
+        while (true) {
+            MatchResult header = dialogue.expect(HEADER);
+            int length =
+                    header.group(2).charAt(0) << Byte.SIZE | header.group(3).charAt(0);
+            String body = dialogue.expect(Pattern.compile("(?s)^.{" + Math.max(0, length - 4) + "}"))
+                    .group();
+            if (types.contains(header.group(1))) {
+                return header.group(1) + body;
+            }
+        }
+    }
+
+    /** A field of an ErrorResponse; empty if it is missing. */
+    private static String field(String error, char code) {
+        return Stream.of(error.substring(1).split("\0", -1))
+                .filter(field -> field.indexOf(code) == 0)
+                .map(field -> field.substring(1))
+                .findFirst()
+                .orElse("");
+    }
+
+    private static UnexpectedException failure(String answer) {
+        return new UnexpectedException("PostgreSQL: "
+                + (answer.startsWith("R")
+                        ? "it asks for a password, so its role is not known"
+                        : Dialogue.printable(field(answer, 'M'))));
     }
 
     private static String message(String type, String body) {

@@ -13,12 +13,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /** Runs a program of {@code :commands}: without a shell, without input, and with none of this process's environment. */
 public final class Program {
     private static final String PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+    private static final String RUN_VARIABLE = "WEIR_RUN";
     private static final int MAX_OUTPUT = 200;
     private static final Duration OUTPUT_TIME = Duration.ofMillis(100);
 
@@ -53,37 +55,36 @@ public final class Program {
     }
 
     /** @throws IOException if it cannot be started */
-    public static Outcome run(List<String> words, Map<String, String> environment, Duration timeout)
+    public static Outcome run(
+            List<String> words, Map<String, String> environment, Duration timeout, ProcessReaper reaper)
             throws IOException, InterruptedException {
         if (!Files.isExecutable(Path.of(words.getFirst()))) {
             throw new IOException(words.getFirst() + " is missing, or this user may not run it");
         }
-        // In a process group of its own, all that it has started can be ended with it.
         ProcessBuilder builder = new ProcessBuilder(
                         Stream.concat(Stream.of("setsid"), words.stream()).toList())
                 .redirectErrorStream(true);
         builder.environment().clear();
         builder.environment().put("PATH", PATH);
         builder.environment().putAll(environment);
+        String run = Long.toHexString(ThreadLocalRandom.current().nextLong());
+        builder.environment().put(RUN_VARIABLE, run);
         Process process = builder.start();
+        reaper.started(process.pid(), RUN_VARIABLE + "=" + run);
+        boolean hasEnded = false;
         try {
             process.getOutputStream().close();
             CompletableFuture<String> output = new CompletableFuture<>();
             // A read from a pipe blocks the carrier of a virtual thread.
             Thread.ofPlatform().name("weir-command").daemon().start(() -> read(process.getInputStream(), output));
-            boolean hasEnded = process.waitFor(timeout);
+            hasEnded = process.waitFor(timeout);
             return new Outcome(
                     hasEnded ? OptionalInt.of(process.exitValue()) : OptionalInt.empty(),
                     output.completeOnTimeout("", OUTPUT_TIME.toMillis(), TimeUnit.MILLISECONDS)
                             .join());
         } finally {
             process.destroyForcibly();
-            new ProcessBuilder("/bin/sh", "-c", "kill -s KILL -- -" + process.pid())
-                    .redirectError(ProcessBuilder.Redirect.DISCARD)
-                    .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                    .start()
-                    .getOutputStream()
-                    .close();
+            reaper.ended(process.pid(), hasEnded);
         }
     }
 

@@ -4,11 +4,12 @@ package io.weir.probe;
 import io.weir.model.CheckOptions;
 import io.weir.probe.Dialogue.UnexpectedException;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
-/** {@code :type :redis}: PING, or ROLE. A server that asks for a password works, but does not tell its role. */
+/** {@code :type :redis}: PING, and then ROLE. A server that asks for a password works, but does not report its role. */
 record RedisCheck() implements Check {
     /** The first word of a line, or of the first element of an array. */
     private static final Pattern ANSWER =
@@ -17,15 +18,23 @@ record RedisCheck() implements Check {
     @Override
     public CheckResult run(Probe probe, CheckConnection connection) throws IOException {
         Optional<CheckOptions.Role> wanted = probe.check().options().role();
-        Dialogue dialogue = connection.dialogue(probe).send(wanted.isPresent() ? "ROLE\r\n" : "PING\r\n");
-        MatchResult answer = dialogue.expect(ANSWER);
-        String word = answer.group(1);
-        if (wanted.isPresent() && (word.equals("master") || word.equals("slave"))) {
-            return connection.hasRole(word.equals("master"), wanted.get());
+        // ROLE alone is not enough: Redis answers it while it loads its data, and while it refuses other commands as a
+        // stale replica.
+        Dialogue dialogue = connection.dialogue(probe).send("PING\r\n");
+        String word = require(dialogue, "+PONG", "-NOAUTH", "-NOPERM");
+        if (wanted.isEmpty()) {
+            return connection.passed("Redis " + word.substring(1));
         }
-        if (wanted.isPresent() || !(word.equals("+PONG") || word.equals("-NOAUTH"))) {
+        String role = require(dialogue.send("ROLE\r\n"), "master", "slave");
+        return connection.hasRole(role.equals("master"), wanted.get());
+    }
+
+    /** Returns the first word of the next answer. */
+    private static String require(Dialogue dialogue, String... allowed) throws IOException {
+        MatchResult answer = dialogue.expect(ANSWER);
+        if (!List.of(allowed).contains(answer.group(1))) {
             throw new UnexpectedException("Redis: " + Dialogue.printable(answer.group()));
         }
-        return connection.passed("Redis " + word.substring(1));
+        return answer.group(1);
     }
 }

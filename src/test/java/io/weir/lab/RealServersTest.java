@@ -46,18 +46,28 @@ class RealServersTest {
     void mariadb() {
         Path data = site.lab().file("mariadb");
         host.run("mariadb-install-db --no-defaults --user=root --datadir=" + data + " >/dev/null 2>&1");
+        // The server counts failed handshakes only for hosts whose names it can resolve.
+        Path hosts = site.lab().write("hosts", "127.0.0.1 localhost\n10.80.1.1 balancer\n");
         host.start(
+                        "unshare",
+                        "--mount",
+                        "sh",
+                        "-c",
+                        "mount --bind " + hosts + " /etc/hosts && exec \"$0\" \"$@\"",
                         "mariadbd",
                         "--no-defaults",
                         "--user=root",
                         "--datadir=" + data,
                         "--socket=" + data.resolve("s"),
-                        "--skip-name-resolve",
                         "--max-connect-errors=2")
                 .await(line -> line.contains("ready for connections"));
         String sql = "mariadb --no-defaults -S " + data.resolve("s") + " -e ";
         host.run(sql + "'create user monitor; create user secret identified by \"x\"'");
 
+        IntStream.range(0, 5).forEach(_ -> passes(3306, ":type :mysql"));
+        IntStream.range(0, 5).forEach(_ -> passes(3306, ":type :tcp"));
+        host.run(sql
+                + "'install soname \"auth_ed25519\"; create user weir identified via ed25519 using password(\"x\")'");
         IntStream.range(0, 5).forEach(_ -> passes(3306, ":type :mysql"));
         passes(3306, ":type :mysql :user \"monitor\" :role :primary");
         fails(3306, ":type :mysql :user \"secret\"", "Access denied");

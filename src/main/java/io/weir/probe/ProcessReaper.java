@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.probe;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
+
+/**
+ * Kills the processes that programs leave behind. Each program leads a session, which its children stay in even if they make a process
+ * group of their own, as timeout(1) does. Daemons leave the session too, and are found by a variable that they inherit. They are killed
+ * only if the program did not end by itself, because sendmail and ssh start them on purpose.
+ */
+public final class ProcessReaper implements AutoCloseable {
+
+    /** Linux cannot signal a session, so all of /proc is read. One scan serves all programs that have ended within this time. */
+    private static final Duration BATCH_TIME = Duration.ofMillis(200);
+
+    /** The position in /proc/PID/stat, counted from the first field after the name. */
+    private static final int SESSION_FIELD = 3;
+
+    private final Map<Long, String> running = new HashMap<>();
+    private final Set<Long> endedSessions = new HashSet<>();
+    private final Set<String> endedMarkers = new HashSet<>();
+    private volatile boolean closed;
+
+    /** @param marker an entry of the program's environment, as {@code NAME=value}, that no other run has */
+    void started(long pid, String marker) {
+        synchronized (this) {
+            running.put(pid, marker);
+        }
+        if (closed) {
+            close();
+        }
+    }
+
+    synchronized void ended(long pid, boolean byItself) {
+        String marker = running.remove(pid);
+        if (marker == null) {
+            return;
+        }
+        if (endedSessions.isEmpty()) {
+            Thread.ofPlatform().name("weir-reaper").daemon().start(() -> {
+                LockSupport.parkNanos(BATCH_TIME.toNanos());
+                sweep();
+            });
+        }
+        endedSessions.add(pid);
+        if (!byItself) {
+            endedMarkers.add(marker);
+        }
+    }
+
+    boolean isClosed() {
+        return closed;
+    }
+
+    /** Kills the running programs too, before it returns. */
+    @Override
+    public void close() {
+        synchronized (this) {
+            closed = true;
+            endedSessions.addAll(running.keySet());
+            endedMarkers.addAll(running.values());
+            running.clear();
+        }
+        sweep();
+    }
+
+    private void sweep() {
+        Set<Long> sessions;
+        Set<String> markers;
+        synchronized (this) {
+            sessions = Set.copyOf(endedSessions);
+            markers = Set.copyOf(endedMarkers);
+            endedSessions.clear();
+            endedMarkers.clear();
+        }
+        Set<Long> seen = new HashSet<>();
+        // A process can fork between the listing and its death, so the scan is repeated until it kills nothing.
+        for (boolean again = !sessions.isEmpty(); again; ) {
+            again = false;
+            for (long pid : pids()) {
+                if (seen.add(pid) && (isInSession(pid, sessions) || hasMarker(pid, markers))) {
+                    again |= ProcessHandle.of(pid)
+                            .map(ProcessHandle::destroyForcibly)
+                            .orElse(true);
+                }
+            }
+        }
+    }
+
+    private static List<Long> pids() {
+        String[] names = Path.of("/proc").toFile().list();
+        return Stream.ofNullable(names)
+                .flatMap(Stream::of)
+                .filter(name -> Character.isDigit(name.charAt(0)))
+                .map(Long::valueOf)
+                .toList();
+    }
+
+    private static boolean isInSession(long pid, Set<Long> sessions) {
+        String stat = read(pid, "stat");
+        String[] fields = stat.substring(stat.lastIndexOf(')') + 1).strip().split(" ", SESSION_FIELD + 2);
+        return fields.length > SESSION_FIELD && sessions.contains(Long.valueOf(fields[SESSION_FIELD]));
+    }
+
+    private static boolean hasMarker(long pid, Set<String> markers) {
+        return !markers.isEmpty()
+                && Stream.of(read(pid, "environ").split("\0", -1)).anyMatch(markers::contains);
+    }
+
+    /** Empty if the process is gone or belongs to another user. */
+    private static String read(long pid, String file) {
+        try {
+            return Files.readString(Path.of("/proc/" + pid, file), StandardCharsets.ISO_8859_1);
+        } catch (IOException unreadable) {
+            return "";
+        }
+    }
+}

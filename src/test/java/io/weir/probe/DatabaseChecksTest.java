@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.probe;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.config.ConfigFile;
+import io.weir.host.Reachability;
+import io.weir.model.Endpoint;
+import io.weir.model.Proxy;
+import io.weir.testing.Edns;
+import java.io.BufferedReader;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Checks against fake databases that answer as the real ones do. */
+class DatabaseChecksTest {
+
+    private static final String MYSQL_GREETING = (char) 10 + "8.4.0\0";
+
+    private final HealthChecks checks = new HealthChecks();
+
+    @AfterEach
+    void close() {
+        checks.close();
+    }
+
+    /** MySQL would count each accepted connection as a failed login. */
+    @Test
+    void the_server_accepts_no_connection_of_a_plain_tcp_check_or_of_the_doctor() throws IOException {
+        try (ServerSocket server = new ServerSocket(0, 50, InetAddress.ofLiteral("127.0.0.1"))) {
+            Endpoint target = Endpoint.of("127.0.0.1", server.getLocalPort());
+            assertThat(run(target, ":type :tcp")).isInstanceOf(CheckResult.Passed.class);
+            assertThat(Reachability.of(target)).isEmpty();
+
+            try (Socket client = new Socket(server.getInetAddress(), server.getLocalPort());
+                    Socket first = server.accept()) {
+                assertThat(first.getPort()).isEqualTo(client.getLocalPort());
+            }
+        }
+    }
+
+    @Test
+    void a_tcp_check_with_a_PROXY_header_finishes_the_login_of_MySQL() throws Exception {
+        Proxy proxy = ConfigFile.parse("""
+                {:proxies [{:name "db" :listen {:port 3306} :default-target "10.0.0.1:3306" :proxy-protocol :v2}]}
+                """, "weir.edn").proxies().getFirst();
+        CompletableFuture<String> login = new CompletableFuture<>();
+        try (FakeServer server = FakeServer.of((connection, _) -> {
+            sendMysql(connection, 0, MYSQL_GREETING);
+            connection.getInputStream().skipNBytes(28);
+            login.complete(receiveMysql(connection, 1));
+            sendMysql(connection, 2, mysqlError(1045));
+        })) {
+            assertThat(checks.run(new Probe(server.endpoint(), Edns.check(":type :tcp")).behind(proxy)))
+                    .isInstanceOf(CheckResult.Passed.class);
+            assertThat(login.get(5, TimeUnit.SECONDS)).contains("weir\0");
+        }
+    }
+
+    /** The server asks for each method in turn, and then ends the login with the error. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            ''          | ''                         | 1045 | ''   | true
+            ''          | ''                         | 1524 | ''   | true
+            ''          | ''                         | 4151 | ''   | true
+            ''          | caching_sha2_password      | 1045 | 0    | true
+            ''          | client_ed25519             | 1045 | 64   | true
+            ''          | dialog client_ed25519      | 1045 | 0 64 | true
+            ''          | ''                         | 1040 | ''   | false
+            ''          | ''                         | 1053 | ''   | false
+            :user "app" | ''                         | 1524 | ''   | false
+            """)
+    void MySQL_passes_if_only_the_account_is_refused(
+            String keys, String methods, int error, String answerLengths, boolean passes) {
+        List<String> lengths = new CopyOnWriteArrayList<>();
+        try (FakeServer server = FakeServer.of((connection, _) -> {
+            sendMysql(connection, 0, MYSQL_GREETING);
+            receiveMysql(connection, 1);
+            int number = 2;
+            for (String method : methods.isEmpty() ? new String[0] : methods.split(" ")) {
+                sendMysql(connection, number++, (char) 0xfe + method + "\0scramble");
+                lengths.add(String.valueOf(receiveMysql(connection, number++).length()));
+            }
+            sendMysql(connection, number, mysqlError(error));
+        })) {
+            CheckResult result = run(server.endpoint(), ":type :mysql " + keys);
+            assertThat(result).isInstanceOf(passes ? CheckResult.Passed.class : CheckResult.Failed.class);
+            assertThat(result.message()).isEqualTo(passes ? "MySQL takes connections" : "MySQL: error " + error);
+            assertThat(String.join(" ", lengths)).isEqualTo(answerLengths);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"-LOADING, master, :primary", "-MASTERDOWN, slave, :replica"})
+    void a_Redis_that_refuses_commands_fails_although_it_reports_its_role(String error, String role, String wanted) {
+        try (FakeServer server = FakeServer.of((connection, _) -> {
+            BufferedReader lines =
+                    new BufferedReader(new InputStreamReader(connection.getInputStream(), StandardCharsets.US_ASCII));
+            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                send(
+                        connection,
+                        line.equals("ROLE") ? "*3\r\n$" + role.length() + "\r\n" + role + "\r\n" : error + "\r\n");
+            }
+        })) {
+            assertThat(run(server.endpoint(), ":type :redis :role " + wanted))
+                    .isInstanceOfSatisfying(
+                            CheckResult.Failed.class,
+                            failed -> assertThat(failed.message()).isEqualTo("Redis: " + error));
+        }
+    }
+
+    /** The server accepts the user, and then sends a notice (N) or an error (E) with the SQLSTATE. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            ''                         | N | 01000 | true  | PostgreSQL takes connections
+            :user "app" :role :primary | N | 01000 | true  | it is the primary
+            :user "app" :role :replica | N | 01000 | false | it is the primary
+            ''                         | E | 28000 | true  | PostgreSQL takes connections
+            ''                         | E | 3D000 | true  | PostgreSQL takes connections
+            ''                         | E | 42501 | true  | PostgreSQL takes connections
+            :user "app" :role :primary | E | 42501 | false | PostgreSQL: state 42501
+            ''                         | E | 53300 | false | PostgreSQL: state 53300
+            ''                         | E | 57P03 | false | PostgreSQL: state 57P03
+            """)
+    void PostgreSQL_passes_if_it_only_warns_or_refuses_the_database(
+            String keys, String type, String state, boolean passes, String message) {
+        try (FakeServer server = FakeServer.of((connection, _) -> {
+            DataInputStream in = new DataInputStream(connection.getInputStream());
+            in.skipNBytes(in.readInt() - 4);
+            send(
+                    connection,
+                    postgres("R", "\0\0\0\0") + postgres(type, "SLEVEL\0C" + state + "\0Mstate " + state + "\0\0"));
+            if (type.equals("N")) {
+                send(connection, postgres("Z", "I"));
+                while (in.read() == 'Q') {
+                    in.skipNBytes(in.readInt() - 4);
+                    send(connection, postgres("D", "\0\1\0\0\0\1f") + postgres("C", "SELECT 1\0") + postgres("Z", "I"));
+                }
+            }
+        })) {
+            CheckResult result = run(server.endpoint(), ":type :postgres " + keys);
+            assertThat(result).isInstanceOf(passes ? CheckResult.Passed.class : CheckResult.Failed.class);
+            assertThat(result.message()).isEqualTo(message);
+        }
+    }
+
+    private static String postgres(String type, String body) {
+        return type + "\0\0\0" + (char) (body.length() + 4) + body;
+    }
+
+    private static String mysqlError(int code) {
+        return "" + (char) 0xff + (char) (code % 256) + (char) (code / 256) + "#HY000error " + code;
+    }
+
+    private static void sendMysql(Socket connection, int number, String body) throws IOException {
+        send(connection, (char) body.length() + "\0\0" + (char) number + body);
+    }
+
+    private static String receiveMysql(Socket connection, int number) throws IOException {
+        byte[] header = connection.getInputStream().readNBytes(4);
+        if (header.length < 4 || header[3] != number) {
+            throw new IOException("packet " + number + " is missing");
+        }
+        return new String(connection.getInputStream().readNBytes(header[0]), StandardCharsets.ISO_8859_1);
+    }
+
+    private static void send(Socket connection, String bytes) throws IOException {
+        connection.getOutputStream().write(bytes.getBytes(StandardCharsets.ISO_8859_1));
+    }
+
+    private CheckResult run(Endpoint target, String keys) {
+        return checks.run(new Probe(target, Edns.check(keys)));
+    }
+}
