@@ -80,7 +80,7 @@ done; done; done)
     echo "ip address add 10.80.1.2/24 dev eth0; ip address add fd80:1::2/64 dev eth0 nodad"
     echo "ip route add default via 10.80.1.1; ip route add ::/0 via fd80:1::1"
     while read -r port _; do # each twice, because an operator may do that
-        "$ROOT/weir" backend "p$port" -c "$LAB/weir.edn" | sed -n '/^# The same at each boot/q; p; p'
+        "$ROOT/weir" backend "p$port" --from 192.0.2.1 --from 2001:db8::1 -c "$LAB/weir.edn" | sed -n '/^# The same at each boot/q; p; p'
         echo "socat -b 65536 TCP6-LISTEN:$port,ipv6only=0,fork,reuseaddr EXEC:cat,nofork &"
     done <<<"$PROXIES"
     echo wait

@@ -18,10 +18,11 @@ import java.util.stream.Stream;
  *
  * @param tunnels the families in which tunnels lead to the servers
  */
-public record BackendDraft(String proxy, List<IpAddress> vips, DirectReturn directReturn, List<Family> tunnels) {
+public record BackendDraft(
+        String proxy, List<IpAddress> vips, DirectReturn directReturn, List<Family> tunnels, TunnelPath path) {
 
     /** Empty for a proxy in another mode. A host name is taken to have an address of the VIP's family. */
-    public static Optional<BackendDraft> of(Proxy proxy) {
+    public static Optional<BackendDraft> of(Proxy proxy, TunnelPath path) {
         List<Family> tunnels = proxy.groups()
                 .flatMap(group -> group.targets().stream())
                 .flatMap(target -> target.destination() instanceof Destination.Fixed fixed
@@ -34,7 +35,7 @@ public record BackendDraft(String proxy, List<IpAddress> vips, DirectReturn dire
                 .toList();
         return proxy.directReturn()
                 .map(directReturn ->
-                        new BackendDraft(proxy.name(), proxy.listen().addresses(), directReturn, tunnels));
+                        new BackendDraft(proxy.name(), proxy.listen().addresses(), directReturn, tunnels, path));
     }
 
     /** Why a proxy has none. */
@@ -42,12 +43,25 @@ public record BackendDraft(String proxy, List<IpAddress> vips, DirectReturn dire
         return proxy + " is not in :mode :dsr, so its servers need neither the VIP nor a tunnel";
     }
 
+    /** Why the commands cannot be written, if a tunnel has no sender. */
+    public Optional<String> obstacle() {
+        return tunnels.stream()
+                .filter(outer -> path.senders(outer).isEmpty())
+                .findFirst()
+                .map(outer -> "no IPv" + (outer == Family.V4 ? 4 : 6)
+                        + " address is known from which the nodes send to the tunnel of " + proxy
+                        + ": name their network with weir backend --from");
+    }
+
     /**
-     * The settings come before the address, so that the server never answers ARP for it. Neighbour discovery needs none: IPv6 answers
+     * The rules come before the tunnel, so that it is never open to all. The settings come before the address, so that the server never answers ARP for it. Neighbour discovery needs none: IPv6 answers
      * only for the addresses of the interface that is asked.
      */
     public List<String> commands() {
-        return vips.stream().flatMap(vip -> commands(vip).stream()).distinct().toList();
+        List<String> rules = tunnels.isEmpty() ? List.of() : TunnelRules.commands(this);
+        return Stream.concat(rules.stream(), vips.stream().flatMap(vip -> commands(vip).stream()))
+                .distinct()
+                .toList();
     }
 
     private List<String> commands(IpAddress vip) {
@@ -100,12 +114,13 @@ public record BackendDraft(String proxy, List<IpAddress> vips, DirectReturn dire
         return "weir-backend-" + proxy + ".service";
     }
 
-    /** A unit of systemd that runs the commands at each boot, before any server starts. */
+    /** A unit of systemd that runs the commands at each boot, before any server starts, and again when nftables.service has flushed the rules. */
     public String unit() {
         return """
                 [Unit]
                 Description=The VIP %s of the proxy %s
-                After=systemd-sysctl.service
+                After=systemd-sysctl.service nftables.service
+                PartOf=nftables.service
                 Before=network.target
 
                 [Service]

@@ -12,6 +12,7 @@ import io.weir.model.MappedList;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import io.weir.setup.BackendDraft;
+import io.weir.setup.TunnelPath;
 import java.util.List;
 
 /** The proxies. */
@@ -62,9 +63,13 @@ final class ProxyRoutes {
     record BackendView(String unitName, String unit, List<String> commands) {}
 
     private BackendView backend(String name) {
-        return BackendDraft.of(require(node, name).proxy())
-                .map(draft -> new BackendView(draft.unitName(), draft.unit(), draft.commands()))
+        Proxy proxy = require(node, name).proxy();
+        BackendDraft draft = BackendDraft.of(proxy, TunnelPath.fromThisHost(proxy, settings(node)))
                 .orElseThrow(() -> new Refusal(409, "not-now", BackendDraft.notDsrMessage(name)));
+        draft.obstacle().ifPresent(obstacle -> {
+            throw new Refusal(409, "not-now", obstacle);
+        });
+        return new BackendView(draft.unitName(), draft.unit(), draft.commands());
     }
 
     /** The settings, whose defaults apply to new parts of the configuration. */

@@ -6,9 +6,14 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
+import io.weir.model.Cidr;
+import io.weir.model.Desired;
 import io.weir.model.Proxy;
 import io.weir.setup.BackendDraft;
+import io.weir.setup.TunnelPath;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -22,11 +27,15 @@ import picocli.CommandLine.Parameters;
             "Print what a Linux server needs to be a target in direct server return.",
             "",
             "The output is a shell script for root on that server. It sets the VIP, the ARP settings and the tunnel,"
-                    + " and installs a unit of systemd that does the same at each boot.",
+                    + " and installs a unit of systemd that does the same at each boot. With a tunnel, it lets only the nodes"
+                    + " send to it, and lowers the MSS.",
             "",
-            "Exit codes: 0 printed; 2 the file has no such proxy in this mode."
+            "Exit codes: 0 printed; 2 the file has no such proxy in this mode, or the tunnel has no sender."
         })
 final class BackendCommand extends PrintingCommand {
+
+    private static final int MIN_MTU = 1280;
+    private static final int MAX_MTU = 65_535;
 
     private final CommandServices services;
 
@@ -40,6 +49,21 @@ final class BackendCommand extends PrintingCommand {
                     "The configuration file (or WEIR_CONFIG, which the package sets to /etc/weir/weir.edn; default: config.edn)")
     private @Nullable Path given;
 
+    @Option(
+            names = "--from",
+            paramLabel = "NETWORK",
+            description =
+                    "An address or network that may send to the tunnel; repeatable (default: this host's networks towards"
+                            + " the targets, the source addresses and the seeds)")
+    private List<String> senders = new ArrayList<>();
+
+    @Option(
+            names = "--mtu",
+            paramLabel = "BYTES",
+            description =
+                    "The MTU of the path from the nodes to the servers (default: that of this host's interface, at most 1500)")
+    private @Nullable Integer mtu;
+
     BackendCommand(CommandServices services) {
         this.services = services;
     }
@@ -47,13 +71,17 @@ final class BackendCommand extends PrintingCommand {
     @Override
     public Integer call() {
         Path config = RunOptions.config(Optional.ofNullable(given), services);
-        Proxy proxy = services.served(services.load(config).desired(), config).proxies().stream()
+        Desired desired = services.served(services.load(config).desired(), config);
+        Proxy proxy = desired.proxies().stream()
                 .filter(one -> one.name().equals(name))
                 .findFirst()
                 .orElseThrow(() -> new CommandFailure(
                         ExitCode.USAGE, config + " has no proxy '" + name + "'; weir check lists its proxies"));
-        BackendDraft draft = BackendDraft.of(proxy)
+        BackendDraft draft = BackendDraft.of(proxy, path(TunnelPath.fromThisHost(proxy, desired.settings())))
                 .orElseThrow(() -> new CommandFailure(ExitCode.USAGE, BackendDraft.notDsrMessage(name)));
+        draft.obstacle().ifPresent(obstacle -> {
+            throw new CommandFailure(ExitCode.USAGE, obstacle);
+        });
 
         ObjectNode view = JsonNodeFactory.instance
                 .objectNode()
@@ -81,5 +109,20 @@ final class BackendCommand extends PrintingCommand {
                         draft.unit())));
         out().flush();
         return ExitCode.DONE;
+    }
+
+    private TunnelPath path(TunnelPath found) {
+        if (mtu != null && (mtu < MIN_MTU || mtu > MAX_MTU)) {
+            throw new CommandFailure(ExitCode.USAGE, "--mtu is " + MIN_MTU + " to " + MAX_MTU + ", not " + mtu);
+        }
+        try {
+            return new TunnelPath(
+                    senders.isEmpty()
+                            ? found.senders()
+                            : senders.stream().map(Cidr::parse).toList(),
+                    mtu == null ? found.mtu() : mtu);
+        } catch (IllegalArgumentException malformed) {
+            throw new CommandFailure(ExitCode.USAGE, "--from: " + malformed.getMessage(), malformed);
+        }
     }
 }

@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.testing.LabTest;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The rules that {@code weir backend} prints, on a server. The tunnel devices are left out, because a test kernel may lack them. */
+@LabTest
+class TunnelRulesTest {
+
+    private final Lab lab = new Lab();
+    private final Host node = lab.host("node");
+    private final Host stranger = lab.host("stranger");
+    private final Host server = lab.host("server");
+    private final Weir weir = new Weir(node, "weir");
+
+    @BeforeEach
+    void build() {
+        lab.link(node, "eth0", server, "eth0");
+        lab.link(stranger, "eth0", server, "eth1");
+        node.address("eth0", "10.0.1.1/24", "fd00:1::1/64");
+        server.address("eth0", "10.0.1.2/24", "fd00:1::2/64");
+        stranger.address("eth0", "10.0.2.1/24", "fd00:2::1/64");
+        server.address("eth1", "10.0.2.2/24", "fd00:2::2/64");
+        server.address("lo", "192.0.2.80/32", "2001:db8::80/128");
+        stranger.defaultRoute("10.0.2.2", "fd00:2::2");
+        server.run("nft 'add table inet seen; add chain inet seen late { type filter hook input priority 10; };"
+                + " add rule inet seen late meta l4proto { 4, 41, udp } counter'");
+        weir.write("""
+                {:proxies [{:name "a.4" :mode :dsr :encapsulation :ipip :default-target "10.0.1.2:80"
+                            :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 80}}
+                           {:name "b-6" :mode :dsr :encapsulation :gue :gue-port 6080 :default-target "[fd00:1::2]:80"
+                            :listen {:interfaces ["eth0"] :address "2001:db8::80" :port 80}}]}
+                """);
+    }
+
+    @AfterEach
+    void close() {
+        lab.close();
+    }
+
+    @Test
+    void only_the_nodes_reach_a_tunnel_and_a_second_run_replaces_the_rules() {
+        install("a.4");
+        install("b-6");
+        for (String tunnel : List.of(
+                "IP4-SENDTO:10.0.1.2:4",
+                "IP6-SENDTO:[fd00:1::2]:4",
+                "IP6-SENDTO:[fd00:1::2]:41",
+                "UDP6-SENDTO:[fd00:1::2]:6080")) {
+            assertThat(passes(node, tunnel)).as("the node by " + tunnel).isTrue();
+            assertThat(passes(stranger, tunnel)).as("a stranger by " + tunnel).isFalse();
+        }
+        assertThat(passes(stranger, "UDP6-SENDTO:[fd00:1::2]:53")).isTrue();
+        assertThat(mss("192.0.2.80")).isEqualTo(1500 - 20 - 40);
+        assertThat(mss("2001:db8::80")).isEqualTo(1500 - 48 - 60);
+        assertThat(mss("10.0.2.2")).isEqualTo(1500 - 40);
+
+        install("a.4", "--from", "10.0.2.0/24", "--from", "10.0.2.1", "--mtu", "1400");
+        assertThat(passes(node, "IP4-SENDTO:10.0.1.2:4")).isFalse();
+        assertThat(passes(stranger, "IP4-SENDTO:10.0.1.2:4")).isTrue();
+        assertThat(passes(node, "UDP6-SENDTO:[fd00:1::2]:6080")).isTrue();
+        assertThat(mss("192.0.2.80")).isEqualTo(1400 - 20 - 40);
+        assertThat(server.run("nft list chain inet weir_backend senders")).containsOnlyOnce("jump from_a.4");
+
+        Program.End refused = backend("b-6", "--from", "10.0.1.1").end();
+        assertThat(refused.status()).isEqualTo(2);
+        assertThat(refused.errors()).anyMatch(line -> line.contains("no IPv6 address is known"));
+    }
+
+    private Program backend(String... arguments) {
+        return weir.start(
+                List.of(),
+                Stream.concat(Stream.of("backend", "-c", lab.file("weir.edn").toString()), Stream.of(arguments))
+                        .toArray(String[]::new));
+    }
+
+    private void install(String... arguments) {
+        server.run(backend(arguments).finish().stream()
+                .filter(line -> line.startsWith("nft "))
+                .collect(Collectors.joining("\n")));
+    }
+
+    /** Sends one packet, and waits until the server has counted it as passed or dropped. */
+    private boolean passes(Host sender, String socatAddress) {
+        String rules = server.run("nft list ruleset");
+        String passed = server.run("nft list table inet seen");
+        sender.run("echo packet | socat -u - '" + socatAddress + "'");
+        Await.until(
+                "the packet has arrived", () -> !server.run("nft list ruleset").equals(rules));
+        return !server.run("nft list table inet seen").equals(passed);
+    }
+
+    /** The MSS that the server has offered. Without timestamps, the client's socket shows it unchanged. */
+    private int mss(String address) {
+        stranger.run("sysctl -qw net.ipv4.tcp_timestamps=0");
+        return server.in(() -> {
+            try (ServerSocket listener = new ServerSocket(0);
+                    Socket client = stranger.in(() -> new Socket(address, listener.getLocalPort()))) {
+                String socket = stranger.run("ss -Hti sport = :" + client.getLocalPort());
+                return Integer.parseInt(socket.replaceFirst("(?s).* mss:([0-9]+).*", "$1"));
+            }
+        });
+    }
+}
