@@ -17,11 +17,14 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -37,6 +40,11 @@ public final class Bird {
     /** The start of a route to a single address. */
     private static final Pattern HOST_ROUTE = Pattern.compile("(?m)^([0-9.]+(?=/32 )|[0-9a-f:]+(?=/128 ))");
 
+    private static final Pattern BFD_PROTOCOL = Pattern.compile("(?m)^(\\S+) +BFD +\\S+ +up ");
+
+    /** The address, the interface and the state. */
+    private static final Pattern BFD_SESSION = Pattern.compile("(?m)^([0-9a-f.:]+) +\\S+ +(\\S+) ");
+
     private Bird() {}
 
     /** These VIPs, with what BIRD says now. */
@@ -50,6 +58,48 @@ public final class Bird {
 
     /** @throws IOException with a message that says what to do */
     static List<Session> sessions(Path socket) throws IOException {
+        return converse(socket, bird -> {
+            List<Session> sessions = new ArrayList<>();
+            for (Session session : parse(bird.ask("show protocols all"))) {
+                List<String> exported = session.established()
+                        ? hosts(bird.ask("show route exported '" + session.name() + "' where dest = RTD_BLACKHOLE"))
+                        : List.of();
+                sessions.add(
+                        new Session(session.name(), session.neighbor(), session.state(), exported, session.error()));
+            }
+            return sessions;
+        });
+    }
+
+    /**
+     * The state of BFD in lower case, by the neighbour's address without its zone. BGP does not show it: a session comes up and stays up
+     * with a router that has never answered BFD.
+     *
+     * @throws IOException with a message that says what to do
+     */
+    public static Map<String, String> bfdStates(Path socket) throws IOException {
+        return converse(socket, bird -> {
+            Map<String, String> states = new HashMap<>();
+            for (MatchResult protocol :
+                    BFD_PROTOCOL.matcher(bird.ask("show protocols")).results().toList()) {
+                BFD_SESSION
+                        .matcher(bird.ask("show bfd sessions '" + protocol.group(1) + "'"))
+                        .results()
+                        .forEach(row -> states.put(row.group(1), row.group(2).toLowerCase(Locale.ROOT)));
+            }
+            return states;
+        });
+    }
+
+    private interface Connection {
+        String ask(String command) throws IOException;
+    }
+
+    private interface Conversation<T> {
+        T with(Connection bird) throws IOException;
+    }
+
+    private static <T> T converse(Path socket, Conversation<T> conversation) throws IOException {
         CompletableFuture<Void> done =
                 new CompletableFuture<Void>().completeOnTimeout(null, PATIENCE_SECONDS, TimeUnit.SECONDS);
         try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
@@ -57,19 +107,10 @@ public final class Bird {
             channel.connect(UnixDomainSocketAddress.of(socket));
             BufferedReader lines = new BufferedReader(Channels.newReader(channel, StandardCharsets.UTF_8));
             answer(lines);
-            channel.write(StandardCharsets.UTF_8.encode("show protocols all\n"));
-            List<Session> sessions = new ArrayList<>();
-            for (Session session : parse(answer(lines))) {
-                List<String> exported = List.of();
-                if (session.established()) {
-                    channel.write(StandardCharsets.UTF_8.encode(
-                            "show route exported '" + session.name() + "' where dest = RTD_BLACKHOLE\n"));
-                    exported = hosts(answer(lines));
-                }
-                sessions.add(
-                        new Session(session.name(), session.neighbor(), session.state(), exported, session.error()));
-            }
-            return sessions;
+            return conversation.with(command -> {
+                channel.write(StandardCharsets.UTF_8.encode(command + "\n"));
+                return answer(lines);
+            });
         } catch (IOException failed) {
             throw new IOException(advice(socket, failed), failed);
         } finally {

@@ -22,6 +22,7 @@ import io.weir.model.Proxy;
 import io.weir.policy.VipRole;
 import io.weir.setup.Network.Held;
 import io.weir.vip.KeepalivedFile;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -95,11 +96,39 @@ public final class VipChecks {
                 .filter(BgpStatus.Session::established)
                 .forEach(session -> findings.add(
                         good("the BGP session " + session.name() + " with " + session.neighbor() + " is established")));
+        findings.addAll(bfd(status.sessions().stream()
+                .filter(BgpStatus.Session::established)
+                .toList()));
         vips().forEach((vip, proxy) -> findings.add(
                 announced.contains(vip)
                         ? good("BIRD is to announce " + vip + " of " + proxy.name())
                         : warning(vip + " of " + proxy.name() + " is not announced: 'weir status' says why")));
         return findings;
+    }
+
+    private List<Finding> bfd(List<BgpStatus.Session> established) {
+        if (established.isEmpty()) {
+            return List.of();
+        }
+        try {
+            Map<String, String> states = Bird.bfdStates(desired.settings().bgp().controlSocket());
+            return established.stream()
+                    .map(session -> bfd(session.neighbor(), states))
+                    .toList();
+        } catch (IOException failed) {
+            return List.of(warning("the state of BFD is not known: " + failed.getMessage()));
+        }
+    }
+
+    private static Finding bfd(String neighbor, Map<String, String> states) {
+        String state = states.getOrDefault(neighbor.split("%", 2)[0], "off");
+        String subject = "BFD with " + neighbor + " is " + state;
+        return state.equals("up")
+                ? good(subject)
+                : warning(subject + ", so if this host dies, the router sends it traffic until BGP's hold time ends: "
+                        + (state.equals("off")
+                                ? "write 'protocol bfd' and 'bfd on' in BIRD's file, as 'weir setup --bgp' does"
+                                : "switch BFD on at the router, and let UDP port 3784 through"));
     }
 
     /** The VIPs of a running node that no host has. Before its start, that is as it should be. */

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import io.weir.cli.Finding;
+import io.weir.config.ConfigFile;
+import io.weir.doctor.VipChecks;
+import io.weir.testing.LabTest;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** What the doctor says about BFD between two BIRDs. */
+@LabTest
+class BfdTest {
+
+    private final Lab lab = new Lab();
+    private final Host node = lab.host("node");
+    private final Host router = lab.host("router");
+
+    @AfterEach
+    void close() {
+        lab.close();
+    }
+
+    @Test
+    void the_doctor_warns_of_an_established_session_until_BFD_is_up() {
+        lab.link(node, "eth0", router, "eth0");
+        node.address("eth0", "192.0.2.1/24");
+        router.address("eth0", "192.0.2.2/24");
+        for (Host host : List.of(node, router)) {
+            host.start("bird", "-f", "-c", writeFile(host, false), "-s", socket(host));
+        }
+        awaitFinding(Finding.Level.WARNING, "BFD with 192.0.2.2 is off");
+
+        switchBfdOn(node);
+        awaitFinding(Finding.Level.WARNING, "BFD with 192.0.2.2 is down");
+
+        switchBfdOn(router);
+        awaitFinding(Finding.Level.GOOD, "BFD with 192.0.2.2 is up");
+    }
+
+    private void awaitFinding(Finding.Level level, String text) {
+        VipChecks checks =
+                new VipChecks(ConfigFile.parse("""
+                        {:proxies [] :settings {:pin-path "%s" :bgp {:enabled true :control-socket "%s"}}}
+                        """.formatted(lab.pins("node"), socket(node)), "weir.edn"), List.of());
+        Await.until(
+                text,
+                () -> node.in(checks::announcements).stream()
+                        .anyMatch(finding ->
+                                finding.level() == level && finding.text().startsWith(text)));
+    }
+
+    private void switchBfdOn(Host host) {
+        writeFile(host, true);
+        host.run("birdc -s " + socket(host) + " configure");
+    }
+
+    private String writeFile(Host host, boolean hasBfd) {
+        int own = host.equals(node) ? 1 : 2;
+        return lab.write(host.role() + ".conf", """
+                        router id 192.0.2.%d;
+                        protocol device {}
+                        %s
+                        protocol bgp {
+                            local as 6500%1$d; neighbor 192.0.2.%d external; bfd %s;
+                            connect delay time 1; connect retry time 1; error wait time 1, 1;
+                            ipv4 { import none; export none; };
+                        }
+                        """.formatted(
+                                own, hasBfd ? "protocol bfd {}" : "", 3 - own, hasBfd ? "on" : "off"))
+                .toString();
+    }
+
+    private String socket(Host host) {
+        return lab.file(host.role() + ".ctl").toString();
+    }
+}
