@@ -54,7 +54,7 @@ static __always_inline int send_request(hook_context *context, const struct pack
 	struct rewrite rewrite;
 
 	mode_rewrite(&rewrite, &entry->flow, &entry->addresses, packet->family, DIRECTION_FORWARD, MODE_NAT);
-	return translate_and_send(context, packet, &rewrite, &counters->hop, 0, counters);
+	return translate_and_send(context, packet, &entry->flow, &rewrite, &counters->hop, 0, counters);
 }
 
 static __always_inline int send_unchanged(hook_context *context, const struct packet *packet,
@@ -63,8 +63,8 @@ static __always_inline int send_unchanged(hook_context *context, const struct pa
 	struct rewrite rewrite;
 
 	mode_rewrite(&rewrite, &entry->flow, &entry->addresses, packet->family, DIRECTION_FORWARD, MODE_DSR);
-	return count_and_send(mode_forward_fast(context, packet, &rewrite, &counters->hop), packet, &rewrite,
-			      &counters->hop, counters);
+	return count_and_send(mode_forward_fast(context, packet, &rewrite, &counters->hop), packet, &entry->flow,
+			      DIRECTION_FORWARD, &counters->hop, counters);
 }
 
 __noinline int forward_syn(hook_context *context, struct flow_entry *entry, struct choice *choice)
@@ -180,7 +180,7 @@ __noinline int forward_syn_ack(hook_context *context, struct flow_entry *entry)
 	entry->flow.seen = jiffies();
 	if (!write_if_unchanged(&read, entry))
 		return SLOW_PATH;
-	return translate_and_send(context, &packet, &rewrite, &rewrite.hop, 0, counters);
+	return translate_and_send(context, &packet, &entry->flow, &rewrite, &rewrite.hop, 0, counters);
 }
 
 __noinline int forward_ack(hook_context *context, struct flow_entry *entry)

@@ -7,6 +7,7 @@
 #ifndef WEIR_FAST_PATH_H
 #define WEIR_FAST_PATH_H
 
+#include "flow/counts.h"
 #include "hook/xdp.h"
 #include "output/next_hop.h"
 
@@ -100,25 +101,25 @@ static __always_inline const struct hop *cached_hop(union hop_words *to_client, 
 }
 
 /* Counts a packet for its target and returns its verdict, unless its rewrite has failed. */
-static __always_inline int count_and_send(bool is_ready, const struct packet *packet, const struct rewrite *rewrite,
-					  const struct hop *hop, struct target_counters *counters)
+static __always_inline int count_and_send(bool is_ready, const struct packet *packet, const struct flow *flow,
+					  enum direction direction, const struct hop *hop,
+					  struct target_counters *counters)
 {
 	if (!is_ready) {
 		count_reason(REASON_REWRITE_FAILED);
 		return XDP_DROP;
 	}
-	counters->packets[rewrite->direction]++;
-	counters->bytes[rewrite->direction] += packet->bytes;
+	count_traffic(counters, flow_proxy(flow), flow->target, direction, packet->bytes);
 	return xdp_send(packet, hop);
 }
 
 /* Rewrites a packet, counts it for its target, and returns its verdict. */
 static __always_inline int translate_and_send(hook_context *context, const struct packet *packet,
-					      const struct rewrite *rewrite, const struct hop *hop, __u32 mode_delta,
-					      struct target_counters *counters)
+					      const struct flow *flow, const struct rewrite *rewrite,
+					      const struct hop *hop, __u32 mode_delta, struct target_counters *counters)
 {
-	return count_and_send(rewrite_packet(context, packet, rewrite, hop, mode_delta), packet, rewrite, hop,
-			      counters);
+	return count_and_send(rewrite_packet(context, packet, rewrite, hop, mode_delta), packet, flow,
+			      rewrite->direction, hop, counters);
 }
 
 /* Which packet of a handshake this may be, given that it has SYN, FIN or RST, or no established flow. */
@@ -165,9 +166,9 @@ static __always_inline int forward_found(hook_context *context, const struct pac
 	if (settings->flags & SETTINGS_TOTALS)
 		totals_count(found->id, found->flow, direction, packet->bytes);
 	if (mode_keeps_addresses(way))
-		return count_and_send(mode_forward_fast(context, packet, &rewrite, hop), packet, &rewrite, hop,
-				      counters);
-	return translate_and_send(context, packet, &rewrite, hop, mode_delta, counters);
+		return count_and_send(mode_forward_fast(context, packet, &rewrite, hop), packet, found->flow, direction,
+				      hop, counters);
+	return translate_and_send(context, packet, found->flow, &rewrite, hop, mode_delta, counters);
 }
 
 static __always_inline int forward_established(hook_context *context, const struct packet *packet,

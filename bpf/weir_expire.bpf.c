@@ -67,7 +67,7 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 		       retention;
 }
 
-/* How long an idle flow counts as active. A client's RST shortens this, which does no harm if it was forged. */
+/* How long a flow may be idle before it is silent. A client's RST shortens this, which does no harm if it was forged. */
 static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word, const struct settings *settings)
 {
 	__u32 timeout = flow_timeout(flow_proxy(flow), state_of(word), flow->protocol);

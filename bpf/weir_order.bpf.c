@@ -246,9 +246,8 @@ static __always_inline void count_adopted(const struct flow_order *order, const 
 	struct flow_totals *known;
 
 	count_flows(expiry_find(), is_forgeable(&entry->flow), 1);
-	load_add_active(order->index, is_open(&entry->flow, flow_word(&entry->flow)));
-	if (order->state == FLOW_ESTABLISHED || order->state == FLOW_CLOSING)
-		count_connections(flow_proxy(&entry->flow), order->index, 0, 1, ports_held(&entry->flow, order->state));
+	count_connections(&entry->flow, 0, order->state == FLOW_ESTABLISHED || order->state == FLOW_CLOSING,
+			  is_open(&entry->flow, flow_word(&entry->flow)), ports_held(&entry->flow, order->state));
 	if (!order->packets[DIRECTION_FORWARD] && !order->packets[DIRECTION_REPLY])
 		return;
 	totals_flush(entry->id, DIRECTION_FORWARD, 0);

@@ -25,7 +25,7 @@ enum flow_state {
 	FLOW_UDP_ANSWERED = 8,	 /* half open: the target has sent a datagram */
 	FLOW_PICKED_UP_FIN = 9,	 /* half open: picked up, and the client has sent its FIN */
 	FLOW_SHADOWED = 10,	 /* a peer carries the flow */
-	FLOW_SILENT = 11,	 /* confirmed, but idle for longer than its timeout: not counted, and kept while there is room */
+	FLOW_SILENT = 11,	 /* confirmed, but idle for longer than its timeout: kept only while there is room */
 	FLOW_GUEST = 12,	 /* would be confirmed if the table were not full; evicted after the half-open flows */
 	FLOW_GUEST_CLOSING = 13, /* a guest whose target has sent its FIN */
 };

@@ -319,7 +319,7 @@ struct {
 	__type(value, struct answer);
 } answers SEC(".maps");
 
-/* Confirmed flows by proxy and target. Writer: data path; the node removes idle elements whose proxy or target is gone. */
+/* Connections and traffic by proxy and target. Writer: data path; the node removes idle elements whose proxy or target is gone. */
 struct {
 	__uint(type, BPF_MAP_TYPE_PERCPU_HASH);
 	__uint(map_flags, BPF_F_NO_PREALLOC);
@@ -327,6 +327,14 @@ struct {
 	__type(key, struct connection_key);
 	__type(value, struct connection_counts);
 } connections SEC(".maps");
+
+/* The value of a new element of that map, which is too large for the stack. Nobody writes it. */
+struct {
+	__uint(type, BPF_MAP_TYPE_ARRAY);
+	__uint(max_entries, 1);
+	__type(key, __u32);
+	__type(value, struct connection_counts);
+} zero_counts SEC(".maps");
 
 /* By proxy. Writer: data path; the node removes those whose proxy has gone. */
 struct {

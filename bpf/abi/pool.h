@@ -9,7 +9,7 @@
 
 /* The connections of a target over all proxies and CPUs, see select/load.h. Each target has a cache line. */
 struct load {
-	__s32 active;	  /* confirmed flows that no end has closed */
+	__s32 active;	  /* open connections, see is_open() in flow/state.h */
 	__u32 limit;	  /* :max-connections; 0: none. The node writes it */
 	__u32 second;	  /* of the last SYN */
 	__s32 pending[2]; /* handshakes that began in that second and in the one before, and are not complete */

@@ -71,7 +71,7 @@ struct rewrite {
 	__u8 scales;
 	__u8 mode;
 	struct tunnel tunnel;
-	__u32 pad;
+	__u32 proxy;
 	__u32 direction;       /* enum direction */
 	__u32 header_shift;    /* the target counts the client's bytes from so much lower, see mode/proxy_protocol.h */
 };

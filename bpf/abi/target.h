@@ -3,7 +3,7 @@
 #ifndef WEIR_ABI_TARGET_H
 #define WEIR_ABI_TARGET_H
 
-#include "abi/base.h"
+#include "abi/flow.h"
 
 /* clang-format off */
 
@@ -54,8 +54,10 @@ struct target_key {
 };
 WEIR_ASSERT_SIZE(struct target_key, 20);
 
+#define PROXY_SLOTS 2
+
 /*
- * Per CPU. The first cache line has what each packet touches. The sums over all CPUs are exact, but active and half_open may be
+ * Per CPU. What each packet touches comes first. The sums over all CPUs are exact, but active and half_open may be
  * negative on a single one.
  */
 struct target_counters {
@@ -64,8 +66,10 @@ struct target_counters {
 	struct hop hop;	  /* to the target; its flows share it, and it is looked up once a second */
 	__u32 hop_checked; /* when it was looked up */
 	__u32 hop_arrival; /* the interface by which the packet arrived for which it was looked up */
+	__u32 proxies[PROXY_SLOTS]; /* the first proxies that had packets here, see count_traffic(); 0: a free slot */
+	struct flow_totals proxy_traffic[PROXY_SLOTS]; /* their parts of packets and bytes */
 	__u64 connections;	  /* confirmed flows */
-	__s64 active;		  /* confirmed - ended */
+	__s64 active;		  /* established and closing flows; struct load has the open connections */
 	__s64 half_open;	  /* not confirmed, or guests */
 	__u64 syns;		  /* new TCP connections sent there, without retransmissions */
 	__u64 handshakes;	  /* completed */
@@ -73,7 +77,7 @@ struct target_counters {
 	__u64 handshake_timeouts; /* not completed in time */
 	__u64 early_resets;	  /* RST by the target within a second of the handshake */
 };
-WEIR_ASSERT_SIZE(struct target_counters, 128);
+WEIR_ASSERT_SIZE(struct target_counters, 200);
 
 /* The key of a client's rate limit: an IPv4 address, or the /64 of an IPv6 address. */
 struct source_key {
@@ -88,13 +92,15 @@ struct connection_key {
 };
 WEIR_ASSERT_SIZE(struct connection_key, 8);
 
-/* The flows of a proxy at a target, per CPU. The sums over all CPUs are exact, but active may be negative on a single one. */
+/* The flows of a proxy at a target, per CPU. The sums over all CPUs are exact, but may be negative on a single one. */
 struct connection_counts {
 	__u64 opened; /* confirmed flows */
-	__s64 active; /* confirmed - ended */
+	__s64 active; /* established and closing flows */
+	__s64 open;   /* open connections, see is_open() in flow/state.h */
 	__s64 ports;  /* established flows with a source port of this host, which no new flow can take */
+	struct flow_totals traffic; /* what found no slot in target_counters.proxy_traffic */
 };
-WEIR_ASSERT_SIZE(struct connection_counts, 24);
+WEIR_ASSERT_SIZE(struct connection_counts, 64);
 
 /* clang-format on */
 

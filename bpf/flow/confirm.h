@@ -178,9 +178,8 @@ static __always_inline void account_confirmed(const struct flow_entry *entry, bo
 					      const struct settings *settings)
 {
 	count_flows(expiry_find(), is_forgeable(&entry->flow), 1);
-	count_connections(flow_proxy(&entry->flow), entry->flow.target, !was_shadow, 1,
+	count_connections(&entry->flow, !was_shadow, 1, is_open(&entry->flow, flow_word(&entry->flow)),
 			  ports_held(&entry->flow, entry->flow.state));
-	load_add_active(entry->flow.target, is_open(&entry->flow, flow_word(&entry->flow)));
 	load_end_pending(entry->flow.target);
 	if (settings->proxy_options)
 		persistence_note(entry->id);

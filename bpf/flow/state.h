@@ -35,10 +35,9 @@
 #ifndef WEIR_FLOW_STATE_H
 #define WEIR_FLOW_STATE_H
 
-#include "abi/counters.h"
+#include "flow/counts.h"
 #include "flow/event.h"
 #include "flow/totals.h"
-#include "select/load.h"
 
 enum flow_event {
 	ON_FLAGS, /* only adds flags */
@@ -140,7 +139,10 @@ static __always_inline void entry_apply(struct flow_entry *entry, enum flow_even
 	entry->flow.flags = flags_of(word);
 }
 
-/* Whether a confirmed flow with this first word counts in its target's load. A TCP connection may be idle for long and still be open. */
+/*
+ * Whether a flow with this first word is an open connection. Limits, drains and every count that users see follow this one definition;
+ * StoredFlow.isOpen() repeats it for lists. A TCP connection may be idle for long and still be open.
+ */
 static __always_inline bool is_open(const struct flow *flow, __u64 word)
 {
 	return (state_of(word) == FLOW_ESTABLISHED ||
@@ -161,18 +163,19 @@ static __always_inline int ports_held(const struct flow *flow, __u8 state)
 }
 
 /*
- * Counts and reports a change of a confirmed flow's state. A silent flow does not count as active. Nothing marks the end of a UDP
- * flow, so it is reported as closed when it falls silent, and as a new one if it goes on.
+ * Counts and reports a change of a confirmed flow's state, or of is_open() by open_delta. Nothing marks the end of a UDP flow, so it is
+ * reported as closed when it falls silent, and as a new one if it goes on.
  */
-static __always_inline void account_change(__u32 id, struct flow *flow, __u8 from, __u8 to, bool is_reported)
+static __always_inline void account_change(__u32 id, struct flow *flow, __u8 from, __u8 to, int open_delta,
+					   bool is_reported)
 {
 	const __u32 active = STATE(FLOW_ESTABLISHED) | STATE(FLOW_CLOSING);
 	const __u32 open = flow->protocol == IPPROTO_UDP ? active : CONFIRMED;
 	bool opens = !is_in(open, from) && is_in(open, to), ends = is_in(open, from) && !is_in(open, to);
 	int activated = is_in(active, to) - is_in(active, from), ports = ports_held(flow, to) - ports_held(flow, from);
 
-	if (activated || ports)
-		count_connections(flow_proxy(flow), flow->target, opens, activated, ports);
+	if (activated || open_delta || ports)
+		count_connections(flow, opens, activated, open_delta, ports);
 	if (opens)
 		flow->created = jiffies();
 	if (is_reported && (opens || ends) && wants_events())
@@ -220,11 +223,11 @@ __noinline enum flow_state flow_change(__u32 id, __u64 word, enum flow_event eve
 	__u32 states = flow_exchange(id, word, event, added);
 	__u8 before = states, after = states >> 8;
 	struct flow *flow = states ? flow_at(id) : NULL;
+	int open_delta = (int)(states >> 17 & 1) - (int)(states >> 16 & 1);
 
-	if (flow)
-		load_add_active(flow->target, (int)(states >> 17 & 1) - (int)(states >> 16 & 1));
-	if (flow && before != after)
-		account_change(id, flow, before, after, event != ON_ADOPT_ENDED && event != ON_MOVED_TO_PEER);
+	if (flow && (before != after || open_delta))
+		account_change(id, flow, before, after, open_delta,
+			       event != ON_ADOPT_ENDED && event != ON_MOVED_TO_PEER);
 	return before;
 }
 

@@ -9,7 +9,7 @@
 #ifndef WEIR_FLOW_TOTALS_H
 #define WEIR_FLOW_TOTALS_H
 
-#include "abi/counters.h"
+#include "flow/counts.h"
 #include "flow/table.h"
 
 #define RECENT_BYTES_BITS 22
@@ -69,17 +69,16 @@ static __always_inline void totals_clear(__u32 id, struct flow *flow)
 	bpf_map_delete_elem(&totals, &id);
 }
 
-/* Counts the packet in hand for its target, and for its flow if that is confirmed. */
+/* Counts the packet in hand for its target and proxy, and for its flow if that is confirmed. */
 static __always_inline void count_packet(const struct scratch *scratch, const struct settings *settings)
 {
 	struct target_counters *counters = counters_of(scratch->rewrite.target);
 	enum direction direction = scratch->rewrite.direction & 1;
 	struct flow *flow = settings->flags & SETTINGS_TOTALS && scratch->id >= 0 ? flow_at(scratch->id) : NULL;
 
-	if (counters) {
-		counters->packets[direction]++;
-		counters->bytes[direction] += scratch->packet.bytes;
-	}
+	if (counters)
+		count_traffic(counters, scratch->rewrite.proxy, scratch->rewrite.target, direction,
+			      scratch->packet.bytes);
 	if (flow)
 		totals_count(scratch->id, flow, direction, scratch->packet.bytes);
 }

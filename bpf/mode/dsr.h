@@ -4,7 +4,7 @@
  * answers past this host. So only the client's packets tell what becomes of a connection:
  *
  *   established   by the ACK that follows its SYN, or without a SYN by a packet a second after the first, as a UDP flow is
- *   closed        by the client's FIN; the target may still answer, so expiry only stops counting it after the closing timeout
+ *   closed        by the client's FIN; it is no longer open, but its record stays, because the target may still answer
  *   reset         by the client's RST, as in nat.h
  *
  * Nothing here proves a client's address, so these flows share the room of UDP, see flow/capacity.h. A packet without a record still

@@ -304,6 +304,7 @@ static __always_inline void mode_rewrite(struct rewrite *rewrite, const struct f
 	*rewrite = (struct rewrite){
 		.direction = direction,
 		.target = flow->target,
+		.proxy = flow_proxy(flow),
 		.mode = flow->mode,
 		.sequence_offset = flow->sequence_offset,
 		.scales = flow->scales,

@@ -71,12 +71,4 @@ static __always_inline void load_end_pending(__u32 target)
 		__sync_fetch_and_add(&load->pending[1], -1);
 }
 
-static __always_inline void load_add_active(__u32 target, int by)
-{
-	struct load *load = by ? load_of(target) : NULL;
-
-	if (load)
-		__sync_fetch_and_add(&load->active, by);
-}
-
 #endif

@@ -21,8 +21,8 @@ import java.util.function.Supplier;
 public interface Stats {
 
     /**
-     * The present connections and their traffic, in packets and in bytes with IP headers. Traffic is zero unless statistics are
-     * enabled.
+     * The number of open connections, and the traffic of open and closing ones, in packets and in bytes with IP headers. Traffic is
+     * zero unless statistics are enabled.
      *
      * @param totalPacketsForward from clients to targets
      * @param totalPacketsReverse from targets to clients
@@ -66,6 +66,14 @@ public interface Stats {
 
     /** Traffic of targets. Always counted, also without statistics. */
     TargetTraffic traffic();
+
+    /**
+     * Each proxy's part of a target's open connections and traffic; absent if it has had none. The default is for programs that
+     * implemented this interface before it had the method.
+     */
+    default Map<ProxyTarget, Traffic> trafficByProxy() {
+        return Map.of();
+    }
 
     /** Packets that were not plainly forwarded, by reason, since the data path was loaded. */
     List<Verdict> verdicts();

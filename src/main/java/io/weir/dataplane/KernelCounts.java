@@ -29,14 +29,20 @@ public final class KernelCounts implements DataPathCounts {
 
     private static Traffic traffic(TargetCounts counts) {
         return new Traffic(
-                Math.max(0, counts.active()), // different CPUs may count the start and the end of a connection
+                counts.open(),
                 new Volume(counts.packetsToTarget(), counts.bytesToTarget()),
                 new Volume(counts.packetsToClient(), counts.bytesToClient()));
     }
 
     @Override
+    public Map<Place, Traffic> trafficByProxy(Set<Integer> indices) {
+        return counters.trafficByProxy(indices);
+    }
+
+    @Override
     public Map<Place, Connections> connections() {
         Map<Place, Connections> connections = counters.connections();
+        // Different CPUs may count the start and the end of a connection.
         connections.replaceAll((_, counts) -> new Connections(counts.opened(), Math.max(0, counts.active())));
         return connections;
     }

@@ -282,7 +282,9 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
     @Override
     public long flowsOn(int target) {
         return KernelErrors.translate(() -> {
-            long own = halfOpen.on(target) + counters.active(target);
+            // Closing flows are only in the first of the two counts, and idle connections only in the second.
+            long own = halfOpen.on(target)
+                    + Math.max(counters.active(target), counters.target(target).open());
             return own > 0 || !shadowTargets.has(target)
                     ? own
                     : 1; // this node may still take over a peer's flow to this target
@@ -291,7 +293,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
 
     @Override
     public long flowsOn(int proxy, int target) {
-        return KernelErrors.translate(() -> halfOpen.on(proxy, target) + counters.active(proxy, target));
+        return KernelErrors.translate(() -> halfOpen.on(proxy, target) + counters.open(proxy, target));
     }
 
     @Override

@@ -188,7 +188,7 @@ public final class PinnedStatus {
                             entry.getValue().toString(),
                             counts.connections(),
                             new VolumeView(
-                                    counts.active(),
+                                    counts.open(),
                                     counts.packetsToTarget(),
                                     counts.bytesToTarget(),
                                     counts.packetsToClient(),

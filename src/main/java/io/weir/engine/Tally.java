@@ -3,7 +3,7 @@ package io.weir.engine;
 /**
  * Counters of a target since it got its index.
  *
- * @param active confirmed flows that have not ended
+ * @param active open connections
  * @param syns TCP connections sent there
  * @param handshakes completed
  * @param handshakeResets answered by RST

@@ -9,6 +9,7 @@ import io.weir.stats.DataPathCounts.Place;
 import io.weir.stats.DataPathCounts.Traffic;
 import io.weir.stats.DataPathCounts.Volume;
 import io.weir.stats.Latencies;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -26,12 +27,15 @@ final class TrafficMetrics {
     private static final String[] TARGET = {"target_ip", "target_port"};
     private static final String[] DIRECTED = {"target_ip", "target_port", "direction"};
     private static final String[] PROXY_TARGET = {"proxy_name", "target_ip", "target_port"};
+    private static final String[] PROXY_DIRECTED = {"proxy_name", "target_ip", "target_port", "direction"};
+    private static final List<String> DIRECTIONS = List.of("forward", "reverse");
 
     private final Supplier<Snapshot> snapshots;
     private final DataPathCounts counts;
     private final Latencies latencies;
     private final MonotonicCounts<Endpoint, Integer> volumes = new MonotonicCounts<>(4);
     private final MonotonicCounts<ProxyTarget, Place> openings = new MonotonicCounts<>(1);
+    private final MonotonicCounts<ProxyTarget, Place> proxyVolumes = new MonotonicCounts<>(4);
 
     /**
      * @param snapshots supplies the latest snapshot. It is read again after the counters: if an index then belongs to another
@@ -46,6 +50,7 @@ final class TrafficMetrics {
     List<MetricFamily> of(Snapshot snapshot, Backends backends) {
         Map<Integer, Traffic> traffic = counts.targets(snapshot.targets().keySet());
         Map<Place, Connections> connections = counts.connections();
+        Map<Place, Traffic> byProxy = counts.trafficByProxy(snapshot.targets().keySet());
         Map<Integer, Endpoint> after = snapshots.get().targets();
         Map<Integer, Endpoint> targets = new LinkedHashMap<>();
         snapshot.targets().entrySet().stream()
@@ -55,18 +60,23 @@ final class TrafficMetrics {
         Map<Endpoint, Long> active = active(targets, traffic);
         MetricFamily bytes = MetricFamily.counter("lb_bytes_total", "Bytes transferred, with IP headers.", DIRECTED);
         MetricFamily packets = MetricFamily.counter("lb_packets_total", "Packets transferred.", DIRECTED);
-        volumes.settle(volumes(targets, traffic)).forEach((endpoint, row) -> {
-            List<String> forward = List.of(endpoint.scopedAddress(), endpoint.portText(), "forward");
-            List<String> reverse = List.of(forward.get(0), forward.get(1), "reverse");
-            packets.add(row[0], forward);
-            packets.add(row[1], reverse);
-            bytes.add(row[2], forward);
-            bytes.add(row[3], reverse);
-        });
+        volumes.settle(volumes(targets, traffic))
+                .forEach((endpoint, row) ->
+                        add(packets, bytes, row, List.of(endpoint.scopedAddress(), endpoint.portText())));
+        MetricFamily proxyBytes = MetricFamily.counter(
+                "lb_backend_bytes_total", "Bytes transferred by the proxy, with IP headers.", PROXY_DIRECTED);
+        MetricFamily proxyPackets =
+                MetricFamily.counter("lb_backend_packets_total", "Packets transferred by the proxy.", PROXY_DIRECTED);
+        proxyVolumes
+                .settle(proxyVolumes(snapshot, targets, byProxy))
+                .forEach((target, row) ->
+                        add(proxyPackets, proxyBytes, row, Backends.labels(target.proxy(), target.endpoint())));
         return List.of(
                 activeFamily(active),
                 bytes,
                 packets,
+                proxyBytes,
+                proxyPackets,
                 perBackend(snapshot, targets, connections, backends),
                 opened(snapshot, targets, connections, backends),
                 answers(snapshot));
@@ -89,13 +99,34 @@ final class TrafficMetrics {
         targets.forEach((index, endpoint) -> {
             Traffic of = traffic.get(index);
             if (of != null) {
-                Volume forward = of.forward();
-                Volume reverse = of.reverse();
-                long[] row = {forward.packets(), reverse.packets(), forward.bytes(), reverse.bytes()};
-                volumes.merge(endpoint, Map.of(index, row), TrafficMetrics::both);
+                volumes.merge(endpoint, Map.of(index, row(of)), TrafficMetrics::both);
             }
         });
         return volumes;
+    }
+
+    private static Map<ProxyTarget, Map<Place, long[]>> proxyVolumes(
+            Snapshot snapshot, Map<Integer, Endpoint> targets, Map<Place, Traffic> traffic) {
+        Map<ProxyTarget, Map<Place, long[]>> volumes = new LinkedHashMap<>();
+        traffic.forEach((place, of) -> target(place, snapshot, targets)
+                .ifPresent(target -> volumes.merge(target, Map.of(place, row(of)), TrafficMetrics::both)));
+        return volumes;
+    }
+
+    private static long[] row(Traffic traffic) {
+        Volume forward = traffic.forward();
+        Volume reverse = traffic.reverse();
+        return new long[] {forward.packets(), reverse.packets(), forward.bytes(), reverse.bytes()};
+    }
+
+    /** Adds a {@link #row} under these labels and the direction. */
+    private static void add(MetricFamily packets, MetricFamily bytes, long[] row, List<String> labels) {
+        for (int i = 0; i < DIRECTIONS.size(); i++) {
+            List<String> directed = new ArrayList<>(labels);
+            directed.add(DIRECTIONS.get(i));
+            packets.add(row[i], directed);
+            bytes.add(row[DIRECTIONS.size() + i], directed);
+        }
     }
 
     /** These maps are kept from scrape to scrape, and nearly all have one entry, for which a HashMap is five times too large. */
@@ -106,8 +137,7 @@ final class TrafficMetrics {
     }
 
     private static MetricFamily activeFamily(Map<Endpoint, Long> active) {
-        MetricFamily family =
-                MetricFamily.gauge("lb_connections_active", "Current active connections per backend.", TARGET);
+        MetricFamily family = MetricFamily.gauge("lb_connections_active", "Open connections per backend.", TARGET);
         active.forEach(
                 (endpoint, connections) -> family.add(connections, endpoint.scopedAddress(), endpoint.portText()));
         return family;
@@ -119,7 +149,7 @@ final class TrafficMetrics {
         connections.forEach((place, of) ->
                 target(place, snapshot, targets).ifPresent(target -> active.merge(target, of.active(), Long::sum)));
         MetricFamily family = MetricFamily.gauge(
-                "lb_backend_connections", "Current connections of a backend that came by the proxy.", PROXY_TARGET);
+                "lb_backend_connections", "Open connections of a backend that came by the proxy.", PROXY_TARGET);
         backends.all().forEach((target, backend) -> {
             if (target.endpoint().equals(targets.get(backend.index()))) { // 0 until the first connection
                 family.add(active.getOrDefault(target, 0L), backend.labels());

@@ -44,7 +44,9 @@ public record Flow(
     }
 
     public enum State {
+        /** An open connection, even if it is idle or one end has closed it. */
         ESTABLISHED,
+        /** Reset, or closed by both ends. Its record stays for late packets. */
         CLOSING
     }
 

@@ -6,11 +6,14 @@ import io.weir.api.Stats;
 import io.weir.engine.Snapshot;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
+import io.weir.model.ProxyTarget;
 import io.weir.model.Subscription;
 import io.weir.stats.ConnectionFilter;
 import io.weir.stats.Connections.Totals;
 import io.weir.stats.DataPathCounts;
+import io.weir.stats.DataPathCounts.Place;
 import io.weir.stats.DataPathCounts.Table;
+import io.weir.stats.DataPathCounts.Traffic;
 import io.weir.stats.DataPathCounts.Verdict;
 import io.weir.stats.FlowEvent;
 import io.weir.stats.FlowStatistics;
@@ -19,9 +22,11 @@ import io.weir.stats.Latencies.TargetLatencies;
 import io.weir.stats.Sourced;
 import java.util.Collections;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 
 /**
  * Statistics of connections, from the data path's counters and events.
@@ -42,7 +47,7 @@ public record NodeStats(Operations operations, FlowStatistics statistics, Connec
         Totals totals = table.totals(ConnectionFilter.ALL);
         Flow.Totals traffic = totals.traffic();
         return new ConnectionStats(
-                totals.connections(),
+                totals.byState().getOrDefault(Flow.State.ESTABLISHED, 0L),
                 traffic.packetsToTarget(),
                 traffic.bytesToTarget(),
                 traffic.packetsToClient(),
@@ -52,6 +57,27 @@ public record NodeStats(Operations operations, FlowStatistics statistics, Connec
     @Override
     public TargetTraffic traffic() {
         return TargetTraffic.read(operations::status, counts);
+    }
+
+    @Override
+    public Map<ProxyTarget, Traffic> trafficByProxy() {
+        return trafficByProxy(operations::status, counts);
+    }
+
+    /** The data path's counts under the names of proxies and targets, as {@link Stats#trafficByProxy} has them. */
+    public static Map<ProxyTarget, Traffic> trafficByProxy(Supplier<Snapshot> snapshots, DataPathCounts counts) {
+        Snapshot snapshot = snapshots.get();
+        Map<Place, Traffic> counted = counts.trafficByProxy(snapshot.targets().keySet());
+        Map<Integer, Endpoint> after = snapshots.get().targets(); // an index may have been reused meanwhile
+        Map<ProxyTarget, Traffic> named = new HashMap<>();
+        counted.forEach((place, traffic) -> {
+            String proxy = snapshot.proxyNames().get(place.proxy());
+            Endpoint target = snapshot.targets().get(place.target());
+            if (proxy != null && target != null && target.equals(after.get(place.target()))) {
+                named.put(new ProxyTarget(proxy, target), traffic);
+            }
+        });
+        return Collections.unmodifiableMap(named);
     }
 
     @Override

@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The connections in the flow table. Silent ones are not shown or counted, as they count nowhere else; they end
+ * The connections in the flow table. Silent flows that are not open are neither shown nor counted, but they end
  * with the others.
  */
 public final class TrackedConnections implements Connections {

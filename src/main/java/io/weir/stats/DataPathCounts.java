@@ -10,7 +10,7 @@ public interface DataPathCounts {
     /**
      * Traffic of a target since its index was assigned.
      *
-     * @param active present connections
+     * @param active open connections
      * @param forward packets to the target
      * @param reverse packets to the clients
      */
@@ -37,7 +37,7 @@ public interface DataPathCounts {
      * Connections of a proxy to a target.
      *
      * @param opened connections since this pair was first used
-     * @param active present connections
+     * @param active open connections
      */
     record Connections(long opened, long active) {}
 
@@ -53,6 +53,11 @@ public interface DataPathCounts {
      * @return traffic by index
      */
     Map<Integer, Traffic> targets(Set<Integer> indices);
+
+    /** Each proxy's part of the traffic of the targets with these indices. Pairs that never had any are absent. */
+    default Map<Place, Traffic> trafficByProxy(Set<Integer> indices) {
+        return Map.of();
+    }
 
     /** The connections of each proxy to each target. Pairs that never had a connection are absent. */
     Map<Place, Connections> connections();

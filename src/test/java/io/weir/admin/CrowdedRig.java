@@ -103,7 +103,9 @@ public final class CrowdedRig implements AutoCloseable {
                                     .map(Connections::opened)
                                     .orElse(0L);
                     rig.counted.connect(place.proxy(), place.target(), opened, 20);
-                    rig.counted.put(target.index(), 20 + random.nextInt(9), opened * 12);
+                    int open = 20 + random.nextInt(9);
+                    rig.counted.put(target.index(), open, opened * 12);
+                    rig.counted.put(place.proxy(), place.target(), open, opened * 12);
                 }
             }
         }

@@ -182,6 +182,11 @@ public final class Rig implements AutoCloseable {
         }
 
         @Override
+        public Map<ProxyTarget, DataPathCounts.Traffic> trafficByProxy() {
+            return NodeStats.trafficByProxy(operations::status, counted);
+        }
+
+        @Override
         public List<DataPathCounts.Verdict> verdicts() {
             return counted.verdicts();
         }

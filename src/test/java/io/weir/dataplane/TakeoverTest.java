@@ -172,7 +172,7 @@ class TakeoverTest {
                 TrafficLab.await(() -> records() == 0);
                 assertThat(dataplane.counters().expiry().flows()).isZero();
                 assertThat(dataplane.counters().active(1)).isZero();
-                assertThat(dataplane.counters().active(1, 1)).isZero();
+                assertThat(dataplane.counters().open(1, 1)).isZero();
                 List<RawEvent> events = new ArrayList<>();
                 try (EventSource source = dataplane.events()) {
                     source.read(events::add, 100);

@@ -83,7 +83,7 @@ class TrafficTest {
                 assertThat(flow.totals().orElseThrow().packetsToTarget()).isPositive();
                 assertThat(flow.idle()).isLessThan(Duration.ofSeconds(60));
                 Counters.TargetCounts counts = dataplane.counters().target(1);
-                assertThat(counts.active()).isEqualTo(1).isEqualTo(dataplane.flowsOn(1));
+                assertThat(counts.open()).isEqualTo(1).isEqualTo(dataplane.flowsOn(1));
                 assertThat(counts.syns()).isEqualTo(1);
                 assertThat(counts.handshakes()).isEqualTo(1);
                 assertThat(counts.packetsToTarget()).isGreaterThanOrEqualTo(3);

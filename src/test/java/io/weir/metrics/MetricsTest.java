@@ -87,6 +87,8 @@ class MetricsTest {
         counted.put(2, 0, 0);
         counted.connect(1, 1, 8, 2);
         counted.connect(2, 1, 4, 1);
+        counted.put(1, 1, 2, 6);
+        counted.put(2, 1, 1, 4);
         checks.add(of("web", ONE), Duration.ofMillis(7));
         checks.add(of("web", ONE), Duration.ofSeconds(20));
     }
@@ -124,6 +126,8 @@ class MetricsTest {
                         Map.entry("lb_connections_active", "gauge"),
                         Map.entry("lb_bytes_total", "counter"),
                         Map.entry("lb_packets_total", "counter"),
+                        Map.entry("lb_backend_bytes_total", "counter"),
+                        Map.entry("lb_backend_packets_total", "counter"),
                         Map.entry("lb_backend_connections", "gauge"),
                         Map.entry("lb_new_connections_total", "counter"),
                         Map.entry("lb_failed_connections_total", "counter"),
@@ -217,6 +221,27 @@ class MetricsTest {
         assertThat(value(text, "lb_backend_connections", of("web", ONE))).isEqualTo(2);
         assertThat(value(text, "lb_backend_connections", of("guarded", ONE))).isEqualTo(1);
         assertThat(value(text, "lb_backend_connections", of("web", TWO))).isZero();
+    }
+
+    @Test
+    void the_traffic_of_a_shared_target_is_reported_by_proxy() {
+        assertThat(traffic("lb_backend_packets_total", "web", "forward")).isEqualTo(6);
+        assertThat(traffic("lb_backend_packets_total", "guarded", "reverse")).isEqualTo(2);
+        assertThat(traffic("lb_backend_bytes_total", "web", "reverse")).isEqualTo(300);
+        assertThat(traffic("lb_backend_bytes_total", "guarded", "forward")).isEqualTo(400);
+    }
+
+    private double traffic(String name, String proxy, String direction) {
+        return read().value(
+                        name,
+                        "proxy_name",
+                        proxy,
+                        "target_ip",
+                        "10.0.0.1",
+                        "target_port",
+                        "8080",
+                        "direction",
+                        direction);
     }
 
     private static double value(Exposition text, String name, ProxyTarget target) {

@@ -77,7 +77,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_silent_flow_counts_no_more_and_goes_on_with_an_answer_that_takes_longer(Family family) {
+    void a_silent_flow_goes_on_with_an_answer_that_takes_longer(Family family) {
         tell(family, story -> {
             story.handshake();
             story.later(Setup.ESTABLISHED_SECONDS + 1);
@@ -94,7 +94,7 @@ class ExpiryTest extends SurroundedTest {
     }
 
     @Test
-    void with_direct_return_a_closed_flow_counts_no_more_but_keeps_its_target_for_a_late_answer() {
+    void with_direct_return_a_closed_flow_falls_silent_but_keeps_its_target_for_a_late_answer() {
         tell(Family.V4, story -> {
             story.forwardBy(Modes.of(ServiceAbi.SERVICE_DSR));
             Stream.of(story.syn(CLIENT, VIP), story.tcp(CLIENT, VIP, ACK), story.tcp(CLIENT, VIP, FIN | ACK))
@@ -157,7 +157,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_that_its_client_has_reset_counts_no_more_after_the_time_of_a_closing_one(Family family) {
+    void a_flow_that_its_client_has_reset_is_silent_after_the_time_of_a_closing_one(Family family) {
         tell(family, story -> {
             story.handshake();
             story.asks(story.tcp(CLIENT, VIP, RST));

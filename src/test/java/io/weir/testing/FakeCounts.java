@@ -15,12 +15,26 @@ public final class FakeCounts implements DataPathCounts {
     public final List<Failures> failures = new CopyOnWriteArrayList<>();
     public final Map<Integer, Traffic> targets = new ConcurrentHashMap<>();
     public final Map<Place, Connections> connections = new ConcurrentHashMap<>();
+    public final Map<Place, Traffic> byProxy = new ConcurrentHashMap<>();
     public final Map<Integer, Map<HelloOutcome, Long>> hellos = new ConcurrentHashMap<>();
 
     /** @param packets to the target; half as many come back, and each has a hundred bytes */
     public void put(int index, long active, long packets) {
-        targets.put(
-                index, new Traffic(active, new Volume(packets, packets * 100), new Volume(packets / 2, packets * 50)));
+        targets.put(index, traffic(active, packets));
+    }
+
+    /** Sets one proxy's part of a target's traffic. */
+    public void put(int proxy, int index, long active, long packets) {
+        byProxy.put(new Place(proxy, index), traffic(active, packets));
+    }
+
+    private static Traffic traffic(long active, long packets) {
+        return new Traffic(active, new Volume(packets, packets * 100), new Volume(packets / 2, packets * 50));
+    }
+
+    @Override
+    public Map<Place, Traffic> trafficByProxy(Set<Integer> indices) {
+        return byProxy;
     }
 
     /** Sets how many connections of a proxy to a target were opened, and how many are active. */

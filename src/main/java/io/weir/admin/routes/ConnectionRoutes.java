@@ -118,7 +118,11 @@ final class ConnectionRoutes {
 
     record EndedView(long ended) {}
 
-    /** Traffic is zero without statistics. */
+    /**
+     * Traffic is zero without statistics.
+     *
+     * @param totalConnections the open ones
+     */
     record ConnectionStatsView(
             long totalConnections,
             Map<String, Long> byState,
@@ -144,7 +148,7 @@ final class ConnectionRoutes {
                         .query("limit", "1 to " + LARGEST_PAGE + ", " + PAGE + " without it", Shape.of(int.class))
                         .answers(Shape.of(FailuresView.class))
                         .by(this::failed),
-                filtered(Route.get("connections/count", "How many connections there are"))
+                filtered(Route.get("connections/count", "How many connections the list has, with closing ones"))
                         .answers(Shape.of(CountView.class))
                         .by(request -> Answer.ok(new CountView(totals(request).connections()))),
                 filtered(Route.get("connections/stats", "Connections by state, and their traffic"))
@@ -260,7 +264,7 @@ final class ConnectionRoutes {
         Map<String, Long> byState = new TreeMap<>();
         totals.byState().forEach((state, count) -> byState.put(state.name().toLowerCase(Locale.ROOT), count));
         return new ConnectionStatsView(
-                totals.connections(),
+                totals.byState().getOrDefault(Flow.State.ESTABLISHED, 0L),
                 byState,
                 totals.traffic().packetsToTarget(),
                 totals.traffic().bytesToTarget(),

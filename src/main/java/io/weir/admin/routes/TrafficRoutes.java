@@ -10,7 +10,6 @@ import io.weir.model.ProxyTarget;
 import io.weir.stats.DataPathCounts.Table;
 import io.weir.stats.DataPathCounts.Traffic;
 import io.weir.stats.FailureCount;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -30,8 +29,8 @@ final class TrafficRoutes {
     /**
      * Counters of a target. A counter that falls has restarted.
      *
-     * @param active connections in the flow table, also those that have just closed
-     * @param open those that no end has closed
+     * @param active open connections
+     * @param open the same number
      */
     record VolumeView(
             long active,
@@ -44,7 +43,7 @@ final class TrafficRoutes {
     /**
      * @param targetId address and port
      * @param opened new connections by this proxy
-     * @param volume traffic of the target over all proxies
+     * @param volume open connections and traffic by this proxy
      */
     record TargetTrafficView(String proxyName, String targetId, long opened, VolumeView volume) {}
 
@@ -95,18 +94,11 @@ final class TrafficRoutes {
     }
 
     private TrafficView view(Operations operations, Stats stats) {
-        Map<Endpoint, Long> open = new HashMap<>();
-        operations
-                .status()
-                .targets()
-                .forEach((index, target) ->
-                        open.put(target, (long) Math.max(0, node.load().open(index))));
+        Map<ProxyTarget, Traffic> byProxy = stats.trafficByProxy();
         TargetTraffic traffic = stats.traffic();
         return new TrafficView(
                 traffic.opened().values().stream().mapToLong(Long::longValue).sum(),
-                view(
-                        traffic.sum(),
-                        open.values().stream().mapToLong(Long::longValue).sum()),
+                view(traffic.sum()),
                 operations.status().proxies().stream()
                         .flatMap(proxy -> proxy.endpoints()
                                 .map(endpoint -> new ProxyTarget(proxy.proxy().name(), endpoint)))
@@ -114,9 +106,7 @@ final class TrafficRoutes {
                                 target.proxy(),
                                 target.endpoint().toString(),
                                 traffic.opened().getOrDefault(target, 0L),
-                                view(
-                                        traffic.targets().getOrDefault(target.endpoint(), Traffic.NONE),
-                                        open.getOrDefault(target.endpoint(), 0L))))
+                                view(byProxy.getOrDefault(target, Traffic.NONE))))
                         .toList(),
                 node.diagnosis().failureCounts().stream()
                         .map(count -> FailureView.of(count, node.diagnosis()))
@@ -125,10 +115,10 @@ final class TrafficRoutes {
                 stats.lostEvents());
     }
 
-    private static VolumeView view(Traffic traffic, long open) {
+    private static VolumeView view(Traffic traffic) {
         return new VolumeView(
                 traffic.active(),
-                open,
+                traffic.active(),
                 traffic.forward().packets(),
                 traffic.forward().bytes(),
                 traffic.reverse().packets(),

@@ -89,17 +89,11 @@ public record TopFrame(List<TopRow> rows, Map<String, Double> unserved) {
                 .toList();
     }
 
-    /**
-     * The totals of all targets. The bytes of a target are in the row of each proxy that has it, but count once here.
-     */
     private String totals() {
-        Map<String, TopRow> targets = new HashMap<>();
-        rows.forEach(row -> targets.put(row.target(), row));
         double opened = rows.stream().mapToDouble(TopRow::opened).sum();
-        long active = targets.values().stream().mapToLong(TopRow::active).sum();
-        double to = targets.values().stream().mapToDouble(TopRow::bytesToTarget).sum();
-        double from =
-                targets.values().stream().mapToDouble(TopRow::bytesToClient).sum();
+        long active = rows.stream().mapToLong(TopRow::active).sum();
+        double to = rows.stream().mapToDouble(TopRow::bytesToTarget).sum();
+        double from = rows.stream().mapToDouble(TopRow::bytesToClient).sum();
         return CountFormat.text(opened) + " new/s, " + active + " active, " + bytes(to) + " to targets, " + bytes(from)
                 + " from them";
     }

@@ -10,12 +10,10 @@ import java.util.Comparator;
  *
  * @param weight effective weight in the first of the proxy's groups that has the target
  * @param reason of this weight
- * @param active present connections through all proxies
- * @param opened new connections through this proxy
- * @param failed connections through this proxy that did not come about
- * @param packets in both directions, through all proxies
- * @param bytesToTarget through all proxies
- * @param bytesToClient through all proxies
+ * @param active open connections
+ * @param opened new connections
+ * @param failed connections that did not come about
+ * @param packets in both directions
  */
 public record TopRow(
         String proxy,

@@ -46,15 +46,11 @@ record EndOfConnections(CommandServices services, Map<String, Optional<String>> 
             out.println("no connection was ended");
             return ExitCode.FAILED;
         }
-        // Silent connections are in no list that could be shown with the question.
         long ended = count == 0 && !yes ? 0 : end(node);
         if (json) {
             out.println(Json.write(JsonNodeFactory.instance.objectNode().put("ended", ended)));
         } else {
-            out.println(
-                    ended > 0
-                            ? "ended " + text(ended)
-                            : "no connection agrees with the options" + (yes ? "" : "; --yes ends silent ones, too"));
+            out.println(ended > 0 ? "ended " + text(ended) : "no connection agrees with the options");
         }
         return ExitCode.DONE;
     }

@@ -2,6 +2,7 @@ package io.weir.dataplane.abi;
 
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
+import io.weir.model.Protocol;
 import io.weir.model.TranslatedSource;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -14,6 +15,8 @@ public final class StoredFlow {
 
     /** The way's bits in the number of a place, see {@code bpf/flow/table.h}. */
     static final int WAY_BITS = 5;
+
+    private static final int BOTH_FINS = FlowAbi.FLOW_FIN_CLIENT | FlowAbi.FLOW_FIN_TARGET;
 
     private static final Field WAYS = FlowAbi.FlowBucket.FLOWS;
 
@@ -105,6 +108,15 @@ public final class StoredFlow {
 
     public FlowState state() {
         return FlowState.of(getInt(FlowAbi.Flow.STATE));
+    }
+
+    /** Whether it is an open connection, as by {@code is_open()} in {@code bpf/flow/state.h}. */
+    public boolean isOpen() {
+        FlowState state = state();
+        int flags = getInt(FlowAbi.Flow.FLAGS);
+        return (state == FlowState.ESTABLISHED || (state == FlowState.SILENT && protocol() == Protocol.TCP.number()))
+                && (flags & FlowAbi.FLOW_RESET) == 0
+                && (flags & BOTH_FINS) != BOTH_FINS;
     }
 
     /** The number of the peer that carries it; 0 for this node. */

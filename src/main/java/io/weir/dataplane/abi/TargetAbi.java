@@ -33,6 +33,8 @@ public final class TargetAbi {
         public static final Layout LAYOUT = Layout.of("target_counters");
         public static final Field PACKETS = LAYOUT.field("packets");
         public static final Field BYTES = LAYOUT.field("bytes");
+        public static final Field PROXIES = LAYOUT.field("proxies");
+        public static final Field PROXY_TRAFFIC = LAYOUT.field("proxy_traffic");
         public static final Field CONNECTIONS = LAYOUT.field("connections");
         public static final Field ACTIVE = LAYOUT.field("active");
         public static final Field HALF_OPEN = LAYOUT.field("half_open");
@@ -59,6 +61,8 @@ public final class TargetAbi {
     public static final class ConnectionCounts {
         public static final Layout LAYOUT = Layout.of("connection_counts");
         public static final Field OPENED = LAYOUT.field("opened");
+        public static final Field OPEN = LAYOUT.field("open");
+        public static final Field TRAFFIC = LAYOUT.field("traffic");
         public static final Field PORTS = LAYOUT.field("ports");
         public static final Field ACTIVE = LAYOUT.field("active");
 

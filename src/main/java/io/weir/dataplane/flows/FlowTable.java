@@ -129,13 +129,14 @@ public final class FlowTable {
             if (!state.isConfirmed()) {
                 return Optional.empty();
             }
+            boolean isOpen = stored.isOpen();
             // No lambda here: without the second compiler, making one that captures calls into the JVM.
             Flow flow = new Flow(
                     stored.client(),
                     stored.vip(),
                     stored.target(),
                     Protocol.ofNumber(stored.protocol()),
-                    state == FlowState.CLOSING ? Flow.State.CLOSING : Flow.State.ESTABLISHED,
+                    isOpen ? Flow.State.ESTABLISHED : Flow.State.CLOSING,
                     jiffies.since(stored.get(FlowAbi.Flow.SEEN), now),
                     jiffies.since(stored.get(FlowAbi.Flow.CREATED), now),
                     totals.isPresent() ? totals.get().of(stored) : Optional.empty(),
@@ -145,7 +146,7 @@ public final class FlowTable {
                     flow,
                     stored.proxy(),
                     stored.getInt(FlowAbi.Flow.TARGET),
-                    state == FlowState.SILENT,
+                    state == FlowState.SILENT && !isOpen,
                     stored.source(sources)));
         }
 

@@ -57,7 +57,9 @@ final class ConnectionTable {
                 boolean gone = !knownProxies.contains(TargetAbi.ConnectionKey.PROXY.getInt(key))
                         || !knownTargets.contains(TargetAbi.ConnectionKey.TARGET.getInt(key));
                 // Connections that still exist are counted here when they end.
-                if (gone && Counters.sum(connections, value, TargetAbi.ConnectionCounts.ACTIVE, 0) <= 0) {
+                if (gone
+                        && Counters.sum(connections, value, TargetAbi.ConnectionCounts.ACTIVE, 0) <= 0
+                        && Counters.sum(connections, value, TargetAbi.ConnectionCounts.OPEN, 0) <= 0) {
                     removed.add(TargetAbi.ConnectionKey.LAYOUT.allocate(arena).copyFrom(key));
                 }
             });

@@ -7,6 +7,7 @@ import io.weir.dataplane.abi.Field;
 import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
+import io.weir.dataplane.abi.PoolAbi;
 import io.weir.dataplane.abi.Reason;
 import io.weir.dataplane.abi.ServiceAbi;
 import io.weir.dataplane.abi.TargetAbi;
@@ -17,6 +18,8 @@ import io.weir.stats.DataPathCounts;
 import io.weir.stats.DataPathCounts.Connections;
 import io.weir.stats.DataPathCounts.Place;
 import io.weir.stats.DataPathCounts.Table;
+import io.weir.stats.DataPathCounts.Traffic;
+import io.weir.stats.DataPathCounts.Volume;
 import io.weir.stats.Failure;
 import io.weir.stats.HelloOutcome;
 import java.lang.foreign.Arena;
@@ -41,14 +44,18 @@ public final class Counters {
         this.maps = maps;
     }
 
-    /** Traffic of a target since it got its index. */
+    /**
+     * Traffic of a target since it got its index.
+     *
+     * @param open its open connections
+     */
     public record TargetCounts(
             long packetsToTarget,
             long packetsToClient,
             long bytesToTarget,
             long bytesToClient,
             long connections,
-            long active,
+            long open,
             long syns,
             long handshakes,
             long handshakeResets,
@@ -56,7 +63,7 @@ public final class Counters {
             long earlyResets) {
 
         public Tally tally() {
-            return new Tally(active, syns, handshakes, handshakeResets, handshakeTimeouts, earlyResets);
+            return new Tally(open, syns, handshakes, handshakeResets, handshakeTimeouts, earlyResets);
         }
     }
 
@@ -85,27 +92,30 @@ public final class Counters {
     /** The counters of these targets, by index. */
     public Map<Integer, TargetCounts> targets(Set<Integer> indices) {
         BpfMap map = maps.apply(MapShape.TARGET_COUNTERS);
+        BpfMap loads = maps.apply(MapShape.LOADS);
         Map<Integer, TargetCounts> targets = new HashMap<>();
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment key = arena.allocate(JAVA_INT);
             MemorySegment value = arena.allocate(map.valueSize(), 8);
+            MemorySegment load = PoolAbi.Load.LAYOUT.allocate(arena);
             for (int index : indices) {
                 key.set(JAVA_INT, 0, index);
                 map.lookup(key, value);
-                targets.put(index, counts(map, value));
+                loads.lookup(key, load);
+                targets.put(index, counts(map, value, Math.max(0, PoolAbi.Load.ACTIVE.getInt(load))));
             }
         }
         return targets;
     }
 
-    private static TargetCounts counts(BpfMap map, MemorySegment value) {
+    private static TargetCounts counts(BpfMap map, MemorySegment value, int open) {
         return new TargetCounts(
                 sum(map, value, TargetAbi.TargetCounters.PACKETS, FlowAbi.DIRECTION_FORWARD),
                 sum(map, value, TargetAbi.TargetCounters.PACKETS, FlowAbi.DIRECTION_REPLY),
                 sum(map, value, TargetAbi.TargetCounters.BYTES, FlowAbi.DIRECTION_FORWARD),
                 sum(map, value, TargetAbi.TargetCounters.BYTES, FlowAbi.DIRECTION_REPLY),
                 sum(map, value, TargetAbi.TargetCounters.CONNECTIONS, 0),
-                sum(map, value, TargetAbi.TargetCounters.ACTIVE, 0),
+                open,
                 sum(map, value, TargetAbi.TargetCounters.SYNS, 0),
                 sum(map, value, TargetAbi.TargetCounters.HANDSHAKES, 0),
                 sum(map, value, TargetAbi.TargetCounters.HANDSHAKE_RESETS, 0),
@@ -113,30 +123,34 @@ public final class Counters {
                 sum(map, value, TargetAbi.TargetCounters.EARLY_RESETS, 0));
     }
 
-    /** The exact number of a target's confirmed flows that have not ended. */
+    /** The number of a target's established and closing flows. */
     public long active(int index) {
-        return target(index).active();
+        return sumOfTarget(index, TargetAbi.TargetCounters.ACTIVE);
     }
 
     /** The number of a target's flows that are not confirmed. */
     public long halfOpen(int index) {
+        return sumOfTarget(index, TargetAbi.TargetCounters.HALF_OPEN);
+    }
+
+    private long sumOfTarget(int index, Field field) {
         BpfMap map = maps.apply(MapShape.TARGET_COUNTERS);
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment value = arena.allocate(map.valueSize(), 8);
             map.lookup(arena.allocateFrom(JAVA_INT, index), value);
-            return sum(map, value, TargetAbi.TargetCounters.HALF_OPEN, 0);
+            return sum(map, value, field, 0);
         }
     }
 
-    /** The same for one proxy. */
-    public long active(int proxy, int target) {
+    /** The open connections of one proxy to a target. */
+    public long open(int proxy, int target) {
         BpfMap map = maps.apply(MapShape.CONNECTIONS);
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment key = TargetAbi.ConnectionKey.LAYOUT.allocate(arena);
             TargetAbi.ConnectionKey.PROXY.set(key, proxy);
             TargetAbi.ConnectionKey.TARGET.set(key, target);
             MemorySegment value = arena.allocate(map.valueSize(), 8);
-            return map.lookup(key, value) ? sum(map, value, TargetAbi.ConnectionCounts.ACTIVE, 0) : 0;
+            return map.lookup(key, value) ? sum(map, value, TargetAbi.ConnectionCounts.OPEN, 0) : 0;
         }
     }
 
@@ -148,8 +162,58 @@ public final class Counters {
                 new Place(TargetAbi.ConnectionKey.PROXY.getInt(key), TargetAbi.ConnectionKey.TARGET.getInt(key)),
                 new Connections(
                         sum(map, value, TargetAbi.ConnectionCounts.OPENED, 0),
-                        sum(map, value, TargetAbi.ConnectionCounts.ACTIVE, 0))));
+                        sum(map, value, TargetAbi.ConnectionCounts.OPEN, 0))));
         return counts;
+    }
+
+    /** Open connections and traffic by proxy, of the targets with these indices. See {@code count_traffic()} for where it is counted. */
+    public Map<Place, Traffic> trafficByProxy(Set<Integer> indices) {
+        Map<Place, Traffic> traffic = new HashMap<>();
+        BpfMap pairs = maps.apply(MapShape.CONNECTIONS);
+        pairs.forEach((key, value) -> {
+            Place place =
+                    new Place(TargetAbi.ConnectionKey.PROXY.getInt(key), TargetAbi.ConnectionKey.TARGET.getInt(key));
+            if (indices.contains(place.target())) {
+                long open = Math.max(0, sum(pairs, value, TargetAbi.ConnectionCounts.OPEN, 0));
+                traffic.put(place, new Traffic(open, Traffic.NONE.forward(), Traffic.NONE.reverse()));
+                for (int cpu = 0; cpu < Cpus.possible(); cpu++) {
+                    add(traffic, place, TargetAbi.ConnectionCounts.TRAFFIC.slice(ofCpu(pairs, value, cpu), 0));
+                }
+            }
+        });
+        BpfMap targets = maps.apply(MapShape.TARGET_COUNTERS);
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment key = arena.allocate(JAVA_INT);
+            MemorySegment value = arena.allocate(targets.valueSize(), 8);
+            for (int index : indices) {
+                key.set(JAVA_INT, 0, index);
+                targets.lookup(key, value);
+                for (int cpu = 0; cpu < Cpus.possible(); cpu++) {
+                    addSlots(traffic, index, ofCpu(targets, value, cpu));
+                }
+            }
+        }
+        return traffic;
+    }
+
+    private static void addSlots(Map<Place, Traffic> traffic, int target, MemorySegment counters) {
+        for (int slot = 0; slot < TargetAbi.TargetCounters.PROXIES.count(); slot++) {
+            int proxy = (int) TargetAbi.TargetCounters.PROXIES.get(counters, slot);
+            if (proxy != 0) {
+                add(traffic, new Place(proxy, target), TargetAbi.TargetCounters.PROXY_TRAFFIC.slice(counters, slot));
+            }
+        }
+    }
+
+    private static void add(Map<Place, Traffic> traffic, Place place, MemorySegment totals) {
+        Traffic more =
+                new Traffic(0, volume(totals, FlowAbi.DIRECTION_FORWARD), volume(totals, FlowAbi.DIRECTION_REPLY));
+        traffic.put(place, more.plus(traffic.getOrDefault(place, Traffic.NONE)));
+    }
+
+    private static Volume volume(MemorySegment totals, int direction) {
+        return new Volume(
+                FlowAbi.FlowTotals.PACKETS.get(totals, direction), FlowAbi.FlowTotals.BYTES.get(totals, direction));
     }
 
     /** The source ports that established connections have, by proxy and target. */
@@ -265,8 +329,12 @@ public final class Counters {
     static long sum(BpfMap map, MemorySegment value, Field field, int index) {
         long sum = 0;
         for (int cpu = 0; cpu < Cpus.possible(); cpu++) {
-            sum += field.get(value.asSlice((long) cpu * map.cpuStride(), map.cpuStride()), index);
+            sum += field.get(ofCpu(map, value, cpu), index);
         }
         return sum;
+    }
+
+    private static MemorySegment ofCpu(BpfMap map, MemorySegment value, int cpu) {
+        return value.asSlice((long) cpu * map.cpuStride(), map.cpuStride());
     }
 }

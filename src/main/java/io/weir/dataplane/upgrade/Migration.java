@@ -84,7 +84,8 @@ final class Migration {
             MapShape.OMITTED);
 
     /** Fields of counters that are not copied: the new data path counts the flows, and looks up the next hops again. */
-    private static final Set<String> ANEW = Set.of("active", "ports", "half_open", "hop", "hop_checked", "hop_arrival");
+    private static final Set<String> ANEW =
+            Set.of("active", "open", "ports", "half_open", "hop", "hop_checked", "hop_arrival");
 
     private static final int FINS = FlowAbi.FLOW_FIN_CLIENT | FlowAbi.FLOW_FIN_TARGET;
 

@@ -10,7 +10,7 @@ import io.weir.engine.DataplaneException;
 public interface ActiveFlows {
 
     /**
-     * Flows that have not ended: established, half-open, and those of peers that this node may take over.
+     * Flows that need the target's index: open, closing and half-open ones, and those of peers that this node may take over.
      *
      * @param target its index
      * @throws DataplaneException if the counters cannot be read
@@ -18,7 +18,7 @@ public interface ActiveFlows {
     long flowsOn(int target);
 
     /**
-     * The target's flows of one proxy. An implementation that does not distinguish proxies returns all.
+     * What a drain waits for: the open connections and half-open flows of one proxy to the target. An implementation that does not distinguish proxies returns all.
      *
      * @param proxy its number
      */

@@ -30,10 +30,11 @@ class CountsTest {
     }
 
     @Test
-    void a_target_is_shown_with_what_went_over_it_and_what_came_by_its_proxy() {
+    void a_row_has_only_the_connections_and_traffic_of_its_own_proxy() {
         Snapshot snapshot = rig.operations.status();
         int index = indexOf(snapshot, "10.0.0.2:8080");
-        rig.counted.put(index, 3, 200);
+        rig.counted.put(index, 83, 5000); // with those of other proxies
+        rig.counted.put(snapshot.proxies().getFirst().number(), index, 3, 200);
         rig.counted.put(indexOf(snapshot, "10.0.0.1:8080"), 1, 10);
         rig.counted.connect(snapshot.proxies().getFirst().number(), index, 7, 3);
 
@@ -45,11 +46,12 @@ class CountsTest {
         assertThat(target.path("opened").asLong()).isEqualTo(7);
         JsonNode volume = target.path("volume");
         assertThat(volume.path("active").asLong()).isEqualTo(3);
+        assertThat(volume.path("open").asLong()).isEqualTo(3);
         assertThat(volume.path("packets-to-target").asLong()).isEqualTo(200);
         assertThat(volume.path("bytes-to-target").asLong()).isEqualTo(20_000);
         assertThat(volume.path("packets-to-client").asLong()).isEqualTo(100);
         assertThat(volume.path("bytes-to-client").asLong()).isEqualTo(10_000);
-        assertThat(traffic.path("volume").path("active").asLong()).isEqualTo(4);
+        assertThat(traffic.path("volume").path("active").asLong()).isEqualTo(84);
         assertThat(traffic.path("opened").asLong()).isEqualTo(7);
         assertThat(traffic.path("tables").path("flows").path("capacity").asLong())
                 .isEqualTo(200);

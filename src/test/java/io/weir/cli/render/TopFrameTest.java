@@ -91,11 +91,11 @@ class TopFrameTest {
     }
 
     @Test
-    void a_target_of_several_groups_is_one_row_and_one_of_several_proxies_is_counted_once() throws IOException {
-        String[] rows = {row("a", "t", 0, 4, 0, 0), row("a", "t", 0, 4, 0, 0), row("b", "t", 0, 4, 0, 0)};
+    void a_target_of_several_groups_is_one_row_and_the_rows_of_several_proxies_add_up() throws IOException {
+        String[] rows = {row("a", "t", 0, 4, 0, 0), row("a", "t", 0, 4, 0, 0), row("b", "t", 0, 3, 0, 0)};
         TopFrame frame = TopFrame.between(look(1, rows), look(2, rows));
         assertThat(frame.rows()).hasSize(2);
-        assertThat(frame.lines("", TopRow.Order.NEW, false, 80, 24).get(1)).contains(" 4 active");
+        assertThat(frame.lines("", TopRow.Order.NEW, false, 80, 24).get(1)).contains(" 7 active");
     }
 
     @Test

@@ -55,6 +55,7 @@ abstract class NodeCommandFixture {
         int proxy = rig.operations.status().proxies().getFirst().number();
         rig.operations.status().targets().keySet().forEach(index -> {
             rig.counted.put(index, 12, 1000);
+            rig.counted.put(proxy, index, 12, 1000);
             rig.counted.connect(proxy, index, 40, 12);
         });
     }

@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/* Counts connections and traffic by target, and by proxy and target. */
+#ifndef WEIR_FLOW_COUNTS_H
+#define WEIR_FLOW_COUNTS_H
+
+#include "abi/counters.h"
+#include "flow/word.h"
+#include "select/load.h"
+
+/* This CPU's counts of a proxy at a target, which are created if there are none. NULL if there is no memory. */
+static __always_inline struct connection_counts *connection_counts_of(__u32 proxy, __u32 target)
+{
+	struct connection_key key = { .proxy = proxy, .target = target };
+	struct connection_counts *counts = bpf_map_lookup_elem(&connections, &key);
+	const struct connection_counts *zeros;
+
+	if (counts)
+		return counts;
+	zeros = bpf_map_lookup_elem(&zero_counts, &(__u32){ 0 });
+	if (zeros)
+		bpf_map_update_elem(&connections, &key, zeros, BPF_NOEXIST); /* another CPU may be first */
+	counts = bpf_map_lookup_elem(&connections, &key);
+	if (!counts)
+		count_reason(REASON_NO_MEMORY);
+	return counts;
+}
+
+/*
+ * Adds to the fields of struct connection_counts for a flow's proxy and target, and to the target's sums. Most counters are per CPU,
+ * but the additions are atomic, because a packet may interrupt a program that the node runs.
+ */
+__noinline int count_connections(const struct flow *flow, __u64 opened, __s64 active, __s64 open, __s64 ports)
+{
+	struct target_counters *counters;
+	struct connection_counts *counts;
+	struct load *load;
+
+	if (!flow)
+		return 0;
+	load = open ? load_of(flow->target) : NULL;
+	if (load)
+		__sync_fetch_and_add(&load->active, open);
+	counters = counters_of(flow->target);
+	if (counters) {
+		__sync_fetch_and_add(&counters->connections, opened);
+		__sync_fetch_and_add(&counters->active, active);
+	}
+	counts = connection_counts_of(flow_proxy(flow), flow->target);
+	if (!counts)
+		return 0;
+	__sync_fetch_and_add(&counts->opened, opened);
+	__sync_fetch_and_add(&counts->active, active);
+	__sync_fetch_and_add(&counts->open, open);
+	if (ports)
+		__sync_fetch_and_add(&counts->ports, ports);
+	return 0;
+}
+
+static __always_inline void traffic_add(struct flow_totals *traffic, enum direction direction, __u32 bytes)
+{
+	traffic->packets[direction]++;
+	traffic->bytes[direction] += bytes;
+}
+
+/* Counts a packet of a proxy that has no slot in the target's counters. It takes a free slot if there is one. */
+__noinline int count_traffic_without_slot(__u32 proxy, __u32 target, enum direction direction, __u32 bytes)
+{
+	struct target_counters *counters = counters_of(target);
+	struct connection_counts *counts;
+
+#pragma unroll
+	for (int slot = 0; slot < PROXY_SLOTS; slot++) {
+		if (counters && !counters->proxies[slot]) {
+			counters->proxies[slot] = proxy;
+			traffic_add(&counters->proxy_traffic[slot], direction & 1, bytes);
+			return 0;
+		}
+	}
+	counts = connection_counts_of(proxy, target);
+	if (counts)
+		traffic_add(&counts->traffic, direction & 1, bytes);
+	return 0;
+}
+
+/*
+ * Counts a packet for its target and its proxy. Most targets serve one or two proxies, which get a slot in the target's own counters,
+ * so that their packets pay for no lookup in a hash map. A slot stays taken as long as the target has its index.
+ */
+static __always_inline void count_traffic(struct target_counters *counters, __u32 proxy, __u32 target,
+					  enum direction direction, __u32 bytes)
+{
+	counters->packets[direction]++;
+	counters->bytes[direction] += bytes;
+	if (__builtin_expect(counters->proxies[0] == proxy, true))
+		traffic_add(&counters->proxy_traffic[0], direction, bytes);
+	else if (counters->proxies[1] == proxy)
+		traffic_add(&counters->proxy_traffic[1], direction, bytes);
+	else
+		count_traffic_without_slot(proxy, target, direction, bytes);
+}
+
+#endif

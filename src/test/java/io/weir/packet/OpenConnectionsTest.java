@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.packet;
+
+import static io.weir.packet.Role.ANYWHERE;
+import static io.weir.packet.Role.CLIENT;
+import static io.weir.packet.Role.FAR_CLIENT;
+import static io.weir.packet.Role.OTHER_CLIENT;
+import static io.weir.packet.Role.OTHER_VIP;
+import static io.weir.packet.Role.TARGET;
+import static io.weir.packet.Role.VIP;
+import static io.weir.packet.Transport.ACK;
+import static io.weir.packet.Transport.FIN;
+import static io.weir.packet.Transport.RST;
+import static io.weir.packet.Transport.TCP;
+import static io.weir.packet.Transport.UDP;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.dataplane.KernelCounts;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.ServiceAbi;
+import io.weir.dataplane.flows.FlowTable;
+import io.weir.dataplane.maps.Counters;
+import io.weir.dataplane.maps.SettingsTable;
+import io.weir.lab.Await;
+import io.weir.model.Flow;
+import io.weir.model.IpAddress.Family;
+import io.weir.packet.Tables.State;
+import io.weir.stats.DataPathCounts;
+import io.weir.stats.DataPathCounts.Place;
+import io.weir.stats.DataPathCounts.Traffic;
+import io.weir.testing.KernelTest;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Counts and lists follow one definition of an open connection, and tell proxies apart. */
+@KernelTest
+class OpenConnectionsTest extends SurroundedTest {
+
+    private static final int INDEX = Setup.index(TARGET, Family.V4);
+    private static final Place PLACE = new Place(Setup.PROXY, INDEX);
+
+    @Test
+    void a_connection_is_open_until_both_ends_have_closed_it() {
+        tell(Hook.XDP, story -> {
+            story.handshake();
+            assertOpen(story, 1);
+            story.asks(story.tcp(CLIENT, VIP, FIN | ACK));
+            assertOpen(story, 1);
+            story.answers(story.tcp(TARGET, CLIENT, FIN | ACK));
+            assertOpen(story, 0);
+        });
+    }
+
+    @Test
+    void a_reset_connection_is_not_open_unless_it_continues() {
+        tell(Hook.XDP, story -> {
+            story.handshake();
+            story.asks(story.tcp(CLIENT, VIP, RST));
+            assertOpen(story, 0);
+            story.later(2);
+            story.asks(story.tcp(CLIENT, VIP, ACK));
+            assertOpen(story, 1);
+            story.answers(story.tcp(TARGET, CLIENT, RST));
+            assertOpen(story, 0);
+        });
+    }
+
+    @Test
+    void an_idle_tcp_connection_is_open_until_it_is_forgotten() {
+        tell(Hook.XDP, story -> {
+            story.handshake();
+            awaitSilent(story, TCP, Setup.ESTABLISHED_SECONDS);
+            assertOpen(story, 1);
+            story.later(Setup.TCP_MEMORY_SECONDS);
+            Await.until("the flow is forgotten", () -> story.path().tables().flowCount() == 0);
+            assertOpen(story, 0);
+        });
+    }
+
+    @Test
+    void a_udp_flow_is_open_until_its_timeout() {
+        tell(Hook.XDP, story -> {
+            story.exchange();
+            assertOpen(story, 1);
+            awaitSilent(story, UDP, Setup.UDP_SECONDS);
+            assertOpen(story, 0);
+        });
+    }
+
+    @Test
+    void with_direct_return_a_connection_is_open_until_the_client_closes_it() {
+        tell(Hook.XDP, story -> {
+            story.forwardBy(Modes.of(ServiceAbi.SERVICE_DSR));
+            pass(story, Side.CLIENTS, story.syn(CLIENT, VIP));
+            pass(story, Side.CLIENTS, story.tcp(CLIENT, VIP, ACK));
+            assertOpen(story, 1);
+            pass(story, Side.CLIENTS, story.tcp(CLIENT, VIP, FIN | ACK));
+            assertOpen(story, 0);
+        });
+    }
+
+    /** A target has slots for two proxies, so the third is counted in the hash map. */
+    @ParameterizedTest
+    @EnumSource(names = {"XDP", "INGRESS"})
+    void proxies_with_the_same_target_have_their_own_connections_and_traffic(Hook hook) {
+        List<Role> clients = List.of(CLIENT, OTHER_CLIENT, FAR_CLIENT);
+        List<Role> vips = List.of(VIP, OTHER_VIP, ANYWHERE);
+        tell(hook, story -> {
+            for (int i = 0; i < vips.size(); i++) {
+                Role client = clients.get(i);
+                Role vip = vips.get(i);
+                int proxy = Setup.PROXY + i;
+                story.node(setup -> setup.with(Setup.vip(vip, Family.V4, proxy, Setup.GROUP)));
+                pass(story, Side.CLIENTS, story.syn(client, vip));
+                pass(story, Side.SERVERS, story.synAck(TARGET, client));
+                for (int ack = 0; ack < 2 + i; ack++) {
+                    pass(story, Side.CLIENTS, story.tcp(client, vip, ACK));
+                }
+            }
+            pass(story, Side.CLIENTS, story.tcp(OTHER_CLIENT, OTHER_VIP, RST));
+
+            Map<Place, Traffic> traffic = counts(story).trafficByProxy(Set.of(INDEX));
+            List<Traffic> rows = List.of(
+                    traffic.get(PLACE),
+                    traffic.get(new Place(Setup.PROXY + 1, INDEX)),
+                    traffic.get(new Place(Setup.PROXY + 2, INDEX)));
+            assertThat(rows).extracting(Traffic::active).containsExactly(1L, 0L, 1L);
+            assertThat(rows).extracting(row -> row.forward().packets()).containsExactly(3L, 5L, 5L);
+            assertThat(rows).extracting(row -> row.reverse().packets()).containsExactly(1L, 1L, 1L);
+            assertThat(rows.stream().reduce(Traffic::plus))
+                    .contains(counts(story).targets(Set.of(INDEX)).get(INDEX));
+        });
+    }
+
+    private static void assertOpen(Story story, int open) {
+        DataPathCounts counts = counts(story);
+        assertThat(counts.targets(Set.of(INDEX)).get(INDEX).active())
+                .as("of the target")
+                .isEqualTo(open);
+        assertThat(counts.connections().get(PLACE).active()).as("of the proxy").isEqualTo(open);
+        assertThat(counts.trafficByProxy(Set.of(INDEX)).get(PLACE).active())
+                .as("in the status")
+                .isEqualTo(open);
+        assertThat(new Counters(story.path().objects()::map).open(Setup.PROXY, INDEX))
+                .as("for a drain")
+                .isEqualTo(open);
+        try (SettingsTable settings = new SettingsTable(story.path().objects().map(MapShape.SETTINGS))) {
+            int[] listed = {0};
+            new FlowTable(story.path().objects()::map, settings, Optional.empty()).walk(tracked -> {
+                listed[0] += !tracked.silent() && tracked.flow().state() == Flow.State.ESTABLISHED ? 1 : 0;
+                return true;
+            });
+            assertThat(listed[0]).as("listed as established").isEqualTo(open);
+        }
+    }
+
+    private static DataPathCounts counts(Story story) {
+        return new KernelCounts(new Counters(story.path().objects()::map));
+    }
+
+    private static void awaitSilent(Story story, int protocol, int timeoutSeconds) {
+        story.later(timeoutSeconds + 1);
+        story.path().objects().startExpiry();
+        Await.until("the flow is silent", () -> story.path().active(Setup.PROXY, INDEX) == 0);
+        assertThat(story.flow(CLIENT, VIP, protocol).orElseThrow().state()).isEqualTo(State.SILENT);
+    }
+
+    private static void pass(Story story, Side side, Packet packet) {
+        story.path().pass(story.hook(), side, packet.frame(), 0);
+    }
+
+    private static void tell(Hook hook, Consumer<Story> test) {
+        surroundings.inside(() -> {
+            try (DataPath path = new DataPath(surroundings, Row.ROOMY)) {
+                Story story = new Story(Family.V4, hook, path);
+                test.accept(story);
+                story.finish();
+            }
+            return null;
+        });
+    }
+}
