@@ -145,6 +145,37 @@ list_skipped() {
          }' "$@" >&2
 }
 
+run_system_test() {
+    local arguments=()
+    need_packages "${RUNTIME_PACKAGES[@]}" "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}"
+    find_java
+    while (($#)); do
+        if [[ $1 == --against && $# -gt 1 && ! -d $2 ]]; then
+            build_revision "$2"
+            arguments+=("$1" "$TARGET/upgrade/$2")
+            shift
+        else
+            arguments+=("$1")
+        fi
+        shift
+    done
+    build_everything
+    mount_bpffs
+    exec "$JAVA_HOME/bin/java" --enable-native-access=ALL-UNNAMED -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx256m \
+        -Dweir.root="$ROOT" -cp "$(test_class_path)" io.weir.system.SystemTestCommand "${arguments[@]}"
+}
+
+# Builds a revision of this repository where the upgrade tests do.
+build_revision() {
+    local tree=$TARGET/upgrade/$1 commit
+    commit=$(git -C "$ROOT" rev-parse --quiet --verify "$1^{commit}") ||
+        die "system-test: --against takes a revision or the directory of a built checkout, and '$1' is neither"
+    [[ -d $tree ]] || git clone --quiet "$ROOT" "$tree"
+    git -C "$tree" fetch --quiet
+    git -C "$tree" checkout --quiet "$commit"
+    "$tree/weir" build
+}
+
 run_format() {
     need_packages "${BUILD_PACKAGES[@]}" "${FORMAT_PACKAGES[@]}"
     find_java

@@ -9,11 +9,10 @@ import io.weir.config.ConfigFile;
 import io.weir.doctor.BackendChecks;
 import io.weir.model.Desired;
 import io.weir.model.Settings.XdpMode;
-import io.weir.testing.Clang;
 import io.weir.testing.LabTest;
+import io.weir.testing.TunnelEnd;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.file.Files;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -58,30 +57,6 @@ class DirectReturnTest {
             new Tunnel("gue", false, 7013),
             new Tunnel("gue", true, 7014));
 
-    /** The end of a tunnel, for kernels without the modules for one. */
-    private static final String UNWRAP = """
-            #include <linux/bpf.h>
-            #include <bpf/bpf_helpers.h>
-            SEC("tc") int unwrap(struct __sk_buff *packet)
-            {
-                unsigned char head[64];
-
-                if (bpf_skb_load_bytes(packet, 0, head, sizeof(head)) || (head[12] != 0x86 && head[13] != 0))
-                    return 0;
-                int v6 = head[12] == 0x86, protocol = v6 ? head[20] : head[23], length = v6 ? 40 : 20;
-                if (protocol == 17 && (v6 ? head[56] << 8 | head[57] : head[36] << 8 | head[37]) == 6080)
-                    length += 8;
-                else if (protocol != 4 && protocol != 41)
-                    return 0;
-                int has_v6 = head[14 + length] >> 4 == 6;
-                unsigned char type[2] = { has_v6 ? 0x86 : 0x08, has_v6 ? 0xdd : 0 };
-                /* 128 and 256 name the inner family: BPF_F_ADJ_ROOM_DECAP_L3_IPV4 and IPV6. */
-                bpf_skb_adjust_room(packet, -length, BPF_ADJ_ROOM_MAC, BPF_F_ADJ_ROOM_FIXED_GSO | (has_v6 == v6 ? 0 : 128 << has_v6));
-                bpf_skb_store_bytes(packet, 12, type, 2, 0);
-                return 0;
-            }
-            """;
-
     private static Office office;
 
     @Parameter
@@ -105,8 +80,7 @@ class DirectReturnTest {
             List.of(office.near, office.far)
                     .forEach(server -> server.run(script.substring(0, script.indexOf("# The same at each boot"))));
         }
-        office.far.run("tc qdisc add dev eth0 clsact; tc filter add dev eth0 ingress bpf da obj "
-                + Files.write(office.lab.file("unwrap.o"), Clang.object(UNWRAP)) + " sec tc");
+        office.far.run(TunnelEnd.command("eth0", office.lab.file("unwrap.o")));
         for (String vip : Office.VIP.both()) { // a datagram is answered from the address that its socket has
             Backend.start(office.near, "near", new InetSocketAddress(vip, BY_MAC));
             TUNNELS.forEach(tunnel -> Backend.start(office.far, "far", new InetSocketAddress(vip, tunnel.port())));

@@ -14,7 +14,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /** A host of the lab: a network namespace. Programs run in it, and this process can open sockets in it. */
-final class Host {
+public final class Host {
 
     private final String namespace;
     private final String role;
@@ -60,7 +60,7 @@ final class Host {
         return Path.of("/run/netns", namespace);
     }
 
-    String namespace() {
+    public String namespace() {
         return namespace;
     }
 
@@ -73,7 +73,7 @@ final class Host {
     }
 
     /** Does work on a thread inside the namespace. Sockets and threads that it creates stay inside. */
-    <T> T in(Callable<T> work) {
+    public <T> T in(Callable<T> work) {
         return result(inside.submit(work));
     }
 
@@ -103,12 +103,12 @@ final class Host {
     }
 
     /** Starts a program inside. It ends with the lab. */
-    Program start(String... words) {
+    public Program start(String... words) {
         return lab.closes(Program.start(role + ": " + words[0], words(List.of(words))));
     }
 
     /** Runs a shell line inside, which must succeed, and returns its output. */
-    String run(String line) {
+    public String run(String line) {
         return Run.command(words(List.of("sh", "-ec", line)).toArray(String[]::new));
     }
 

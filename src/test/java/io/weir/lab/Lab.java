@@ -13,7 +13,7 @@ import java.util.concurrent.ThreadLocalRandom;
  * The resources of one test: hosts, cables, a directory for files and one for pins. All names contain the lab's name. Closing the
  * lab removes everything; opening one also removes what killed test processes have left.
  */
-final class Lab implements AutoCloseable {
+public final class Lab implements AutoCloseable {
 
     private static final String PREFIX = "weirlab";
     private static final Path BPF = Path.of("/sys/fs/bpf");
@@ -23,7 +23,7 @@ final class Lab implements AutoCloseable {
     private final List<Host> hosts = new ArrayList<>();
     private final List<AutoCloseable> guests = new ArrayList<>();
 
-    Lab() {
+    public Lab() {
         Leftovers.ofTheDead(PREFIX);
         name = Leftovers.ownName(PREFIX) + "-"
                 + Integer.toString(ThreadLocalRandom.current().nextInt(36 * 36 * 36, 36 * 36 * 36 * 36), 36);
@@ -34,29 +34,34 @@ final class Lab implements AutoCloseable {
         }
     }
 
+    /** Removes all labs of this process, with the programs in them. */
+    public static void removeAll() {
+        Leftovers.remove(Leftovers.ownName(PREFIX));
+    }
+
     /** A host: a network namespace with lo up. */
-    Host host(String role) {
+    public Host host(String role) {
         Host host = Host.make(name + "-" + role, role, this);
         hosts.add(host);
         return host;
     }
 
     /** A cable between two hosts; both ends up. */
-    Link link(Host host, String device, Host other, String otherDevice) {
+    public Link link(Host host, String device, Host other, String otherDevice) {
         return Link.make(host, device, other, otherDevice);
     }
 
     /** A pin path of this lab. */
-    Path pins(String of) {
+    public Path pins(String of) {
         return BPF.resolve(name).resolve(of);
     }
 
     /** A file that is removed with the lab. */
-    Path file(String fileName) {
+    public Path file(String fileName) {
         return files.resolve(fileName);
     }
 
-    Path write(String fileName, String text) {
+    public Path write(String fileName, String text) {
         try {
             return Files.writeString(file(fileName), text);
         } catch (IOException failed) {
@@ -65,7 +70,7 @@ final class Lab implements AutoCloseable {
     }
 
     /** Registers a resource that is closed before the hosts are removed. */
-    <T extends AutoCloseable> T closes(T guest) {
+    public <T extends AutoCloseable> T closes(T guest) {
         guests.add(guest);
         return guest;
     }

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 
 /** A veth pair between two hosts. */
-record Link(Host host, String device, Host other, String otherDevice) {
+public record Link(Host host, String device, Host other, String otherDevice) {
 
     private static final String PASS = """
             #include <linux/bpf.h>
@@ -42,7 +42,7 @@ record Link(Host host, String device, Host other, String otherDevice) {
      * Makes the cable behave like a real wire: checksums are complete, and large segments are split before a frame leaves. GRO
      * stays on at both ends, because a veth needs it to accept redirected frames.
      */
-    Link withoutOffloads() {
+    public Link withoutOffloads() {
         ends(end -> "ethtool -K " + end + " tx off tso off gso off gro on >/dev/null");
         return this;
     }
@@ -51,7 +51,7 @@ record Link(Host host, String device, Host other, String otherDevice) {
      * Puts an XDP program that passes everything on the first end: a veth wakes its peer for frames sent by XDP_TX only if
      * the peer has one (for redirected frames GRO is enough).
      */
-    Link takesFramesOfXdpTx() {
+    public Link takesFramesOfXdpTx() {
         Path program = host.lab().file("pass.o");
         try {
             Files.write(program, Clang.object(PASS));

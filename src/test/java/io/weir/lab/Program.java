@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /** A process whose output is kept line by line. */
-final class Program implements AutoCloseable {
+public final class Program implements AutoCloseable {
 
     private final String what;
     private final Process process;
@@ -52,7 +52,7 @@ final class Program implements AutoCloseable {
     }
 
     /** The exit status and the output. */
-    record End(int status, List<String> output, List<String> errors) {}
+    public record End(int status, List<String> output, List<String> errors) {}
 
     /** Waits for its end. */
     End end() {
@@ -105,11 +105,11 @@ final class Program implements AutoCloseable {
         return process.getInputStream();
     }
 
-    List<String> errors() {
+    public List<String> errors() {
         return List.copyOf(errors);
     }
 
-    boolean isAlive() {
+    public boolean isAlive() {
         return process.isAlive();
     }
 
@@ -118,13 +118,13 @@ final class Program implements AutoCloseable {
     }
 
     /** Kills the process and waits for its end. */
-    void kill() {
+    public void kill() {
         process.destroyForcibly();
         process.onExit().join();
     }
 
     /** Sends SIGTERM and waits for the end. */
-    End stop() {
+    public End stop() {
         process.destroy();
         return end();
     }

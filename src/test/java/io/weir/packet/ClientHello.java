@@ -12,7 +12,7 @@ import java.util.Random;
 import java.util.stream.Stream;
 
 /** Writes ClientHellos (RFC 8446 section 4.1.2). */
-final class ClientHello {
+public final class ClientHello {
 
     static final int RECORD_MOST = 1 << 14;
 
@@ -22,7 +22,7 @@ final class ClientHello {
     private ClientHello() {}
 
     /** A short one, which ends with its name. */
-    static byte[] of(String name) {
+    public static byte[] of(String name) {
         return records(message(name(name)), RECORD_MOST);
     }
 

@@ -10,21 +10,26 @@ import java.util.List;
 /** The command line of the built program. Tests do not use the launcher, because it would build the program again. */
 public final class BuiltProgram {
 
-    private static final Path TARGET =
-            Path.of(System.getProperty("weir.root", "."), "target").toAbsolutePath();
+    private static final Path ROOT = Path.of(System.getProperty("weir.root", "."));
 
     private BuiltProgram() {}
 
     /** The command line as separate arguments. */
     public static List<String> words(String... arguments) {
+        return wordsOf(ROOT, arguments);
+    }
+
+    /** The same for the program of another built checkout. */
+    public static List<String> wordsOf(Path checkout, String... arguments) {
+        Path target = checkout.resolve("target").toAbsolutePath();
         List<String> words = new ArrayList<>(
                 List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString()));
         try {
-            words.addAll(Files.readAllLines(TARGET.resolve("java.options")));
+            words.addAll(Files.readAllLines(target.resolve("java.options")));
         } catch (IOException failed) {
             throw new UncheckedIOException("the program is not built", failed);
         }
-        Path classes = TARGET.resolve("weir.jsa");
+        Path classes = target.resolve("weir.jsa");
         if (Files.isReadable(classes)) {
             words.addAll(List.of("-XX:SharedArchiveFile=" + classes, "-Xlog:aot=off", "-Xlog:cds=off"));
         }

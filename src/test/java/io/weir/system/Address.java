@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import java.net.InetAddress;
+import java.util.List;
+
+/** An address of the test's network, in both families: {@code 10.NET.0.HOST} and {@code fd00:NET::HOST}. */
+record Address(int net, int host) {
+
+    /** The network of the router and the nodes. */
+    static final int FRONT = 1;
+
+    /** The network of the servers, unless all hosts are on one switch. */
+    static final int BACK = 2;
+
+    /** The VIPs that BGP announces. */
+    static final int ROUTED = 3;
+
+    static final List<Address> CLIENTS = List.of(new Address(16, 10), new Address(16, 11), new Address(16, 12));
+    static final Address ROUTED_CLIENT = new Address(17, 10);
+    static final Address DENIED_CLIENT = new Address(18, 10);
+
+    enum Family {
+        V4,
+        V6;
+
+        /** The option of {@code ip}. */
+        String option() {
+            return this == V4 ? "-4" : "-6";
+        }
+
+        /** Contains all clients behind the router, before and after NAT. */
+        String outside() {
+            return this == V4 ? "10.16.0.0/12" : "fd00:10::/28";
+        }
+    }
+
+    static Address router(int net) {
+        return new Address(net, 1);
+    }
+
+    static Address node(int net, int index) {
+        return new Address(net, 11 + index);
+    }
+
+    /** What the router's NAT makes of a client's address. */
+    Address translated() {
+        return new Address(net + 8, host);
+    }
+
+    String text(Family family) {
+        return family == Family.V4 ? "10.%d.0.%d".formatted(net, host) : "fd00:%x::%x".formatted(net, host);
+    }
+
+    InetAddress inet(Family family) {
+        return InetAddress.ofLiteral(text(family));
+    }
+
+    String withPort(Family family, Object port) {
+        return (family == Family.V4 ? "%s:%s" : "[%s]:%s").formatted(text(family), port);
+    }
+
+    /** With the prefix length of its network. */
+    String onLink(Family family) {
+        return text(family) + (family == Family.V4 ? "/24" : "/64");
+    }
+
+    String network(Family family) {
+        return new Address(net, 0).onLink(family);
+    }
+}

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import static io.weir.system.Violation.Invariant.OPERATIONS_SUCCEED;
+
+import io.weir.lab.Host;
+import io.weir.lab.Lab;
+import io.weir.lab.Program;
+import io.weir.system.Address.Family;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+/** Real BIRDs on the router and on each node. The router spreads each VIP over the nodes that announce it. */
+final class Bgp implements Steering {
+
+    private static final Duration CONVERGENCE = Duration.ofSeconds(20);
+
+    /** BFD waits five times as long as in the manual, so that a busy machine moves no route. */
+    private static final String COMMON = """
+            router id %s;
+            protocol device {}
+            protocol bfd { interface "*" { interval 200 ms; multiplier 10; }; }
+            template bgp common {
+                local as %d; direct; bfd on; graceful restart off;
+                connect delay time 1; connect retry time 1; error wait time 1, 2;
+            }
+            """;
+
+    private final Lab lab;
+    private final Scenario scenario;
+    private final Host router;
+    private final List<Node> announcing = new ArrayList<>();
+    private final Map<Node, Program> birds = new HashMap<>();
+
+    Bgp(Lab lab, Scenario scenario, Network network) {
+        this.lab = lab;
+        this.scenario = scenario;
+        this.router = network.router;
+        StringBuilder text =
+                new StringBuilder(COMMON.formatted(Address.router(Address.FRONT).text(Family.V4), 65000));
+        for (Family family : Family.values()) {
+            text.append("protocol kernel { merge paths on; %s { import none; export all; }; }\n"
+                    .formatted(channel(family)));
+            for (int node = 0; node < scenario.nodes(); node++) {
+                text.append(
+                        "protocol bgp from common { neighbor %s as 65001; passive on; %s { import all; export none; }; }\n"
+                                .formatted(Address.node(Address.FRONT, node).text(family), channel(family)));
+            }
+        }
+        bird(router, text.toString(), lab.file("router-bird.ctl"));
+    }
+
+    private static String channel(Family family) {
+        return family == Family.V4 ? "ipv4" : "ipv6";
+    }
+
+    private Program bird(Host host, String text, Path socket) {
+        Path file = lab.write(socket.getFileName() + ".conf", text);
+        return host.start("chrt", "--fifo", "10", "bird", "-f", "-c", file.toString(), "-s", socket.toString());
+    }
+
+    @Override
+    public Node active() {
+        return announcing.getFirst();
+    }
+
+    @Override
+    public boolean usesAllNodes() {
+        return true;
+    }
+
+    @Override
+    public void join(Node node) {
+        birds.computeIfAbsent(node, _ -> bird(node.host(), text(node), node.file("bird.ctl")));
+        announcing.add(node);
+        awaitRoutes();
+    }
+
+    private static String text(Node node) {
+        return COMMON.formatted(Address.node(Address.FRONT, node.index).text(Family.V4), 65001)
+                + Network.inBothFamilies(family -> """
+                protocol kernel { kernel table 179; learn; scan time 5; %s { import all; export none; }; }
+                protocol bgp from common {
+                    neighbor %s as 65000;
+                    %1$s { import none; export where source = RTS_INHERIT; next hop self; };
+                }""".formatted(
+                                channel(family), Address.router(Address.FRONT).text(family)));
+    }
+
+    @Override
+    public void leave(Node node) {
+        if (!node.isPowered()) {
+            birds.remove(node).kill();
+        }
+        announcing.remove(node);
+        awaitRoutes();
+    }
+
+    private void awaitRoutes() {
+        long vips = scenario.services().stream()
+                .mapToLong(service -> service.families().size())
+                .sum();
+        OPERATIONS_SUCCEED.await(CONVERGENCE, () -> {
+            String routes = router.run("ip -4 route show proto bird; ip -6 route show proto bird");
+            long hops = Pattern.compile("via ").matcher(routes).results().count();
+            return Violation.unless(
+                    hops == vips * announcing.size(), "the router should use " + announcing + ", but has " + routes);
+        });
+    }
+}

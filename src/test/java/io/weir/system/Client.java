@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import io.weir.lab.Host;
+import io.weir.packet.ClientHello;
+import io.weir.system.Connection.Kind;
+import io.weir.system.Connection.Opening;
+import java.io.ByteArrayOutputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ProtocolException;
+import java.net.Socket;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.Random;
+
+/** The client's end of a TCP connection, see {@link Server} for the protocol. */
+final class Client implements Runnable {
+
+    /** Between two exchanges of a lasting connection. */
+    static final Duration PAUSE = Duration.ofMillis(400);
+
+    /** A SYN is sent again after one second, so this allows for a few lost ones. */
+    private static final int CONNECT_MS = 4500;
+
+    /** Allows for TCP's backoff after a failover or in a full backlog. */
+    private static final int PATIENT_MS = 25_000;
+
+    private static final int DENIED_MS = 1500;
+
+    private final Connection connection;
+    private final History history;
+    private final Socket socket;
+    private final Random random;
+
+    Client(Connection connection, Host host, History history) {
+        this.connection = connection;
+        this.history = history;
+        this.random = new Random(connection.id);
+        this.socket = host.in(() -> {
+            Socket inside = new Socket();
+            inside.bind(new InetSocketAddress(connection.plan.client().inet(connection.plan.family()), connection.id));
+            return inside;
+        });
+        connection.sockets.add(socket);
+    }
+
+    @Override
+    public void run() {
+        try (socket) {
+            open();
+            connection.served = history.now();
+            converse();
+        } catch (ProtocolException wrong) {
+            connection.corruption = Optional.of(wrong.getMessage());
+        } catch (IOException failed) {
+            connection.timedOut = failed instanceof SocketTimeoutException;
+            connection.failure = Optional.of(failed.toString());
+        } finally {
+            connection.clientEnded = history.now();
+        }
+    }
+
+    private void open() throws IOException {
+        Connection.Plan plan = connection.plan;
+        int openMs = plan.isDenied() ? DENIED_MS : plan.service().has(Feature.SMALL_BACKLOG) ? PATIENT_MS : CONNECT_MS;
+        // One segment, because a server that has dropped the first one after a SYN cookie resets the second.
+        ByteArrayOutputStream first = new ByteArrayOutputStream();
+        plan.opening().serverName().map(ClientHello::of).ifPresent(first::writeBytes);
+        first.writeBytes(new byte[] {Server.OPEN, (byte) (connection.id >> 8), (byte) connection.id});
+        boolean greets = plan.service().has(Feature.SERVER_SPEAKS_FIRST);
+        boolean waits =
+                greets && (plan.opening() == Opening.SILENT || !plan.service().has(Feature.SNI));
+        socket.setTcpNoDelay(true);
+        socket.setSoTimeout(plan.isDenied() ? DENIED_MS : PATIENT_MS);
+        socket.connect(plan.vip(), openMs);
+        if (waits) {
+            expect(Server.GREETING);
+        }
+        socket.getOutputStream().write(first.toByteArray());
+        if (greets && !waits) {
+            expect(Server.GREETING);
+        }
+        int server = read();
+        if (server != connection.server) {
+            throw new ProtocolException("the first answer is " + server);
+        }
+    }
+
+    private void converse() throws IOException {
+        exchange();
+        switch (connection.plan.kind()) {
+            case CLIENT_RESETS -> socket.setSoLinger(true, 0);
+            case SERVER_CLOSES -> {
+                socket.getOutputStream().write(Server.CLOSE);
+                expectEnd();
+            }
+            case SERVER_RESETS -> awaitReset();
+            case HALF_CLOSED -> download();
+            case LONG, IDLE -> {
+                last();
+                shutDown();
+            }
+            default -> shutDown();
+        }
+    }
+
+    private void last() throws IOException {
+        while (!connection.finishing) {
+            // It reads while it waits, so that it notices a reset at once.
+            socket.setSoTimeout((int) PAUSE.toMillis());
+            try {
+                throw new ProtocolException("an unexpected byte, " + read());
+            } catch (SocketTimeoutException quiet) {
+                socket.setSoTimeout(PATIENT_MS);
+            }
+            if (connection.plan.kind() == Kind.LONG) {
+                exchange();
+            }
+        }
+        exchange();
+    }
+
+    private void exchange() throws IOException {
+        byte[] data = new byte[1 + random.nextInt(random.nextInt(8) == 0 ? 20_000 : 300)];
+        random.nextBytes(data);
+        socket.getOutputStream()
+                .write(ByteBuffer.allocate(3 + data.length)
+                        .put((byte) Server.ECHO)
+                        .putShort((short) data.length)
+                        .put(data)
+                        .array());
+        byte[] echo = socket.getInputStream().readNBytes(data.length);
+        if (!Arrays.equals(echo, 0, echo.length, data, 0, echo.length)) {
+            throw new ProtocolException("the echo differs from the data");
+        }
+        if (echo.length < data.length) {
+            throw new EOFException("the server has closed");
+        }
+    }
+
+    private void shutDown() throws IOException {
+        socket.shutdownOutput();
+        expectEnd();
+    }
+
+    private void awaitReset() throws IOException {
+        socket.getOutputStream().write(Server.RESET);
+        try {
+            expectEnd();
+        } catch (SocketException reset) {
+            return;
+        }
+        throw new EOFException("a FIN in place of the server's RST");
+    }
+
+    private void download() throws IOException {
+        socket.shutdownOutput();
+        int count = 0;
+        for (int next = socket.getInputStream().read();
+                next >= 0;
+                next = socket.getInputStream().read()) {
+            if (next != (count++ & 0xff)) {
+                throw new ProtocolException("byte " + count + " after the FIN is wrong");
+            }
+        }
+        if (!connection.finishing || count != connection.bytesAfterFin) {
+            throw new EOFException("the download ended after " + count + " bytes");
+        }
+    }
+
+    private int read() throws IOException {
+        int next = socket.getInputStream().read();
+        if (next < 0) {
+            throw new EOFException("the server has closed");
+        }
+        return next;
+    }
+
+    private void expect(int wanted) throws IOException {
+        int next = read();
+        if (next != wanted) {
+            throw new ProtocolException("byte " + next + " in place of " + wanted);
+        }
+    }
+
+    private void expectEnd() throws IOException {
+        if (socket.getInputStream().read() >= 0) {
+            throw new ProtocolException("a byte in place of the end");
+        }
+    }
+}

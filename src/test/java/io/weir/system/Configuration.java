@@ -1,0 +1,267 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import static io.weir.system.Feature.BGP;
+import static io.weir.system.Feature.CLIENTS_BEHIND_NAT;
+import static io.weir.system.Feature.CLIENTS_ON_NODES;
+import static io.weir.system.Feature.DSR;
+import static io.weir.system.Feature.DUAL_STACK;
+import static io.weir.system.Feature.GATEWAY;
+import static io.weir.system.Feature.HAIRPIN;
+import static io.weir.system.Feature.HASHED_PERSISTENCE;
+import static io.weir.system.Feature.HOST_NAMES;
+import static io.weir.system.Feature.LOCAL_ADDRESS;
+import static io.weir.system.Feature.MAX_CONNECTIONS;
+import static io.weir.system.Feature.NO_ADDRESS;
+import static io.weir.system.Feature.ONE_SWITCH;
+import static io.weir.system.Feature.PERSISTENCE_PREFIX;
+import static io.weir.system.Feature.PORT_RANGE;
+import static io.weir.system.Feature.REVISION;
+import static io.weir.system.Feature.SMALL_BACKLOG;
+import static io.weir.system.Feature.TARGET_CHECK;
+import static io.weir.system.Feature.TARGET_NAMES;
+import static io.weir.system.Feature.UDP;
+import static io.weir.system.Feature.WEIGHTS;
+import static io.weir.system.Feature.XDP_GENERIC;
+import static io.weir.system.Feature.XDP_NATIVE;
+
+import io.weir.system.Address.Family;
+import io.weir.system.Service.Route;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Writes the configuration file of a scenario. */
+record Configuration(Scenario scenario, Version version) {
+
+    static final int CLUSTER_PORT = 7946;
+    static final int HELLO_TIMEOUT_MS = 2500;
+
+    /** The server that a change removes. */
+    static final int REMOVED = 1;
+
+    /** What reloads and revisions switch between. */
+    enum Version {
+        FIRST,
+        SERVER_REMOVED,
+        WEIGHTS_CHANGED
+    }
+
+    /** The file of one node. */
+    String file(int node, Path pins, Path birdSocket) {
+        int net = scenario.serverNet();
+        List<String> own = new ArrayList<>();
+        own.add(":pin-path \"%s\" :admin-api {:enabled true} :max-connections 10000".formatted(pins));
+        own.add(":commands {\"notify\" [\"/bin/true\"]}");
+        own.add(":cluster {:enabled true :insecure true :node-id \"lb%d\" :bind-address \"%s\" :seeds %s}"
+                .formatted(
+                        node,
+                        Address.node(net, node).text(Family.V4),
+                        strings(IntStream.range(0, scenario.nodes())
+                                .mapToObj(peer -> Address.node(net, peer).withPort(Family.V4, CLUSTER_PORT)))));
+        if (!scenario.has(ONE_SWITCH)) {
+            Address source = scenario.has(BGP) ? Address.node(net, node) : new Address(net, 254);
+            own.add(":source-addresses " + strings(Stream.of(Family.values()).map(source::text)));
+        }
+        if (scenario.has(BGP)) {
+            own.add(":bgp {:enabled true :control-socket \"%s\"}".formatted(birdSocket));
+        }
+        own.add(":xdp-mode "
+                + (scenario.has(XDP_NATIVE) ? ":native" : scenario.has(XDP_GENERIC) ? ":generic" : ":auto"));
+        own.add(":revisions " + scenario.has(REVISION));
+        return text(own);
+    }
+
+    /** What all nodes have in common, as the text of a revision. */
+    String shared() {
+        return text(List.of());
+    }
+
+    private String text(List<String> ownSettings) {
+        String proxies = scenario.services().stream()
+                .flatMap(service -> service.proxies().stream().map(proxy -> proxy(service, proxy)))
+                .collect(Collectors.joining("\n  "));
+        return """
+                {:proxies
+                 [%s]
+                 :settings
+                 {:closing-timeout-sec 3 :udp-timeout-sec 3 :recovery-step-sec 0 :drain-check-interval-ms 200%s}}
+                """.formatted(
+                        proxies, ownSettings.stream().map(line -> "\n  " + line).collect(Collectors.joining()));
+    }
+
+    private String proxy(Service service, String proxy) {
+        List<String> lines = new ArrayList<>();
+        lines.add(":name \"%s\" :listen %s".formatted(proxy, listen(service, proxy)));
+        lines.add(":default-target " + group(service, proxy, Route.DEFAULT));
+        service.features().stream()
+                .map(feature -> keys(feature, service, proxy))
+                .filter(keys -> !keys.isEmpty())
+                .forEach(lines::add);
+        return "{" + String.join("\n   ", lines) + "}";
+    }
+
+    private static String listen(Service service, String proxy) {
+        List<String> interfaces = new ArrayList<>(List.of("eth0"));
+        if (service.has(HAIRPIN) && service.has(GATEWAY)) {
+            interfaces.add("eth1");
+        }
+        if (service.has(CLIENTS_ON_NODES)) {
+            interfaces.add("lo");
+        }
+        String address;
+        if (service.has(NO_ADDRESS)) {
+            address = "";
+        } else if (service.has(LOCAL_ADDRESS)) {
+            address = " :address :local";
+        } else if (service.has(DUAL_STACK)) {
+            address = " :addresses " + strings(service.families().stream().map(service.vip()::text));
+        } else {
+            address = " :address \"%s\""
+                    .formatted(service.vip().text(service.families().getFirst()));
+        }
+        List<Integer> ports = service.ports(proxy);
+        return "{:interfaces %s%s %s :protocols %s}"
+                .formatted(
+                        strings(interfaces.stream()),
+                        address,
+                        service.has(PORT_RANGE)
+                                ? ":ports [\"%d-%d\"]".formatted(ports.getFirst(), ports.getLast())
+                                : ":port " + ports.getFirst(),
+                        service.has(UDP) ? "[:tcp :udp]" : "[:tcp]");
+    }
+
+    /** The keys of a proxy that a feature stands for. */
+    private String keys(Feature feature, Service service, String proxy) {
+        return switch (feature) {
+            case NAT, FULL_NAT, DSR -> ":mode :" + feature;
+            case HEALTH_CHECK ->
+                ":health-check {:interval-ms 1000 :timeout-ms 1000 :healthy-threshold 1%s}"
+                        .formatted(
+                                service.targetsHavePort()
+                                        ? ""
+                                        : " :port " + service.ports(proxy).getFirst());
+            case SOURCE_ROUTE ->
+                service.families().stream()
+                        .map(family -> "{:source \"%s\" %s}"
+                                .formatted(
+                                        prefix(service, Address.ROUTED_CLIENT, family),
+                                        route(service, proxy, Route.BY_SOURCE)))
+                        .collect(Collectors.joining(" ", ":source-routes [", "]"));
+            case SNI ->
+                ":sni-routes [{:sni-hostname \"%s\" %s}]"
+                        .formatted(Service.ROUTED_NAME, route(service, proxy, Route.BY_NAME));
+            case HELLO_TIMEOUT -> ":hello-timeout-ms " + HELLO_TIMEOUT_MS;
+            case REJECT_NO_NAME -> ":when-no-name :reject";
+            case HASHED_PERSISTENCE -> ":session-persistence true";
+            case STORED_PERSISTENCE ->
+                ":session-persistence {:timeout-sec 300 :group \"%s\" %s}"
+                        .formatted(
+                                service.name(), service.has(PERSISTENCE_PREFIX) ? ":prefix-v4 24" : ":prefix-v6 128");
+            // A burst against a small backlog makes many retries, which count as errors of all targets.
+            case CIRCUIT_BREAKER ->
+                ":circuit-breaker {:enabled true :reset-timeout-ms 2000 :min-requests 2 :error-threshold %d}"
+                        .formatted(service.has(SMALL_BACKLOG) ? 200 : 2);
+            case REJECT_NO_TARGET -> ":when-no-target :reject";
+            case HAIRPIN -> ":hairpin true";
+            case SOURCE_ADDRESSES ->
+                ":source-addresses "
+                        + strings(Stream.of(Family.values())
+                                .map(service.sourceAddresses().getFirst()::text));
+            case PROXY_V1 -> ":proxy-protocol :v1";
+            case PROXY_V2 -> ":proxy-protocol :v2";
+            case IPIP -> ":encapsulation :ipip";
+            case GUE -> ":encapsulation :gue :gue-port 6080";
+            case ANNOUNCE_WHEN_HEALTHY -> ":announce :when-healthy";
+            case ROUND_ROBIN, LEAST_CONNECTIONS -> ":algorithm :" + feature;
+            case SHORT_TIMEOUTS -> ":connection-timeout-sec 5 :udp-timeout-sec 2";
+            case MIN_TARGETS -> ":min-targets 2";
+            case ALL_BACKUPS -> ":use-backups :all";
+            case NO_FAILBACK -> ":failback false";
+            case RETRIES -> ":retries 2";
+            case RESET_UNHEALTHY -> ":on-unhealthy :reset";
+            case ALLOW ->
+                ":allow "
+                        + strings(service.families().stream()
+                                .flatMap(family -> Stream.of(
+                                        prefix(service, Address.CLIENTS.getFirst(), family),
+                                        prefix(service, Address.ROUTED_CLIENT, family),
+                                        Address.router(Address.FRONT).network(family),
+                                        Address.router(Address.BACK).network(family))));
+            case DENY ->
+                ":deny "
+                        + strings(service.families().stream()
+                                .map(family -> prefix(service, Address.DENIED_CLIENT, family)));
+            case NOTIFY -> ":notify \"notify\"";
+            default -> "";
+        };
+    }
+
+    private static String prefix(Service service, Address client, Family family) {
+        return (service.has(CLIENTS_BEHIND_NAT) ? client.translated() : client).network(family);
+    }
+
+    private String route(Service service, String proxy, Route route) {
+        return (service.number() % 2 == 0 ? ":target " : ":targets ")
+                + group(service, proxy, route)
+                + (service.has(HASHED_PERSISTENCE) ? " :session-persistence true" : "");
+    }
+
+    private String group(Service service, String proxy, Route route) {
+        return route.servers.stream()
+                .filter(server -> server != REMOVED || version != Version.SERVER_REMOVED)
+                .flatMap(server ->
+                        service.families().stream().map(family -> target(service, proxy, route, server, family)))
+                .collect(Collectors.joining("\n      ", "[", "]"));
+    }
+
+    private String target(Service service, String proxy, Route route, int server, Family family) {
+        Address address = service.server(server);
+        List<String> keys = new ArrayList<>();
+        keys.add(
+                service.has(HOST_NAMES)
+                        ? ":host \"%s\" :dns-refresh-seconds 5".formatted(hostName(address, family))
+                        : ":ip \"%s\"".formatted(address.text(family)));
+        if (service.targetsHavePort()) {
+            keys.add(":port " + service.targetPort(service.ports(proxy).getFirst()));
+        }
+        if (service.has(WEIGHTS)) {
+            keys.add(":weight " + (version == Version.FIRST ? 1 + server : 5 - 2 * server));
+        }
+        if (service.has(TARGET_NAMES)) {
+            keys.add(":name \"%s-%d-%s\"".formatted(service.name(), server, family));
+        }
+        if (service.has(TARGET_CHECK) && server == 0) {
+            keys.add(":health-check {:healthy-threshold 2}");
+        }
+        if (route == Route.DEFAULT && service.isBackup(server)) {
+            keys.add(":backup true");
+        }
+        // One server has room for all of a service's connections, but not for closed ones that are still counted.
+        if (service.has(MAX_CONNECTIONS)) {
+            keys.add(":max-connections " + (service.has(DSR) ? 80 : 45));
+        }
+        return "{" + String.join(" ", keys) + "}";
+    }
+
+    /** The lines of /etc/hosts for the targets. */
+    String hosts() {
+        return scenario.services().stream()
+                .flatMap(service -> Service.SERVERS.stream().map(service::server))
+                .distinct()
+                .flatMap(address -> Stream.of(Family.values())
+                        .map(family -> address.text(family) + " " + hostName(address, family) + "\n"))
+                .collect(Collectors.joining());
+    }
+
+    private static String hostName(Address address, Family family) {
+        return "host%d-ipv%s.test".formatted(address.host(), family == Family.V4 ? 4 : 6);
+    }
+
+    private static String strings(Stream<String> texts) {
+        return texts.map(text -> '"' + text + '"').collect(Collectors.joining(" ", "[", "]"));
+    }
+}

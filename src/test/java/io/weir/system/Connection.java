@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import io.weir.system.Address.Family;
+import io.weir.system.Service.Route;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/** One TCP connection or UDP flow: its plan, and what the sockets at both ends have seen. Times are those of {@link History}. */
+final class Connection {
+
+    static final double NEVER = Double.POSITIVE_INFINITY;
+    static final int NO_SERVER = -1;
+
+    enum Kind {
+        CLIENT_CLOSES,
+        CLIENT_RESETS,
+        SERVER_CLOSES,
+        SERVER_RESETS,
+        /** Exchanges data until it is finished. */
+        LONG,
+        /** Sends nothing until it is finished. */
+        IDLE,
+        /** The client sends its FIN, and the server continues to send. */
+        HALF_CLOSED,
+        UDP;
+
+        boolean isLasting() {
+            return this == LONG || this == IDLE || this == HALF_CLOSED;
+        }
+    }
+
+    /** How a client begins. */
+    enum Opening {
+        PLAIN,
+        ROUTED_NAME,
+        OTHER_NAME,
+        /** It waits for the server's greeting, although the proxy waits for a TLS hello. */
+        SILENT;
+
+        Optional<String> serverName() {
+            return switch (this) {
+                case ROUTED_NAME -> Optional.of(Service.ROUTED_NAME);
+                case OTHER_NAME -> Optional.of("other.test");
+                case PLAIN, SILENT -> Optional.empty();
+            };
+        }
+    }
+
+    /** @param port the VIP's */
+    record Plan(Service service, String proxy, int port, Family family, Address client, Kind kind, Opening opening) {
+
+        /** The client's address as it arrives at Weir. */
+        Address arrivesFrom() {
+            return service.has(Feature.CLIENTS_BEHIND_NAT) && client.net() > Address.ROUTED
+                    ? client.translated()
+                    : client;
+        }
+
+        InetSocketAddress vip() {
+            return new InetSocketAddress(service.vip().inet(family), port);
+        }
+
+        boolean isDenied() {
+            return client.equals(Address.DENIED_CLIENT)
+                    || service.has(Feature.REJECT_NO_NAME) && kind != Kind.UDP && opening == Opening.PLAIN;
+        }
+
+        Route route() {
+            if (opening == Opening.ROUTED_NAME) {
+                return Route.BY_NAME;
+            }
+            return client.equals(Address.ROUTED_CLIENT) ? Route.BY_SOURCE : Route.DEFAULT;
+        }
+    }
+
+    final Plan plan;
+
+    /** The client's port, which no other connection of the trial has. */
+    final int id;
+
+    final double began;
+
+    // Written by the client.
+    volatile double served = NEVER;
+    volatile double clientEnded = NEVER;
+    volatile Optional<String> failure = Optional.empty();
+    volatile boolean timedOut;
+
+    // Written by the server.
+    volatile int server = NO_SERVER;
+    volatile Optional<InetSocketAddress> peer = Optional.empty();
+    volatile Optional<ProxyHeader> header = Optional.empty();
+    volatile double serverEnded = NEVER;
+    volatile int bytesAfterFin;
+
+    /** Wrong bytes, which nothing excuses. */
+    volatile Optional<String> corruption = Optional.empty();
+
+    /** Asks a lasting connection for a last exchange and an orderly end. */
+    volatile boolean finishing;
+
+    volatile boolean aborted;
+    final List<Socket> sockets = new CopyOnWriteArrayList<>();
+
+    Connection(Plan plan, int id, double began) {
+        this.plan = plan;
+        this.id = id;
+        this.began = began;
+    }
+
+    boolean isOf(Service service, int ofServer) {
+        return plan.service() == service && server == ofServer;
+    }
+
+    boolean wasServed() {
+        return served != NEVER;
+    }
+
+    boolean isOpenAtClient() {
+        return clientEnded == NEVER;
+    }
+
+    boolean isOpenAtServer() {
+        return plan.kind() != Kind.UDP && server != NO_SERVER && serverEnded == NEVER;
+    }
+
+    boolean isOpen() {
+        return isOpenAtClient() || isOpenAtServer();
+    }
+
+    /** Resets both ends, as their timeouts would at some time. */
+    void abort() {
+        aborted = true;
+        finishing = true;
+        sockets.forEach(Connection::reset);
+    }
+
+    static void reset(Socket socket) {
+        try (socket) {
+            socket.setSoLinger(true, 0);
+        } catch (IOException closed) {
+            // it has ended already
+        }
+    }
+
+    @Override
+    public String toString() {
+        return "%s: %s connection %s > %s (%s) began at %.1f s, %s%s"
+                .formatted(
+                        plan.proxy(),
+                        plan.kind().name().toLowerCase(Locale.ROOT),
+                        plan.client().withPort(plan.family(), id),
+                        plan.service().vip().withPort(plan.family(), plan.port()),
+                        plan.opening().name().toLowerCase(Locale.ROOT),
+                        began,
+                        server == NO_SERVER ? "reached no server" : "reached server " + server,
+                        failure.map(why -> ", failed at %.1f s: %s".formatted(clientEnded, why))
+                                .orElse(""));
+    }
+}

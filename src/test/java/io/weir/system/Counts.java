@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import static io.weir.system.Violation.Invariant.COUNTS_MATCH;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.system.Connection.Kind;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/** Compares the nodes' counts of open connections with the servers' sockets. */
+final class Counts {
+
+    /** Includes the time in which a node asks the endpoints of the connections that it has taken over. */
+    private static final Duration SETTLING = Duration.ofSeconds(25);
+
+    private Counts() {}
+
+    static void await(Site site) {
+        COUNTS_MATCH.await(SETTLING, () -> {
+            abortLost(site.history);
+            List<JsonNode> rows = site.nodes.stream()
+                    .flatMap(node -> node.get("traffic").path("targets").valueStream())
+                    .toList();
+            return rows.stream()
+                    .flatMap(row -> mismatch(site, row, rows).stream())
+                    .findFirst();
+        });
+    }
+
+    private static Optional<String> mismatch(Site site, JsonNode row, List<JsonNode> rows) {
+        List<Long> counts = rows.stream()
+                .filter(other -> other.path("proxy-name").equals(row.path("proxy-name"))
+                        && other.path("target-id").equals(row.path("target-id")))
+                .map(other -> other.at("/volume/open").asLong())
+                .toList();
+        List<Connection> all =
+                site.history.connections().filter(one -> belongsTo(one, row)).toList();
+        long sockets = all.stream().filter(Connection::isOpenAtServer).count();
+        long least = all.stream()
+                .filter(one -> one.isOpenAtServer() && isCertain(site.history, one))
+                .count();
+        long most = all.stream().mapToLong(one -> mostCounted(site, one)).sum();
+        long counted = counts.stream().mapToLong(Long::longValue).sum();
+        return Violation.unless(
+                least <= counted && counted <= most,
+                "%s: the nodes count %s open connections to %s, which has %d sockets"
+                        .formatted(
+                                row.path("proxy-name").asText(),
+                                counts,
+                                row.path("target-id").asText(),
+                                sockets));
+    }
+
+    /** Whether a connection is of the proxy and the target that an object of the admin API names. */
+    static boolean belongsTo(Connection connection, JsonNode row) {
+        Connection.Plan plan = connection.plan;
+        return connection.server != Connection.NO_SERVER
+                && plan.proxy().equals(row.path("proxy-name").asText())
+                && plan.service()
+                        .targetId(plan.proxy(), connection.server, plan.family())
+                        .equals(row.path("target-id").asText());
+    }
+
+    /** Whether an open connection must be counted. In direct return, Weir has only the client's packets to go by. */
+    static boolean isCertain(History history, Connection connection) {
+        Service service = connection.plan.service();
+        Kind kind = connection.plan.kind();
+        return !history.mayBeLost(connection)
+                && !(service.has(Feature.DSR) && kind == Kind.HALF_CLOSED)
+                && !(service.has(Feature.DSR) && kind == Kind.IDLE && service.has(Feature.SHORT_TIMEOUTS));
+    }
+
+    private static int mostCounted(Site site, Connection connection) {
+        if (!connection.isOpenAtServer()) {
+            return endedUnseen(connection) ? 1 : 0;
+        }
+        // "A connection whose two directions pass different nodes counts twice."
+        return site.steering.usesAllNodes() && connection.plan.service().has(Feature.FULL_NAT) ? 2 : 1;
+    }
+
+    /** In direct return, Weir does not see a server's RST. */
+    private static boolean endedUnseen(Connection connection) {
+        return connection.plan.service().has(Feature.DSR)
+                && connection.plan.kind() != Kind.UDP
+                && connection.failure.isPresent();
+    }
+
+    /** Whether a target may have connections that have ended without Weir's knowledge. */
+    static boolean mayBeCounted(Site site, JsonNode row) {
+        return site.history.connections().anyMatch(one -> belongsTo(one, row) && endedUnseen(one));
+    }
+
+    /** Ends the connections about which nothing is promised, so that no socket waits for a peer that is gone. */
+    static void abortLost(History history) {
+        history.connections()
+                .filter(one -> one.isOpen() && history.mayBeLost(one))
+                .forEach(Connection::abort);
+    }
+}

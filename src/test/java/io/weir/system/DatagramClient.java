@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import io.weir.lab.Host;
+import java.io.IOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.PortUnreachableException;
+import java.net.ProtocolException;
+import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.locks.LockSupport;
+
+/** The client's end of a UDP flow: one question, or questions for about five seconds. It repeats a question as a resolver does. */
+final class DatagramClient implements Runnable {
+
+    private static final int QUESTIONS = 12;
+    private static final int TRIES = 6;
+    private static final int TIMEOUT_MS = 1000;
+
+    private final Connection flow;
+    private final History history;
+    private final DatagramSocket socket;
+    private final Random random;
+
+    DatagramClient(Connection flow, Host host, History history) {
+        this.flow = flow;
+        this.history = history;
+        this.random = new Random(flow.id);
+        this.socket =
+                host.in(() -> new DatagramSocket(flow.id, flow.plan.client().inet(flow.plan.family())));
+    }
+
+    @Override
+    public void run() {
+        try (socket) {
+            socket.connect(flow.plan.vip());
+            socket.setSoTimeout(TIMEOUT_MS);
+            int server = ask();
+            flow.served = history.now();
+            for (int left = random.nextInt(2) * QUESTIONS; left > 0 && !flow.finishing; left--) {
+                LockSupport.parkNanos(Client.PAUSE.toNanos());
+                int next = ask();
+                if (next != server) {
+                    throw new IOException("it moved to server " + next);
+                }
+            }
+        } catch (ProtocolException wrong) {
+            flow.corruption = Optional.of(wrong.getMessage());
+        } catch (IOException failed) {
+            flow.failure = Optional.of(failed.toString());
+        } finally {
+            flow.clientEnded = history.now();
+        }
+    }
+
+    /** Returns the number of the server that answers. */
+    private int ask() throws IOException {
+        byte[] question = new byte[8 + random.nextInt(1000)];
+        random.nextBytes(question);
+        ByteBuffer.wrap(question).putChar((char) flow.id);
+        for (int tries = flow.plan.isDenied() ? 1 : TRIES; ; tries--) {
+            try {
+                socket.send(new DatagramPacket(question, question.length));
+                return receive(question);
+            } catch (SocketTimeoutException | PortUnreachableException lost) {
+                if (tries == 1) {
+                    throw lost;
+                }
+            }
+        }
+    }
+
+    private int receive(byte[] question) throws IOException {
+        DatagramPacket answer = new DatagramPacket(new byte[2048], 2048);
+        do { // skips late answers to earlier questions
+            answer.setLength(2048);
+            socket.receive(answer);
+        } while (!Arrays.equals(answer.getData(), 0, 7, question, 0, 7));
+        int last = question.length - 1;
+        if (answer.getLength() != question.length || !Arrays.equals(answer.getData(), 0, last, question, 0, last)) {
+            throw new ProtocolException("the answer differs from the question");
+        }
+        return answer.getData()[last];
+    }
+}

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import static io.weir.system.Feature.ALLOW;
+import static io.weir.system.Feature.DENY;
+import static io.weir.system.Feature.LEAST_CONNECTIONS;
+import static io.weir.system.Feature.SNI;
+import static io.weir.system.Violation.Invariant.EXPLAIN_AGREES;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.system.Connection.Plan;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Asks {@code weir explain} about a connection, then opens it and compares. No other connection may begin meanwhile. */
+record Explanations(Site site, Traffic traffic) {
+
+    void check(Service service) {
+        List<Address> clients = new ArrayList<>(traffic.clients(service));
+        clients.removeIf(client -> site.nodeOf(client).isPresent());
+        if (service.has(ALLOW) || service.has(DENY)) {
+            clients.add(Address.DENIED_CLIENT);
+        }
+        for (Address client : clients) {
+            Plan plan = traffic.plan(service, Connection.Kind.CLIENT_CLOSES, client);
+            // The command describes a client by its server name, so it cannot be asked about one without TLS.
+            if (!service.has(SNI) || plan.opening().serverName().isPresent()) {
+                check(traffic.prepare(plan).orElseThrow());
+            }
+        }
+    }
+
+    private void check(Traffic.Prepared prepared) {
+        Plan plan = prepared.connection().plan;
+        String question = "explain?client=%s&vip=%s%s"
+                .formatted(
+                        plan.arrivesFrom().withPort(plan.family(), prepared.connection().id),
+                        plan.service().vip().withPort(plan.family(), plan.port()),
+                        plan.opening().serverName().map(name -> "&sni=" + name).orElse(""));
+        // The router chooses among active nodes, and each has its own turns and source address.
+        List<JsonNode> answers = (site.steering.usesAllNodes() ? site.nodes : List.of(site.steering.active()))
+                .stream().map(node -> node.get(question)).toList();
+        Connection connection = plan.isDenied() ? prepared.start() : prepared.run();
+        if (answers.stream().noneMatch(answer -> agrees(answer, connection))) {
+            throw EXPLAIN_AGREES.violated(connection + " from " + connection.peer + ", but explain said " + answers);
+        }
+    }
+
+    private static boolean agrees(JsonNode answer, Connection connection) {
+        Plan plan = connection.plan;
+        Service service = plan.service();
+        if (plan.isDenied() || !connection.wasServed() || answer.path("target").isNull()) {
+            return !connection.wasServed() && answer.path("target").isNull();
+        }
+        if (!answer.path("proxy").asText().equals(plan.proxy())) {
+            return false;
+        }
+        // Least connections also counts the handshakes of the last two seconds, so its choice changes by itself.
+        if (service.has(LEAST_CONNECTIONS)) {
+            return true;
+        }
+        String target = service.server(connection.server).withPort(plan.family(), service.targetPort(plan.port()));
+        InetAddress source = answer.path("source").isNull()
+                ? plan.arrivesFrom().inet(plan.family())
+                : InetAddress.ofLiteral(answer.path("source").asText());
+        return answer.path("target").asText().equals(target)
+                && source.equals(connection.peer.orElseThrow().getAddress());
+    }
+}

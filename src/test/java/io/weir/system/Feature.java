@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import java.util.Arrays;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+
+/** Everything that a seed can choose, and which choices go together. */
+enum Feature {
+    ONE_SWITCH(Kind.NETWORK),
+    GATEWAY(Kind.NETWORK),
+    BGP(Kind.NETWORK),
+
+    THREE_NODES(Kind.SITE),
+    XDP_GENERIC(Kind.SITE),
+    XDP_NATIVE(Kind.SITE),
+    SYN_COOKIES(Kind.SITE),
+
+    KILL(Kind.EVENT),
+    RESTART(Kind.EVENT),
+    POWER_OFF(Kind.EVENT),
+    STANDBY(Kind.EVENT),
+    PLANNED_REBOOT(Kind.EVENT),
+    SPLIT(Kind.EVENT),
+    TWO_MASTERS(Kind.EVENT),
+    RELOAD(Kind.EVENT),
+    REVISION(Kind.EVENT),
+    DRAIN(Kind.EVENT),
+    SERVER_DIES(Kind.EVENT),
+    SERVER_STOPS_LISTENING(Kind.EVENT),
+    FORCE_UNHEALTHY(Kind.EVENT),
+    DELETE_CONNECTIONS(Kind.EVENT),
+
+    NAT(Kind.MODE),
+    FULL_NAT(Kind.MODE),
+    DSR(Kind.MODE),
+
+    IPV4(Kind.FAMILY),
+    IPV6(Kind.FAMILY),
+    DUAL_STACK(Kind.FAMILY),
+
+    SERVERS_ON_NODES(Kind.OPTION),
+    CLIENTS_ON_NODES(Kind.OPTION),
+    CLIENTS_BEHIND_NAT(Kind.OPTION),
+    STATEFUL_FIREWALL(Kind.OPTION),
+
+    NO_ADDRESS(Kind.OPTION),
+    LOCAL_ADDRESS(Kind.OPTION),
+    PORT_RANGE(Kind.OPTION),
+    /** A second proxy has the same targets. */
+    SHARED_TARGETS(Kind.OPTION),
+    HEALTH_CHECK(Kind.OPTION),
+    TARGET_CHECK(Kind.OPTION),
+    SOURCE_ROUTE(Kind.OPTION),
+    SNI(Kind.OPTION),
+    HELLO_TIMEOUT(Kind.OPTION),
+    REJECT_NO_NAME(Kind.OPTION),
+    HASHED_PERSISTENCE(Kind.OPTION),
+    STORED_PERSISTENCE(Kind.OPTION),
+    PERSISTENCE_PREFIX(Kind.OPTION),
+    CIRCUIT_BREAKER(Kind.OPTION),
+    REJECT_NO_TARGET(Kind.OPTION),
+    HAIRPIN(Kind.OPTION),
+    SOURCE_ADDRESSES(Kind.OPTION),
+    PROXY_V1(Kind.OPTION),
+    PROXY_V2(Kind.OPTION),
+    IPIP(Kind.OPTION),
+    GUE(Kind.OPTION),
+    ANNOUNCE_WHEN_HEALTHY(Kind.OPTION),
+    ROUND_ROBIN(Kind.OPTION),
+    LEAST_CONNECTIONS(Kind.OPTION),
+    SHORT_TIMEOUTS(Kind.OPTION),
+    BACKUP(Kind.OPTION),
+    MIN_TARGETS(Kind.OPTION),
+    ALL_BACKUPS(Kind.OPTION),
+    NO_FAILBACK(Kind.OPTION),
+    RETRIES(Kind.OPTION),
+    RESET_UNHEALTHY(Kind.OPTION),
+    ALLOW(Kind.OPTION),
+    DENY(Kind.OPTION),
+    NOTIFY(Kind.OPTION),
+    HOST_NAMES(Kind.OPTION),
+    WEIGHTS(Kind.OPTION),
+    TARGET_NAMES(Kind.OPTION),
+    MAX_CONNECTIONS(Kind.OPTION),
+
+    LONG(Kind.TRAFFIC),
+    IDLE(Kind.TRAFFIC),
+    HALF_CLOSED(Kind.TRAFFIC),
+    CLIENT_RESETS(Kind.TRAFFIC),
+    SERVER_CLOSES(Kind.TRAFFIC),
+    SERVER_RESETS(Kind.TRAFFIC),
+    UDP(Kind.TRAFFIC),
+    SERVER_SPEAKS_FIRST(Kind.OPTION),
+    SMALL_BACKLOG(Kind.OPTION);
+
+    /** The first three belong to a whole scenario, the others to each of its services. */
+    enum Kind {
+        NETWORK,
+        SITE,
+        EVENT,
+        MODE,
+        FAMILY,
+        OPTION,
+        TRAFFIC;
+
+        List<Feature> features() {
+            return Arrays.stream(Feature.values())
+                    .filter(feature -> feature.kind == this)
+                    .toList();
+        }
+
+        /** Whether exactly one feature of this kind is chosen. */
+        boolean isChoice() {
+            return this == NETWORK || this == MODE || this == FAMILY;
+        }
+    }
+
+    final Kind kind;
+
+    Feature(Kind kind) {
+        this.kind = kind;
+    }
+
+    /** The features without which this one is refused or has no effect. */
+    List<Feature> needs() {
+        return switch (this) {
+            case THREE_NODES -> List.of(BGP);
+            case ANNOUNCE_WHEN_HEALTHY -> List.of(BGP, HEALTH_CHECK);
+            case SERVERS_ON_NODES -> List.of(FULL_NAT, HEALTH_CHECK);
+            case CLIENTS_ON_NODES, SOURCE_ADDRESSES -> List.of(FULL_NAT);
+            case HAIRPIN -> List.of(NAT);
+            case IPIP, GUE -> List.of(DSR);
+            case TARGET_CHECK, BACKUP, RESET_UNHEALTHY, NOTIFY -> List.of(HEALTH_CHECK);
+            case MIN_TARGETS, ALL_BACKUPS, NO_FAILBACK -> List.of(BACKUP, HEALTH_CHECK);
+            case HELLO_TIMEOUT, REJECT_NO_NAME -> List.of(SNI);
+            case PERSISTENCE_PREFIX -> List.of(STORED_PERSISTENCE);
+            default -> List.of();
+        };
+    }
+
+    /** The features that cannot be combined with this one. Each pair is listed once. */
+    private List<Feature> excludes() {
+        return switch (this) {
+            // Routed VIPs are no addresses of the nodes, answers in NAT would need marks on the servers, and each
+            // node has source addresses of its own.
+            case BGP -> List.of(NAT, NO_ADDRESS, LOCAL_ADDRESS, CLIENTS_ON_NODES, SOURCE_ADDRESSES, TWO_MASTERS);
+            // Weir refuses the first six. It cannot see a server's RST, and so counts that connection for minutes.
+            case DSR -> List.of(NO_ADDRESS, LOCAL_ADDRESS, SNI, RETRIES, PROXY_V1, PROXY_V2, SERVER_RESETS);
+            // A host that has the VIP sends nothing to the other one that has it.
+            case TWO_MASTERS -> List.of(SERVERS_ON_NODES, CLIENTS_ON_NODES);
+            // If a server drops the handshake's last ACK after a SYN cookie, both ends wait, also without Weir.
+            case SMALL_BACKLOG -> List.of(SERVER_SPEAKS_FIRST);
+            case STORED_PERSISTENCE -> List.of(SNI, HASHED_PERSISTENCE);
+            case XDP_GENERIC -> List.of(XDP_NATIVE);
+            case RELOAD -> List.of(REVISION);
+            case NO_ADDRESS -> List.of(LOCAL_ADDRESS);
+            case PROXY_V1 -> List.of(PROXY_V2);
+            case IPIP -> List.of(GUE);
+            case ROUND_ROBIN -> List.of(LEAST_CONNECTIONS);
+            default -> List.of();
+        };
+    }
+
+    /** Whether these features, with those that they need, can be in one service. */
+    static boolean areCompatible(Set<Feature> features) {
+        Set<Feature> all = EnumSet.copyOf(features);
+        features.forEach(feature -> all.addAll(feature.needs()));
+        Set<Kind> chosen = EnumSet.noneOf(Kind.class);
+        return all.stream()
+                .allMatch(feature -> (!feature.kind.isChoice() || chosen.add(feature.kind))
+                        && feature.excludes().stream().noneMatch(all::contains));
+    }
+
+    @Override
+    public String toString() {
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+}

@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** The record of a trial: its connections, its events, and the periods in which the manual allows or demands something special. */
+final class History {
+
+    /**
+     * A period also covers connections that were opened so many seconds before it. Their handshake may be under way, or no peer
+     * may know of them yet.
+     */
+    private static final double LEAD_SECONDS = 2;
+
+    enum Rule {
+        /** New connections may fail. */
+        MAY_BE_REFUSED,
+        /** Open connections may end, and then both ends learn of it. */
+        MAY_END,
+        /** Open connections may be lost without notice. */
+        MAY_BE_LOST,
+        /** New connections may fail, or be lost without notice, because packets move to another node. */
+        MOVING,
+        /** The choice of servers is changing: clients and UDP flows may move, and backups may serve. */
+        POOL_CHANGES,
+        /** Such a connection must not be opened. */
+        FORBIDDEN
+    }
+
+    /** A rule holds for some connections from its creation until its end. */
+    final class Period {
+        final double from = now();
+        private final Rule rule;
+        private final Predicate<Connection> scope;
+        volatile double to = Connection.NEVER;
+
+        private Period(Rule rule, Predicate<Connection> scope) {
+            this.rule = rule;
+            this.scope = scope;
+        }
+
+        void end() {
+            to = Math.min(to, now());
+        }
+
+        boolean coversOpening(Connection connection) {
+            return connection.began <= to
+                    && connection.clientEnded >= from - (connection.isOpenAtServer() ? LEAD_SECONDS : 0)
+                    && (connection.began >= from - LEAD_SECONDS
+                            || connection.wasServed() && connection.served >= from - LEAD_SECONDS);
+        }
+
+        boolean overlaps(Connection connection) {
+            return connection.began <= to && (connection.clientEnded >= from || connection.isOpenAtServer());
+        }
+    }
+
+    private final long start = System.nanoTime();
+    private final Map<Integer, Connection> connections = new ConcurrentSkipListMap<>();
+    private final List<Period> periods = new CopyOnWriteArrayList<>();
+    private final List<String> events = new CopyOnWriteArrayList<>();
+
+    /** Seconds since the trial began. */
+    double now() {
+        return (System.nanoTime() - start) / 1e9;
+    }
+
+    void log(String event) {
+        events.add("%5.1f s  %s".formatted(now(), event));
+    }
+
+    List<String> events() {
+        return List.copyOf(events);
+    }
+
+    void add(Connection connection) {
+        connections.put(connection.id, connection);
+    }
+
+    Optional<Connection> connection(int id) {
+        return Optional.ofNullable(connections.get(id));
+    }
+
+    /** In the order in which they began. */
+    Stream<Connection> connections() {
+        return connections.values().stream();
+    }
+
+    Period begin(Rule rule, Predicate<Connection> scope) {
+        Period period = new Period(rule, scope);
+        periods.add(period);
+        return period;
+    }
+
+    void during(Rule rule, Predicate<Connection> scope, Runnable work) {
+        Period period = begin(rule, scope);
+        work.run();
+        period.end();
+    }
+
+    Stream<Period> periods(Rule rule, Connection connection) {
+        return periods.stream().filter(period -> period.rule == rule && period.scope.test(connection));
+    }
+
+    boolean openedIn(Rule rule, Connection connection) {
+        return periods(rule, connection).anyMatch(period -> period.coversOpening(connection));
+    }
+
+    boolean wasOpenIn(Rule rule, Connection connection) {
+        return periods(rule, connection).anyMatch(period -> period.overlaps(connection));
+    }
+
+    /** Whether nothing is promised about the fate of a connection. */
+    boolean mayBeLost(Connection connection) {
+        return openedIn(Rule.MOVING, connection)
+                || wasOpenIn(Rule.MAY_BE_LOST, connection)
+                || !connection.wasServed() && openedIn(Rule.MAY_BE_REFUSED, connection);
+    }
+}

@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import static io.weir.system.Feature.BACKUP;
+import static io.weir.system.Feature.FULL_NAT;
+import static io.weir.system.Feature.HAIRPIN;
+import static io.weir.system.Feature.HASHED_PERSISTENCE;
+import static io.weir.system.Feature.PERSISTENCE_PREFIX;
+import static io.weir.system.Feature.STORED_PERSISTENCE;
+import static io.weir.system.Violation.Invariant.BOTH_ENDS_LEARN;
+import static io.weir.system.Violation.Invariant.CLIENT_ADDRESS_IS_CORRECT;
+import static io.weir.system.Violation.Invariant.CONNECTIONS_SURVIVE;
+import static io.weir.system.Violation.Invariant.DENIED_ARE_NOT_SERVED;
+import static io.weir.system.Violation.Invariant.NEW_CONNECTIONS_SUCCEED;
+import static io.weir.system.Violation.Invariant.PERSISTENCE_HOLDS;
+import static io.weir.system.Violation.Invariant.SERVER_IS_ELIGIBLE;
+
+import io.weir.system.Connection.Kind;
+import io.weir.system.Connection.Plan;
+import io.weir.system.History.Rule;
+import io.weir.system.Service.Route;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Checks the invariants that the history alone decides. It asks no node. */
+record Judge(History history) {
+
+    List<Violation> violations() {
+        List<Violation> found = new ArrayList<>();
+        history.connections()
+                .flatMap(one -> Stream.of(fate(one), address(one), choice(one)))
+                .forEach(violation -> violation.ifPresent(found::add));
+        persistence(found);
+        return found;
+    }
+
+    private Optional<Violation> fate(Connection one) {
+        if (one.corruption.isPresent()) {
+            return Optional.of(CONNECTIONS_SURVIVE.violated(one + "; " + one.corruption.get()));
+        }
+        if (one.plan.isDenied()) {
+            return when(one.server != Connection.NO_SERVER, DENIED_ARE_NOT_SERVED, one, "");
+        }
+        if (one.isOpenAtClient() || one.failure.isEmpty() || one.aborted || history.mayBeLost(one)) {
+            return Optional.empty();
+        }
+        boolean isUdp = one.plan.kind() == Kind.UDP;
+        if (history.wasOpenIn(Rule.MAY_END, one)) {
+            return when(one.timedOut, BOTH_ENDS_LEARN, one, "");
+        }
+        if (!one.wasServed()) {
+            return when(true, NEW_CONNECTIONS_SUCCEED, one, "");
+        }
+        return when(!isUdp || !history.wasOpenIn(Rule.POOL_CHANGES, one), CONNECTIONS_SURVIVE, one, "");
+    }
+
+    private static Optional<Violation> address(Connection one) {
+        if (one.server == Connection.NO_SERVER) {
+            return Optional.empty();
+        }
+        Plan plan = one.plan;
+        Service service = plan.service();
+        InetSocketAddress client = new InetSocketAddress(plan.arrivesFrom().inet(plan.family()), one.id);
+        if (one.header
+                .filter(header -> !header.equals(new ProxyHeader(client, plan.vip())))
+                .isPresent()) {
+            return when(true, CLIENT_ADDRESS_IS_CORRECT, one, "; the server read " + one.header.get());
+        }
+        InetSocketAddress peer = one.peer.orElseThrow();
+        List<InetAddress> sources = service.sourceAddresses().stream()
+                .map(source -> source.inet(plan.family()))
+                .toList();
+        boolean isTranslated =
+                service.has(FULL_NAT) || service.has(HAIRPIN) && plan.client().net() == service.serverNet();
+        boolean isCorrect = isTranslated && sources.contains(peer.getAddress())
+                // "A target that has an address of this host itself sees the client, in every mode."
+                || (!isTranslated || service.isOnNode(one.server)) && peer.equals(client);
+        return when(!isCorrect, CLIENT_ADDRESS_IS_CORRECT, one, "; the server saw " + peer);
+    }
+
+    private Optional<Violation> choice(Connection one) {
+        if (!one.wasServed()) {
+            return Optional.empty();
+        }
+        Route route = one.plan.route();
+        if (!route.servers.contains(one.server)) {
+            return when(true, SERVER_IS_ELIGIBLE, one, "; its route has the servers " + route.servers);
+        }
+        if (route == Route.DEFAULT
+                && one.plan.service().isBackup(one.server)
+                && !history.wasOpenIn(Rule.POOL_CHANGES, one)) {
+            return when(true, SERVER_IS_ELIGIBLE, one, "; that is a backup, and no server is out");
+        }
+        return when(
+                history.periods(Rule.FORBIDDEN, one)
+                        .anyMatch(period -> period.from < one.began && one.served < period.to),
+                SERVER_IS_ELIGIBLE,
+                one,
+                "; that server was taken out");
+    }
+
+    /** Compares each connection with the one before of the same client. */
+    private void persistence(List<Violation> found) {
+        Map<List<Object>, Connection> latest = new HashMap<>();
+        history.connections()
+                .filter(one -> one.wasServed() && isPersistent(one))
+                .forEach(one -> {
+                    Connection before = latest.put(client(one.plan), one);
+                    if (before != null && before.server != one.server && !mayMove(before, one)) {
+                        found.add(PERSISTENCE_HOLDS.violated(one + "; before it, " + before));
+                    }
+                });
+    }
+
+    private static boolean isPersistent(Connection one) {
+        Service service = one.plan.service();
+        // A UDP client is stored only when its flow has lasted.
+        return service.has(HASHED_PERSISTENCE) || service.has(STORED_PERSISTENCE) && one.plan.kind() != Kind.UDP;
+    }
+
+    private static List<Object> client(Plan plan) {
+        Address client = plan.arrivesFrom();
+        return List.of(
+                plan.service().name(),
+                plan.family(),
+                plan.route(),
+                plan.service().has(PERSISTENCE_PREFIX) ? client.net() : client);
+    }
+
+    private boolean mayMove(Connection before, Connection after) {
+        return history.periods(Rule.POOL_CHANGES, before)
+                .anyMatch(period -> period.to >= before.began && period.from <= after.served);
+    }
+
+    /** Whether a client keeps its server while another one fails or returns. */
+    static boolean staysWhenOthersFail(Connection one) {
+        Service service = one.plan.service();
+        return service.has(STORED_PERSISTENCE) && !service.has(BACKUP) && one.plan.kind() != Kind.UDP;
+    }
+
+    private static Optional<Violation> when(
+            boolean violated, Violation.Invariant invariant, Connection one, String more) {
+        return violated ? Optional.of(invariant.violated(one + more)) : Optional.empty();
+    }
+}

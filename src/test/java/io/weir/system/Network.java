@@ -1,0 +1,228 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import static io.weir.system.Feature.BGP;
+import static io.weir.system.Feature.CLIENTS_BEHIND_NAT;
+import static io.weir.system.Feature.DSR;
+import static io.weir.system.Feature.GATEWAY;
+import static io.weir.system.Feature.GUE;
+import static io.weir.system.Feature.IPIP;
+import static io.weir.system.Feature.STATEFUL_FIREWALL;
+import static io.weir.system.Feature.SYN_COOKIES;
+import static io.weir.system.Feature.XDP_GENERIC;
+import static io.weir.system.Feature.XDP_NATIVE;
+
+import io.weir.lab.Host;
+import io.weir.lab.Lab;
+import io.weir.lab.Link;
+import io.weir.system.Address.Family;
+import io.weir.testing.TunnelEnd;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The hosts and cables of a scenario. With {@link Feature#ONE_SWITCH} there is no back network, and its hosts are on the front one.
+ *
+ * <pre>
+ * clients ── router ──┬──────┬── front
+ *               │    lb0    lb1
+ *               └─────┴──────┴──┬─────────┬── back
+ *                            servers  neighbour
+ * </pre>
+ */
+final class Network {
+
+    private final Lab lab;
+    private final Scenario scenario;
+    private final int serverNet;
+    private final Host fabric;
+    private final List<Host> servers = new ArrayList<>();
+
+    final Host router;
+    final Host clients;
+
+    /** A client in the servers' network. */
+    final Host neighbour;
+
+    Network(Lab lab, Scenario scenario) {
+        this.lab = lab;
+        this.scenario = scenario;
+        this.serverNet = scenario.serverNet();
+        fabric = lab.host("switch");
+        fabric.run("for net in net1 net2; do ip link add $net type bridge mcast_snooping 0; ip link set $net up; done");
+        router = lab.host("router");
+        clients = lab.host("clients");
+        connectClients();
+        nets().forEach(net -> plug(router, "router", "eth" + net, Address.router(net)));
+        router.run("sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1"
+                + " net.ipv4.fib_multipath_hash_policy=1 net.ipv6.fib_multipath_hash_policy=1");
+        scenario.services().forEach(this::filter);
+        Service.SERVERS.forEach(index -> servers.add(makeServer(index)));
+        neighbour = lab.host("neighbour");
+        plug(neighbour, "neighbour", "eth0", neighbourAddress());
+        neighbour.run(defaultRoute(scenario.has(GATEWAY) ? gateway() : Address.router(serverNet)));
+    }
+
+    /** Joins a shell command for each family. */
+    static String inBothFamilies(Function<Family, String> command) {
+        return Stream.of(Family.values()).map(command).collect(Collectors.joining("\n", "", "\n"));
+    }
+
+    private static String add(Address address, String device) {
+        return "ip address add %s dev %s; ip address add %s dev %2$s nodad\n"
+                .formatted(address.onLink(Family.V4), device, address.onLink(Family.V6));
+    }
+
+    private static String defaultRoute(Address gateway) {
+        return inBothFamilies(
+                family -> "ip %s route add default via %s".formatted(family.option(), gateway.text(family)));
+    }
+
+    private List<Integer> nets() {
+        return Stream.of(Address.FRONT, serverNet).distinct().toList();
+    }
+
+    Address neighbourAddress() {
+        return new Address(serverNet, 30);
+    }
+
+    /** The servers' gateway to the clients, which moves with the VIPs. */
+    Address gateway() {
+        return new Address(serverNet, 254);
+    }
+
+    Host server(int index) {
+        return servers.get(index);
+    }
+
+    private static List<Address> allClients() {
+        return Stream.concat(Address.CLIENTS.stream(), Stream.of(Address.ROUTED_CLIENT, Address.DENIED_CLIENT))
+                .toList();
+    }
+
+    private void connectClients() {
+        asWire(lab.link(router, "outside", clients, "eth0"));
+        clients.run(allClients().stream().map(client -> add(client, "eth0")).collect(Collectors.joining())
+                + defaultRoute(Address.router(Address.CLIENTS.getFirst().net())));
+        router.run(allClients().stream()
+                .map(client -> add(Address.router(client.net()), "outside") + add(client.translated(), "outside"))
+                .flatMap(String::lines)
+                .distinct()
+                .collect(Collectors.joining("\n")));
+    }
+
+    /** XDP on a veth gets only complete frames. */
+    private void asWire(Link link) {
+        if (scenario.has(XDP_NATIVE) || scenario.has(XDP_GENERIC)) {
+            link.withoutOffloads();
+        }
+    }
+
+    private Link plug(Host host, String name, String device, Address address) {
+        String port = name + "-" + address.net();
+        Link link = lab.link(fabric, port, host, device);
+        asWire(link);
+        fabric.run("ip link set %s master net%d".formatted(port, address.net()));
+        host.run("ip link set %s address 02:00:00:00:%02x:%02x\n".formatted(device, address.net(), address.host())
+                + "sysctl -qw net.ipv4.conf.all.send_redirects=0 net.ipv4.conf.%s.send_redirects=0".formatted(device)
+                + " net.ipv6.conf.%s.accept_redirects=0 net.ipv6.conf.%1$s.ndisc_notify=1\n".formatted(device)
+                + add(address, device));
+        return link;
+    }
+
+    /** The router's NAT and firewall for the clients of one service. */
+    private void filter(Service service) {
+        String ports = service.firstPort() + "-" + (service.firstPort() + 9);
+        List<String> rules = new ArrayList<>();
+        if (service.has(CLIENTS_BEHIND_NAT)) {
+            rules.add("chain nat { type nat hook postrouting priority srcnat");
+            for (Address client : allClients()) {
+                rules.add(inBothFamilies(family -> "%s saddr %s meta l4proto { tcp, udp } th dport %s snat %1$s to %s"
+                        .formatted(
+                                family == Family.V4 ? "ip" : "ip6",
+                                client.text(family),
+                                ports,
+                                client.translated().text(family))));
+            }
+            rules.add("}");
+        }
+        if (service.has(STATEFUL_FIREWALL)) {
+            rules.add("""
+                    chain firewall { type filter hook forward priority filter
+                    iifname outside meta l4proto { tcp, udp } th dport %s ct state invalid drop
+                    oifname outside meta l4proto { tcp, udp } th sport %1$s ct state invalid,new drop
+                    }""".formatted(ports));
+        }
+        if (!rules.isEmpty()) {
+            router.run("nft -f "
+                    + lab.write(
+                            "rules.nft",
+                            "table inet %s {\n%s\n}\n".formatted(service.name(), String.join("\n", rules))));
+        }
+    }
+
+    private Host makeServer(int index) {
+        Host server = lab.host("server" + index);
+        plug(server, "server" + index, "eth0", new Address(serverNet, 21 + index));
+        Address direct = Address.router(serverNet);
+        StringBuilder script = new StringBuilder(cookies() + defaultRoute(direct));
+        script.append("sysctl -qw net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2\n");
+        if (!scenario.has(BGP)) {
+            script.append(inBothFamilies(family -> "ip %s route add %s via %s; ip %1$s route add %2$s via %s table 100"
+                    .formatted(family.option(), family.outside(), gateway().text(family), direct.text(family))));
+        }
+        for (Service service : scenario.services()) {
+            if (service.has(DSR)) {
+                script.append(inBothFamilies(family -> "ip address add %s dev lo; ip %s rule add from %1$s table 100"
+                        .formatted(service.vip().text(family), family.option())));
+            }
+        }
+        server.run(script.toString());
+        if (scenario.services().stream().anyMatch(service -> service.has(IPIP) || service.has(GUE))) {
+            server.run(TunnelEnd.command("eth0", lab.file("unwrap.o")));
+        }
+        return server;
+    }
+
+    private String cookies() {
+        return "sysctl -qw net.ipv4.tcp_syncookies=" + (scenario.has(SYN_COOKIES) ? 2 : 1) + "\n";
+    }
+
+    /** Makes the host of a node. Each boot gets a new namespace, so that nothing of the last one's kernel is left. */
+    Host boot(int node, int boot) {
+        Host host = lab.host("lb" + node + "-" + boot);
+        for (int net : nets()) {
+            Link link = plug(host, "lb" + node, device(net), Address.node(net, node));
+            if (scenario.has(XDP_NATIVE)) {
+                link.takesFramesOfXdpTx();
+            }
+        }
+        host.run(cookies() + defaultRoute(Address.router(Address.FRONT)));
+        return host;
+    }
+
+    /** A node's interface in a network. */
+    static String device(int net) {
+        return net == Address.BACK ? "eth1" : "eth0";
+    }
+
+    /** Removes a node's cables. */
+    void unplug(int node) {
+        fabric.run(Stream.of("set %s down", "delete %s")
+                .flatMap(verb -> nets().stream().map(net -> "ip link " + verb.formatted("lb" + node + "-" + net)))
+                .collect(Collectors.joining("\n")));
+    }
+
+    /** Runs work while the clients' link is slow, so that handshakes overlap as they do over a distance. */
+    void withSlowLink(Runnable work) {
+        clients.run("tc qdisc add dev eth0 root tbf rate 200kbit burst 1600 limit 1000000");
+        try {
+            work.run();
+        } finally {
+            clients.run("tc qdisc delete dev eth0 root");
+        }
+    }
+}

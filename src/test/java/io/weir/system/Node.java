@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import static io.weir.system.Violation.Invariant.OPERATIONS_SUCCEED;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.weir.lab.Host;
+import io.weir.lab.Lab;
+import io.weir.lab.Program;
+import io.weir.testing.BuiltProgram;
+import io.weir.testing.Run;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/** A load balancer: its host, its process and its admin API. */
+final class Node {
+
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
+
+    final int index;
+    private final Lab lab;
+    private final Network network;
+    private final Path checkout;
+    private final List<Program> processes = new ArrayList<>();
+    private int boots;
+    private volatile Host host;
+    private volatile boolean isPowered;
+
+    /** @param checkout a built source tree, whose program runs */
+    Node(int index, Lab lab, Network network, Path checkout) {
+        this.index = index;
+        this.lab = lab;
+        this.network = network;
+        this.checkout = checkout;
+        powerOn();
+    }
+
+    Host host() {
+        return host;
+    }
+
+    boolean isPowered() {
+        return isPowered;
+    }
+
+    /** A file on the node's disk. */
+    Path file(String name) {
+        return lab.file(this + "-" + name);
+    }
+
+    /** The node's /run/weir, which is empty after a boot. */
+    private Path runDirectory() {
+        return file("run" + boots);
+    }
+
+    private Path pins() {
+        return lab.pins(toString());
+    }
+
+    void powerOn() {
+        boots++;
+        host = network.boot(index, boots);
+        Run.command(
+                "mkdir",
+                "-p",
+                "/run/weir",
+                runDirectory().toString(),
+                file("state").toString());
+        isPowered = true;
+    }
+
+    /** Ends the process and the data path. The cables are removed before, so nobody is told. */
+    void powerOff() {
+        isPowered = false;
+        kill();
+        Run.command("rm", "-r", pins().toString());
+    }
+
+    void configure(Configuration configuration) {
+        lab.write(this + "-weir.edn", configuration.file(index, pins(), file("bird.ctl")));
+        lab.write(this + "-hosts", Run.command("cat", "/etc/hosts") + "\n" + configuration.hosts());
+    }
+
+    /**
+     * Starts the process, with its own /etc/hosts and /run/weir. A real host has its own processors. Here, a session of its own
+     * gives the node its share of them on a busy machine.
+     */
+    void start() {
+        List<String> words = new ArrayList<>(List.of(
+                "setsid",
+                "unshare",
+                "--mount",
+                "sh",
+                "-ec",
+                "mount --bind %s /etc/hosts; mount --bind %s /run/weir; STATE_DIRECTORY=%s exec \"$@\""
+                        .formatted(file("hosts"), runDirectory(), file("state")),
+                "sh"));
+        words.addAll(
+                BuiltProgram.wordsOf(checkout, "run", "-c", file("weir.edn").toString()));
+        processes.add(host.start(words.toArray(String[]::new)));
+    }
+
+    void awaitStart() {
+        Program process = processes.getLast();
+        OPERATIONS_SUCCEED.await(TIMEOUT, () -> {
+            if (!process.isAlive()) {
+                throw OPERATIONS_SUCCEED.violated(this + " has ended: " + process.errors());
+            }
+            return Violation.unless(
+                    process.errors().stream().anyMatch(line -> line.contains(" ready: ")), this + " does not start");
+        });
+    }
+
+    void kill() {
+        processes.getLast().kill();
+    }
+
+    void stop() {
+        processes.getLast().stop();
+    }
+
+    /** What {@code weir-ready} tells keepalived. */
+    boolean mayHaveVips() {
+        String name = pins().toString().substring(1).replace("/", "%2f");
+        try {
+            return Files.readString(runDirectory().resolve("ready").resolve(name))
+                    .startsWith("ready");
+        } catch (IOException notWritten) {
+            return false;
+        }
+    }
+
+    List<String> log() {
+        return processes.stream().flatMap(process -> process.errors().stream()).toList();
+    }
+
+    JsonNode get(String path) {
+        return call("GET", path, Map.of());
+    }
+
+    /** Calls the admin API, which must accept the request. */
+    JsonNode call(String method, String path, Map<String, ?> body) {
+        Answer answer = request(method, path, body);
+        if (answer.status() / 100 != 2) {
+            throw OPERATIONS_SUCCEED.violated("%s answers %s %s with %s".formatted(this, method, path, answer));
+        }
+        return answer.body();
+    }
+
+    record Answer(int status, JsonNode body) {}
+
+    Answer request(String method, String path, Map<String, ?> body) {
+        try (Socket socket = host.in(() -> {
+            Socket inside = new Socket();
+            inside.connect(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 8081));
+            return inside;
+        })) {
+            socket.setSoTimeout((int) TIMEOUT.toMillis());
+            String json = body.isEmpty() ? "" : JSON.writeValueAsString(body);
+            String target = path.replace("[", "%5B").replace("]", "%5D");
+            socket.getOutputStream()
+                    .write(("%s /api/v1/%s HTTP/1.0\r\nHost: 127.0.0.1:8081\r\nContent-Type: application/json\r\n"
+                                    + "Content-Length: %d\r\n\r\n%s")
+                            .formatted(method, target, json.length(), json)
+                            .getBytes(UTF_8));
+            String[] answer = new String(socket.getInputStream().readAllBytes(), UTF_8).split("\r\n\r\n", 2);
+            return new Answer(Integer.parseInt(answer[0].split(" ")[1]), JSON.readTree(answer[1]));
+        } catch (IOException failed) {
+            throw new UncheckedIOException(this + ": " + method + " " + path, failed);
+        }
+    }
+
+    @Override
+    public String toString() {
+        return "lb" + index;
+    }
+}

@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import static io.weir.system.Violation.Invariant.OPERATIONS_SUCCEED;
+
+import io.weir.system.History.Period;
+import io.weir.system.History.Rule;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/** What happens to nodes. Each event ends with a whole cluster that is in sync. */
+record NodeEvents(Site site, History history) {
+
+    private static final Duration HANDOVER = Duration.ofSeconds(30);
+
+    /** The data path forwards without the process, so nothing is excused. */
+    void restart(boolean kills) {
+        Node node = site.steering.active();
+        history.log((kills ? "kill " : "stop ") + node);
+        if (kills) {
+            node.kill();
+        } else {
+            node.stop();
+        }
+        node.start();
+        node.awaitStart();
+        site.awaitSync();
+    }
+
+    void powerOff() {
+        Node node = site.steering.active();
+        reboot(node, true);
+        join(node);
+    }
+
+    void standby(boolean reboots) {
+        Node node = site.steering.active();
+        history.log("standby " + node);
+        Period moving = history.begin(Rule.MOVING, _ -> site.steering.usesAllNodes());
+        CompletableFuture<?> command =
+                CompletableFuture.runAsync(() -> node.call("POST", "standby", Map.of()), Thread::startVirtualThread);
+        OPERATIONS_SUCCEED.await(HANDOVER, () -> {
+            if (command.isCompletedExceptionally()) {
+                command.join();
+            }
+            return Violation.unless(!node.mayHaveVips(), node + " is ready in standby");
+        });
+        history.during(Rule.MOVING, _ -> true, () -> site.steering.leave(node));
+        moving.end();
+        history.log("the VIPs have left " + node);
+        command.join();
+        if (reboots) {
+            reboot(node, false);
+        } else {
+            Trial.letTrafficRun();
+        }
+        history.log("standby --off " + node);
+        history.during(Rule.MOVING, _ -> site.steering.usesAllNodes(), () -> {
+            node.call("DELETE", "standby", Map.of());
+            site.steering.join(node);
+        });
+    }
+
+    private void join(Node node) {
+        history.during(Rule.MOVING, _ -> site.steering.usesAllNodes(), () -> site.steering.join(node));
+    }
+
+    /** Takes a node's power, and boots it when a peer has noticed. Its servers and clients die with it. */
+    private void reboot(Node node, boolean isActive) {
+        List<Service> hosted = site.scenario.services().stream()
+                .filter(service -> service.isOnNode(node.index))
+                .toList();
+        site.setInService(node, false);
+        Period lost = history.begin(Rule.MAY_BE_LOST, connection -> dependsOn(node, connection));
+        Period refused = history.begin(Rule.MAY_BE_REFUSED, one -> hosted.contains(one.plan.service()));
+        List<Period> changes = new ArrayList<>();
+        hosted.forEach(service -> changes.add(history.begin(Rule.POOL_CHANGES, one -> one.plan.service() == service)));
+        history.log("power off " + node);
+        history.during(Rule.MOVING, _ -> isActive || site.steering.usesAllNodes(), () -> {
+            site.network.unplug(node.index);
+            node.powerOff();
+            site.steering.leave(node);
+        });
+        hosted.forEach(service -> site.server(service, node.index).close());
+        lost.end();
+        history.log("the VIPs are on the other nodes");
+        hosted.forEach(service -> new Pools(site).awaitOut(service, node.index));
+        refused.end();
+        site.awaitDeath(site.steering.active());
+
+        history.log("boot " + node);
+        node.powerOn();
+        hosted.forEach(service -> site.startServer(service, node.index));
+        node.start();
+        node.awaitStart();
+        site.awaitSync();
+        hosted.forEach(new Pools(site)::restore);
+        changes.forEach(Period::end);
+        site.setInService(node, true);
+    }
+
+    /** Whether a connection's client, server or source address belongs to a node's host. */
+    private boolean dependsOn(Node node, Connection connection) {
+        Connection.Plan plan = connection.plan;
+        Address own = Address.node(plan.service().serverNet(), node.index);
+        return site.nodeOf(plan.client()).filter(node::equals).isPresent()
+                || connection.server == node.index && plan.service().isOnNode(node.index)
+                || connection
+                        .peer
+                        .filter(peer -> peer.getAddress().equals(own.inet(plan.family())))
+                        .isPresent();
+    }
+
+    /** Cuts one node off from its peers until it declares one dead. With two masters, the backup attracts the traffic meanwhile. */
+    void split(boolean twoMasters) {
+        Node node = site.steering.active();
+        history.log("split " + node + " from its peers");
+        Period moving = history.begin(Rule.MOVING, _ -> twoMasters);
+        node.host().run("""
+                nft 'table inet split { chain in { type filter hook input priority filter; tcp dport %d drop; tcp sport %1$d drop; }
+                chain out { type filter hook output priority filter; tcp dport %1$d drop; tcp sport %1$d drop; }; }'
+                """.formatted(Configuration.CLUSTER_PORT));
+        Runnable resolve = () -> {};
+        if (twoMasters && site.steering instanceof Vrrp vrrp) {
+            Node second = vrrp.backup();
+            vrrp.claim(second);
+            history.log(second + " takes the VIPs too");
+            resolve = () -> vrrp.yieldTo(second);
+        }
+        moving.end();
+        site.awaitDeath(node);
+        history.log("end the split");
+        node.host().run("nft delete table inet split");
+        resolve.run();
+        site.awaitSync();
+    }
+}

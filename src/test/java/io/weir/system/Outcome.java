@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/**
+ * The result of a trial.
+ *
+ * @param details after a failure, all connections and the nodes' logs and reports
+ */
+record Outcome(
+        Scenario scenario,
+        double seconds,
+        long connections,
+        List<Violation> violations,
+        List<String> events,
+        List<String> details) {
+
+    static Outcome of(Site site, List<Violation> violations) {
+        History history = site.history;
+        return new Outcome(
+                site.scenario,
+                history.now(),
+                history.connections().count(),
+                violations,
+                history.events(),
+                violations.isEmpty() ? List.of() : details(site));
+    }
+
+    private static List<String> details(Site site) {
+        List<String> lines = new ArrayList<>();
+        for (Node node : site.nodes) {
+            node.log().forEach(line -> lines.add(node + " " + line));
+            try {
+                lines.add(node + " " + node.get("status"));
+                lines.add(node + " " + node.get("cluster/status"));
+                node.get("connections").path("connections").forEach(flow -> lines.add(node + " " + flow));
+            } catch (RuntimeException down) {
+                lines.add(node + " does not answer: " + down);
+            }
+        }
+        site.history.connections().forEach(connection -> lines.add(connection.toString()));
+        return lines;
+    }
+
+    boolean passed() {
+        return violations.isEmpty();
+    }
+
+    String summary() {
+        return "seed %d: %s in %.0f s, %d connections, %s"
+                .formatted(scenario.seed(), passed() ? "passed" : "FAILED", seconds, connections, scenario);
+    }
+
+    /** The first violation of each invariant and proxy. */
+    String findings() {
+        Map<String, List<Violation>> similar = violations.stream()
+                .collect(Collectors.groupingBy(
+                        violation ->
+                                violation.invariant + violation.getMessage().split(":")[0],
+                        LinkedHashMap::new,
+                        Collectors.toList()));
+        return similar.values().stream()
+                .map(same -> "  " + same.getFirst() + (same.size() > 1 ? " (and " + (same.size() - 1) + " more)" : ""))
+                .collect(Collectors.joining("\n"));
+    }
+
+    String report() {
+        return """
+                %s
+                %s
+                services:
+                %s
+                configuration:
+                %sevents:
+                %s
+                replay: %s""".formatted(
+                summary(),
+                findings(),
+                scenario.services().stream().map(service -> "  " + service).collect(Collectors.joining("\n")),
+                new Configuration(scenario, Configuration.Version.FIRST)
+                        .shared()
+                        .indent(2),
+                String.join("\n", events),
+                scenario.replay());
+    }
+
+    /** Writes the report and the details to a new file in a directory, and returns its path. */
+    Path save(Path directory) {
+        try {
+            Path file =
+                    Files.createTempFile(Files.createDirectories(directory), "seed-" + scenario.seed() + "-", ".log");
+            return Files.writeString(file, report() + "\n" + String.join("\n", details) + "\n");
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+}

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import static io.weir.system.Violation.Invariant.NEW_CONNECTIONS_SUCCEED;
+import static io.weir.system.Violation.Invariant.OPERATIONS_SUCCEED;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Waits until the nodes have taken a server out or back in. Their reports only end the time in which failures are excused: the
+ * deadline bounds that time, and the sockets show whether the report was true.
+ */
+record Pools(Site site) {
+
+    /** Three failed checks take three seconds. */
+    private static final Duration DETECTION = Duration.ofSeconds(15);
+
+    void awaitOut(Service service, int server) {
+        NEW_CONNECTIONS_SUCCEED.await(
+                DETECTION,
+                () -> site.onAnyNode(node -> service.proxies().stream()
+                        .flatMap(proxy -> targets(node, proxy)
+                                .filter(target ->
+                                        service.targetIds(proxy, server).contains(id(target)))
+                                .filter(target ->
+                                        target.path("effective-weight").asInt() > 0)
+                                .map(target -> proxy + ": still in use: " + target))
+                        .findFirst()));
+    }
+
+    /** Does what the manual asks of an operator after a failure, and waits until the configured weights apply again. */
+    void restore(Service service) {
+        OPERATIONS_SUCCEED.await(
+                DETECTION,
+                () -> site.onAnyNode(node -> service.proxies().stream()
+                        .flatMap(proxy -> restore(node, service, proxy).stream())
+                        .findFirst()));
+    }
+
+    private Optional<String> restore(Node node, Service service, String proxy) {
+        List<String> backups = Service.SERVERS.stream()
+                .filter(service::isBackup)
+                .flatMap(server -> service.targetIds(proxy, server).stream())
+                .toList();
+        List<JsonNode> targets = targets(node, proxy).toList();
+        Optional<JsonNode> unhealthy = targets.stream()
+                .filter(target -> target.path("status").asText().equals("unhealthy"))
+                .findFirst();
+        if (unhealthy.isPresent()) {
+            return Optional.of(proxy + ": still unhealthy: " + unhealthy.get());
+        }
+        if (service.has(Feature.CIRCUIT_BREAKER)) {
+            for (JsonNode circuit : node.get("circuits")) {
+                if (circuit.path("proxy-name").asText().equals(proxy)
+                        && !circuit.path("state").asText().equals("closed")) {
+                    node.call("POST", "circuits/" + id(circuit) + "/reset?proxy=" + proxy, Map.of());
+                    return Optional.of(proxy + ": a circuit is not closed: " + circuit);
+                }
+            }
+        }
+        for (JsonNode target : targets) {
+            boolean isSpare = backups.contains(id(target))
+                    && target.path("source").isNull()
+                    && target.path("sni-hostname").isNull();
+            if (isSpare != (target.path("effective-weight").asInt() == 0)) {
+                if (service.has(Feature.NO_FAILBACK)) {
+                    node.request("DELETE", "drains/" + id(target), Map.of());
+                }
+                return Optional.of(proxy + ": not as configured: " + target);
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static Stream<JsonNode> targets(Node node, String proxy) {
+        return node.get("health/" + proxy).path("targets").valueStream();
+    }
+
+    private static String id(JsonNode target) {
+        return target.path("target-id").asText();
+    }
+}

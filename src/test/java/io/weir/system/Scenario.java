@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import io.weir.system.Feature.Kind;
+import io.weir.testing.Seed;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * What a seed chooses.
+ *
+ * @param features the network, the site's options and the events
+ * @param events in the order in which they happen
+ */
+record Scenario(long seed, Set<Feature> features, List<Feature> events, List<Service> services) {
+
+    private static final int SERVICES = 4;
+
+    static Scenario of(long seed) {
+        Random random = Seed.random(seed);
+        Set<Feature> features = EnumSet.noneOf(Feature.class);
+        choose(features, Kind.NETWORK, 1, random);
+        sprinkle(features, Kind.SITE, 0.25, random);
+        List<Feature> events = choose(features, Kind.EVENT, 3, random);
+        List<Service> services = new ArrayList<>();
+        for (int number = 1; number <= SERVICES; number++) {
+            Set<Feature> own = EnumSet.copyOf(features);
+            choose(own, Kind.MODE, 1, random);
+            choose(own, Kind.FAMILY, 1, random);
+            // Simple services matter too, because one option can hide the fault of another.
+            sprinkle(own, Kind.OPTION, random.nextDouble(0.1, 0.45), random);
+            sprinkle(own, Kind.TRAFFIC, 0.6, random);
+            services.add(new Service(number, own));
+        }
+        return new Scenario(seed, features, events, services);
+    }
+
+    /** Adds so many features of a kind, and returns them. */
+    private static List<Feature> choose(Set<Feature> features, Kind kind, int count, Random random) {
+        List<Feature> chosen = new ArrayList<>();
+        for (Feature feature : shuffled(kind, random)) {
+            if (chosen.size() < count && add(features, feature)) {
+                chosen.add(feature);
+            }
+        }
+        return chosen;
+    }
+
+    private static void sprinkle(Set<Feature> features, Kind kind, double probability, Random random) {
+        for (Feature feature : shuffled(kind, random)) {
+            if (random.nextDouble() < probability) {
+                add(features, feature);
+            }
+        }
+    }
+
+    private static List<Feature> shuffled(Kind kind, Random random) {
+        List<Feature> all = new ArrayList<>(kind.features());
+        Collections.shuffle(all, random);
+        return all;
+    }
+
+    /** Adds a feature and those that it needs, unless they conflict with the present ones. */
+    private static boolean add(Set<Feature> features, Feature feature) {
+        Set<Feature> more = EnumSet.of(feature);
+        more.addAll(feature.needs());
+        more.addAll(features);
+        return Feature.areCompatible(more) && features.addAll(more);
+    }
+
+    boolean has(Feature feature) {
+        return features.contains(feature);
+    }
+
+    int nodes() {
+        return has(Feature.THREE_NODES) ? 3 : 2;
+    }
+
+    int serverNet() {
+        return services.getFirst().serverNet();
+    }
+
+    /** The server that an event hits, 0 or 1. It does not change when other events are left out. */
+    int victim(Feature event) {
+        return Seed.random(seed + event.ordinal()).nextInt(2);
+    }
+
+    /** The names of the services and of the features that can be left out. */
+    List<String> parts() {
+        return Stream.concat(
+                        services.stream().map(Service::name),
+                        services.stream()
+                                .flatMap(service -> service.features().stream())
+                                .filter(feature -> !feature.kind.isChoice())
+                                .sorted()
+                                .distinct()
+                                .map(Feature::toString))
+                .toList();
+    }
+
+    /** This scenario with only some of its {@link #parts}. */
+    Scenario keep(List<String> parts) {
+        Set<Feature> kept = kept(features, parts);
+        return new Scenario(
+                seed,
+                kept,
+                events.stream().filter(kept::contains).toList(),
+                services.stream()
+                        .filter(service -> parts.contains(service.name()))
+                        .map(service -> new Service(service.number(), kept(service.features(), parts)))
+                        .toList());
+    }
+
+    private static Set<Feature> kept(Set<Feature> features, List<String> parts) {
+        return features.stream()
+                .filter(feature -> Stream.concat(Stream.of(feature), feature.needs().stream())
+                        .allMatch(part -> part.kind.isChoice() || parts.contains(part.toString())))
+                .collect(Collectors.toCollection(() -> EnumSet.noneOf(Feature.class)));
+    }
+
+    /** The command that runs this scenario. */
+    String replay() {
+        return "sudo ./weir system-test --seed " + seed
+                + (equals(of(seed)) ? "" : " --keep " + String.join(",", parts()));
+    }
+
+    @Override
+    public String toString() {
+        return features.stream().filter(feature -> feature.kind != Kind.EVENT).toList() + " " + events;
+    }
+}

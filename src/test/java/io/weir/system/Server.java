@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import static io.weir.system.Feature.DSR;
+import static io.weir.system.Feature.PROXY_V1;
+import static io.weir.system.Feature.SERVER_SPEAKS_FIRST;
+import static io.weir.system.Feature.SMALL_BACKLOG;
+import static io.weir.system.Feature.UDP;
+
+import io.weir.lab.Host;
+import io.weir.system.Address.Family;
+import java.io.BufferedInputStream;
+import java.io.Closeable;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetSocketAddress;
+import java.net.ProtocolException;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * One server of a service. A TCP client sends a TLS hello if it has one, then {@link #OPEN} with its id, and gets the server's
+ * number. Further requests are {@link #ECHO} with a length and data, {@link #CLOSE} and {@link #RESET}. A datagram begins with the id,
+ * and is returned with the server's number in place of its last byte.
+ */
+final class Server implements AutoCloseable {
+
+    static final int GREETING = 'G';
+    static final int OPEN = 'O';
+    static final int ECHO = 'E';
+    static final int CLOSE = 'C';
+    static final int RESET = 'R';
+    private static final int TLS_HANDSHAKE = 22;
+
+    private final Service service;
+    private final int number;
+    private final History history;
+    private final List<Closeable> listeners = new CopyOnWriteArrayList<>();
+    private final List<Thread> acceptors = new CopyOnWriteArrayList<>();
+    private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
+    private volatile long busyUntilNanos = System.nanoTime();
+
+    Server(Service service, int number, History history) {
+        this.service = service;
+        this.number = number;
+        this.history = history;
+    }
+
+    void listen(Host host) {
+        for (int port : service.serverPorts()) {
+            ServerSocket listener = host.in(() -> new ServerSocket(port, service.has(SMALL_BACKLOG) ? 4 : 128));
+            serve(listener, () -> accept(listener));
+            for (Family family : service.has(UDP) ? service.families() : List.<Family>of()) {
+                Address own = service.has(DSR) ? service.vip() : service.server(number);
+                DatagramSocket socket = host.in(() -> new DatagramSocket(port, own.inet(family)));
+                serve(socket, () -> answer(socket));
+            }
+        }
+    }
+
+    private interface Step {
+        void run() throws IOException;
+    }
+
+    private void serve(Closeable listener, Step step) {
+        listeners.add(listener);
+        acceptors.add(Thread.startVirtualThread(() -> {
+            try {
+                while (true) {
+                    step.run();
+                }
+            } catch (IOException closed) {
+                // the server has stopped listening
+            }
+        }));
+    }
+
+    /** Accepts no connection for a time. */
+    void beBusy(Duration time) {
+        busyUntilNanos = System.nanoTime() + time.toNanos();
+    }
+
+    private void accept(ServerSocket listener) throws IOException {
+        Socket socket = listener.accept();
+        sockets.add(socket);
+        Thread.startVirtualThread(() -> session(socket));
+        LockSupport.parkNanos(busyUntilNanos - System.nanoTime());
+    }
+
+    private void session(Socket socket) {
+        Optional<Connection> connection = Optional.empty();
+        try (socket) {
+            socket.setTcpNoDelay(true);
+            DataInputStream in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
+            Optional<ProxyHeader> header = service.hasHeader()
+                    ? Optional.of(service.has(PROXY_V1) ? ProxyHeader.readV1(in) : ProxyHeader.readV2(in))
+                    : Optional.empty();
+            if (service.has(SERVER_SPEAKS_FIRST)) {
+                socket.getOutputStream().write(GREETING);
+            }
+            connection = Optional.of(identify(in));
+            connection.get().sockets.add(socket);
+            connection.get().header = header;
+            connection.get().peer = Optional.of((InetSocketAddress) socket.getRemoteSocketAddress());
+            connection.get().server = number;
+            socket.getOutputStream().write(number);
+            converse(connection.get(), socket, in);
+        } catch (ProtocolException wrong) {
+            history.log("%s: server %d got from %s: %s"
+                    .formatted(service.name(), number, socket.getRemoteSocketAddress(), wrong.getMessage()));
+            connection.ifPresent(known -> known.corruption = Optional.of(wrong.getMessage()));
+        } catch (IOException ended) {
+            // a reset, or the end of a health check
+        } finally {
+            sockets.remove(socket);
+            connection.ifPresent(known -> known.serverEnded = history.now());
+        }
+    }
+
+    private Connection identify(DataInputStream in) throws IOException {
+        int first = in.readUnsignedByte();
+        if (first == TLS_HANDSHAKE) {
+            in.skipNBytes(2);
+            in.skipNBytes(in.readUnsignedShort());
+            first = in.readUnsignedByte();
+        }
+        if (first != OPEN) {
+            throw new ProtocolException("a wrong first byte, " + first);
+        }
+        return history.connection(in.readUnsignedShort()).orElseThrow(() -> new ProtocolException("an unknown id"));
+    }
+
+    private void converse(Connection connection, Socket socket, DataInputStream in) throws IOException {
+        OutputStream out = socket.getOutputStream();
+        for (int request = in.read(); request >= 0; request = in.read()) {
+            switch (request) {
+                case ECHO -> out.write(in.readNBytes(in.readUnsignedShort()));
+                case CLOSE -> {
+                    return;
+                }
+                case RESET -> {
+                    Connection.reset(socket);
+                    return;
+                }
+                default -> throw new ProtocolException("a wrong request, " + request);
+            }
+        }
+        while (connection.plan.kind() == Connection.Kind.HALF_CLOSED && !connection.finishing) {
+            out.write(connection.bytesAfterFin);
+            connection.bytesAfterFin++;
+            LockSupport.parkNanos(Client.PAUSE.toNanos());
+        }
+    }
+
+    private void answer(DatagramSocket socket) throws IOException {
+        DatagramPacket packet = new DatagramPacket(new byte[2048], 2048);
+        socket.receive(packet);
+        history.connection(ByteBuffer.wrap(packet.getData()).getChar()).ifPresent(flow -> {
+            if (flow.server == Connection.NO_SERVER) {
+                flow.peer = Optional.of((InetSocketAddress) packet.getSocketAddress());
+                flow.server = number;
+            }
+        });
+        packet.getData()[packet.getLength() - 1] = (byte) number;
+        socket.send(packet);
+    }
+
+    /** Refuses new connections, and keeps the open ones. Returns when the ports are free. */
+    void stopListening() {
+        try {
+            for (Closeable listener : listeners) {
+                listener.close();
+            }
+            for (Thread acceptor : acceptors) {
+                acceptor.join();
+            }
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+        listeners.clear();
+        acceptors.clear();
+    }
+
+    /** Ends as a process that crashes. */
+    @Override
+    public void close() {
+        stopListening();
+        sockets.forEach(Connection::reset);
+    }
+}

@@ -1,0 +1,232 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import static io.weir.system.Feature.HEALTH_CHECK;
+import static io.weir.system.Feature.RESET_UNHEALTHY;
+import static io.weir.system.Feature.RETRIES;
+import static io.weir.system.Feature.REVISION;
+import static io.weir.system.Feature.STORED_PERSISTENCE;
+import static io.weir.system.Violation.Invariant.BOTH_ENDS_LEARN;
+import static io.weir.system.Violation.Invariant.DRAINS_COMPLETE;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.system.Configuration.Version;
+import io.weir.system.History.Period;
+import io.weir.system.History.Rule;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+
+/** What happens to servers. An event hits the same server of all services, and ends when it is back in use. */
+record ServerEvents(Site site, History history, int server) {
+
+    private static final Duration NOTICE = Duration.ofSeconds(12);
+    private static final Duration DRAIN_TIME = Duration.ofSeconds(30);
+
+    /** The server crashes, or only closes its listeners as a full database does. */
+    void fail(boolean crashes) {
+        history.log("server " + server + (crashes ? " dies" : " stops listening"));
+        List<Connection> open = established();
+        Predicate<Service> ends = service -> crashes || service.has(RESET_UNHEALTHY);
+        Period changes = changes();
+        Period ending = mayEnd(ends);
+        // Without checks, only retries keep new connections from the server. Those in its backlog are lost.
+        Period down =
+                history.begin(Rule.MAY_BE_REFUSED, one -> !one.plan.service().has(HEALTH_CHECK) && !isRetried(one));
+        Period undetected = history.begin(Rule.MAY_BE_REFUSED, one -> !isRetried(one));
+        history.during(Rule.MAY_BE_REFUSED, _ -> true, () -> {
+            for (Service service : services()) {
+                if (crashes) {
+                    site.server(service, server).close();
+                } else {
+                    site.server(service, server).stopListening();
+                }
+            }
+        });
+        services().stream().filter(service -> service.has(HEALTH_CHECK)).forEach(this::awaitOut);
+        undetected.end();
+        awaitEnd(open, ends);
+        Trial.letTrafficRun();
+        history.log("server " + server + " returns");
+        services().forEach(service -> site.startServer(service, server));
+        down.end();
+        restore(changes, ending);
+    }
+
+    private static boolean isRetried(Connection connection) {
+        return connection.plan.service().has(RETRIES) && connection.plan.kind() != Connection.Kind.UDP;
+    }
+
+    void forceUnhealthy() {
+        history.log("force server " + server + " unhealthy");
+        takeOut(() -> force("unhealthy"), () -> force("auto"));
+    }
+
+    private void force(String status) {
+        forEachTarget((proxy, target) ->
+                site.steering.active().call("PUT", "health/" + proxy + "/" + target, Map.of("status", status)));
+    }
+
+    /** Removes the server by a reload or a revision, and adds it again with other weights. */
+    void reconfigure() {
+        takeOut(() -> apply(Version.SERVER_REMOVED), () -> apply(Version.WEIGHTS_CHANGED));
+    }
+
+    private void apply(Version version) {
+        history.log((site.scenario.has(REVISION) ? "revision " : "reload ") + version);
+        Configuration configuration = new Configuration(site.scenario, version);
+        if (site.scenario.has(REVISION)) {
+            site.nodes.getLast().call("POST", "revisions", Map.of("text", configuration.shared()));
+            return;
+        }
+        for (Node node : site.nodes) {
+            node.configure(configuration);
+            node.call("POST", "reload", Map.of());
+        }
+    }
+
+    private void takeOut(Runnable out, Runnable in) {
+        List<Connection> open = established();
+        Predicate<Service> ends = service -> service.has(RESET_UNHEALTHY);
+        Period changes = changes();
+        Period ending = mayEnd(ends);
+        history.during(Rule.MAY_BE_REFUSED, one -> ends.test(one.plan.service()), () -> {
+            out.run();
+            services().forEach(this::awaitOut);
+        });
+        Period unused = history.begin(Rule.FORBIDDEN, one -> one.server == server);
+        awaitEnd(open, ends);
+        Trial.letTrafficRun();
+        unused.end();
+        history.log("server " + server + " is taken in again");
+        in.run();
+        restore(changes, ending);
+    }
+
+    void deleteConnections() {
+        history.log("delete the connections of server " + server);
+        List<Connection> open = established();
+        Period ending = mayEnd(_ -> true);
+        history.during(
+                Rule.MAY_BE_REFUSED,
+                _ -> true,
+                () -> forEachTarget((proxy, target) -> site.nodes.forEach(
+                        node -> node.call("DELETE", "connections?proxy=" + proxy + "&target=" + target, Map.of()))));
+        ending.end();
+        awaitEnd(open, _ -> true);
+    }
+
+    void drain() {
+        history.log("drain server " + server);
+        Node node = site.nodes.getLast();
+        Period changes = changes();
+        List<String> targets = services().stream()
+                .flatMap(service ->
+                        service.proxies().stream().flatMap(proxy -> service.targetIds(proxy, server).stream()))
+                .distinct()
+                .toList();
+        List<Connection> open = established();
+        targets.forEach(target -> node.call("POST", "drains", Map.of("target", target, "timeout-ms", 600_000)));
+        services().forEach(this::awaitOut);
+        Period drained = history.begin(
+                Rule.FORBIDDEN,
+                one -> one.server == server && !one.plan.service().has(STORED_PERSISTENCE));
+        Trial.letTrafficRun();
+        requireWaiting(node.get("drains"), open);
+
+        history.log("its clients leave");
+        DRAINS_COMPLETE.await(DRAIN_TIME, () -> {
+            sendClientsAway(node);
+            return node.get("drains")
+                    .valueStream()
+                    .filter(drain -> !drain.path("status").asText().equals("completed"))
+                    .filter(drain -> !Counts.mayBeCounted(site, drain))
+                    .map(drain -> drain.path("proxy-name").asText() + ": the drain does not complete: " + drain)
+                    .findFirst();
+        });
+        drained.end();
+        history.log("undrain server " + server);
+        targets.forEach(target -> node.call("DELETE", "drains/" + target, Map.of()));
+        restore(changes);
+    }
+
+    private void requireWaiting(JsonNode drains, List<Connection> open) {
+        for (JsonNode drain : drains) {
+            Optional<Connection> left = open.stream()
+                    .filter(one ->
+                            one.isOpenAtServer() && Counts.isCertain(history, one) && Counts.belongsTo(one, drain))
+                    .findFirst();
+            if (left.isPresent() && drain.path("status").asText().equals("completed")) {
+                throw DRAINS_COMPLETE.violated(left.get() + " is open, but its drain is over: " + drain);
+            }
+        }
+    }
+
+    private void sendClientsAway(Node node) {
+        Counts.abortLost(history);
+        history.connections().filter(one -> one.server == server).forEach(one -> one.finishing = true);
+        for (Service service : services()) {
+            if (service.has(STORED_PERSISTENCE)) {
+                service.families()
+                        .forEach(family -> node.call(
+                                "DELETE",
+                                "persistence?proxy=%s&server=%s"
+                                        .formatted(
+                                                service.name(),
+                                                service.server(server).text(family)),
+                                Map.of()));
+            }
+        }
+    }
+
+    /** The server's lasting connections that no earlier event may have lost. */
+    private List<Connection> established() {
+        return history.connections()
+                .filter(one -> one.server == server && one.plan.kind().isLasting())
+                .filter(one -> one.wasServed() && one.isOpenAtClient() && !history.mayBeLost(one))
+                .toList();
+    }
+
+    private void awaitEnd(List<Connection> connections, Predicate<Service> ends) {
+        BOTH_ENDS_LEARN.await(
+                NOTICE,
+                () -> connections.stream()
+                        .filter(one -> ends.test(one.plan.service()) && one.isOpen())
+                        .map(one -> one + "; it is still open at the " + (one.isOpenAtClient() ? "client" : "server"))
+                        .findFirst());
+    }
+
+    private Period changes() {
+        return history.begin(Rule.POOL_CHANGES, one -> one.server == server || !Judge.staysWhenOthersFail(one));
+    }
+
+    private Period mayEnd(Predicate<Service> ends) {
+        return history.begin(
+                Rule.MAY_END,
+                one -> one.server == server
+                        && (ends.test(one.plan.service()) || one.plan.kind() == Connection.Kind.UDP));
+    }
+
+    private void awaitOut(Service service) {
+        new Pools(site).awaitOut(service, server);
+    }
+
+    private void restore(Period... periods) {
+        services().forEach(new Pools(site)::restore);
+        List.of(periods).forEach(Period::end);
+    }
+
+    private List<Service> services() {
+        return site.scenario.services();
+    }
+
+    private void forEachTarget(BiConsumer<String, String> action) {
+        for (Service service : services()) {
+            service.proxies()
+                    .forEach(proxy -> service.targetIds(proxy, server).forEach(target -> action.accept(proxy, target)));
+        }
+    }
+}

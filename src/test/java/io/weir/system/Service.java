@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import static io.weir.system.Feature.BACKUP;
+import static io.weir.system.Feature.BGP;
+import static io.weir.system.Feature.DSR;
+import static io.weir.system.Feature.DUAL_STACK;
+import static io.weir.system.Feature.GATEWAY;
+import static io.weir.system.Feature.IPV4;
+import static io.weir.system.Feature.LOCAL_ADDRESS;
+import static io.weir.system.Feature.MIN_TARGETS;
+import static io.weir.system.Feature.NO_ADDRESS;
+import static io.weir.system.Feature.ONE_SWITCH;
+import static io.weir.system.Feature.PORT_RANGE;
+import static io.weir.system.Feature.PROXY_V1;
+import static io.weir.system.Feature.PROXY_V2;
+import static io.weir.system.Feature.SERVERS_ON_NODES;
+import static io.weir.system.Feature.SHARED_TARGETS;
+import static io.weir.system.Feature.SOURCE_ADDRESSES;
+
+import io.weir.system.Address.Family;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+
+/**
+ * One proxy, or two that share their targets, with its own VIP, ports, three servers and clients.
+ *
+ * @param features its own and those of the scenario
+ */
+record Service(int number, Set<Feature> features) {
+
+    static final List<Integer> SERVERS = List.of(0, 1, 2);
+    static final String ROUTED_NAME = "routed.test";
+
+    /** A group of targets. Events never take out server 2, so each group always has a server. */
+    enum Route {
+        DEFAULT(SERVERS),
+        BY_SOURCE(List.of(1, 2)),
+        BY_NAME(List.of(0, 2));
+
+        final List<Integer> servers;
+
+        Route(List<Integer> servers) {
+            this.servers = servers;
+        }
+    }
+
+    boolean has(Feature feature) {
+        return features.contains(feature);
+    }
+
+    String name() {
+        return "p" + number;
+    }
+
+    List<String> proxies() {
+        return has(SHARED_TARGETS) ? List.of(name(), name() + "b") : List.of(name());
+    }
+
+    List<Family> families() {
+        return has(DUAL_STACK) ? List.of(Family.values()) : List.of(has(IPV4) ? Family.V4 : Family.V6);
+    }
+
+    Address vip() {
+        return new Address(has(BGP) ? Address.ROUTED : Address.FRONT, 80 + number);
+    }
+
+    /** The first of the ten ports that belong to this service. */
+    int firstPort() {
+        return 8000 + 10 * number;
+    }
+
+    List<Integer> ports(String proxy) {
+        int first = firstPort() + 2 * proxies().indexOf(proxy);
+        return has(PORT_RANGE) ? List.of(first, first + 1) : List.of(first);
+    }
+
+    /** Whether servers listen on the port that the client asks for. */
+    boolean keepsPort() {
+        return has(DSR) || has(PORT_RANGE) && !has(NO_ADDRESS) && !has(LOCAL_ADDRESS);
+    }
+
+    int targetPort(int port) {
+        return keepsPort() ? port : firstPort() + 1000;
+    }
+
+    List<Integer> serverPorts() {
+        return proxies().stream()
+                .flatMap(proxy -> ports(proxy).stream())
+                .map(this::targetPort)
+                .distinct()
+                .toList();
+    }
+
+    boolean targetsHavePort() {
+        return !(keepsPort() && has(PORT_RANGE));
+    }
+
+    int serverNet() {
+        return has(ONE_SWITCH) ? Address.FRONT : Address.BACK;
+    }
+
+    boolean isOnNode(int server) {
+        return has(SERVERS_ON_NODES) && server < 2;
+    }
+
+    Address server(int server) {
+        return isOnNode(server) ? Address.node(serverNet(), server) : new Address(serverNet(), 21 + server);
+    }
+
+    /** The name of a target in the admin API. */
+    String targetId(String proxy, int server, Family family) {
+        return server(server)
+                .withPort(family, targetsHavePort() ? targetPort(ports(proxy).getFirst()) : "any");
+    }
+
+    List<String> targetIds(String proxy, int server) {
+        return families().stream()
+                .map(family -> targetId(proxy, server, family))
+                .toList();
+    }
+
+    boolean isBackup(int server) {
+        return has(BACKUP) && server >= (has(MIN_TARGETS) ? 2 : 1);
+    }
+
+    boolean hasHeader() {
+        return has(PROXY_V1) || has(PROXY_V2);
+    }
+
+    /** The addresses that a server may see in place of a client's. */
+    List<Address> sourceAddresses() {
+        if (has(BGP)) {
+            return IntStream.range(0, 3)
+                    .mapToObj(node -> Address.node(serverNet(), node))
+                    .toList();
+        }
+        if (has(SOURCE_ADDRESSES)) {
+            return List.of(new Address(serverNet(), 180 + number));
+        }
+        return List.of(has(GATEWAY) ? new Address(serverNet(), 254) : vip());
+    }
+
+    @Override
+    public String toString() {
+        return name() + " "
+                + features.stream()
+                        .filter(feature -> feature.kind.compareTo(Feature.Kind.MODE) >= 0)
+                        .toList();
+    }
+}

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import static io.weir.system.Violation.Invariant.OPERATIONS_SUCCEED;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.lab.Host;
+import io.weir.lab.Lab;
+import io.weir.system.Configuration.Version;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+
+/** The running parts of a scenario: the network, the nodes and the servers. */
+final class Site {
+
+    private static final Duration SYNC = Duration.ofSeconds(45);
+
+    final Scenario scenario;
+    final History history;
+    final Network network;
+    final List<Node> nodes = new ArrayList<>();
+    final Steering steering;
+    private final Map<Service, List<Server>> servers = new HashMap<>();
+    private final Set<Node> inService = ConcurrentHashMap.newKeySet();
+
+    Site(Lab lab, Scenario scenario, History history, Path checkout) {
+        this.scenario = scenario;
+        this.history = history;
+        network = new Network(lab, scenario);
+        for (int index = 0; index < scenario.nodes(); index++) {
+            nodes.add(new Node(index, lab, network, checkout));
+        }
+        for (Service service : scenario.services()) {
+            servers.put(
+                    service,
+                    Service.SERVERS.stream()
+                            .map(number -> lab.closes(new Server(service, number, history)))
+                            .toList());
+            Service.SERVERS.forEach(number -> startServer(service, number));
+        }
+        steering = scenario.has(Feature.BGP) ? new Bgp(lab, scenario, network) : new Vrrp(scenario, network, nodes);
+    }
+
+    void start() {
+        for (Node node : nodes) {
+            node.configure(new Configuration(scenario, Version.FIRST));
+            node.start();
+        }
+        nodes.forEach(Node::awaitStart);
+        awaitSync();
+        nodes.forEach(steering::join);
+        inService.addAll(nodes);
+    }
+
+    Server server(Service service, int number) {
+        return servers.get(service).get(number);
+    }
+
+    void startServer(Service service, int number) {
+        Host host = service.isOnNode(number) ? nodes.get(number).host() : network.server(number);
+        server(service, number).listen(host);
+    }
+
+    /** Whether programs on a node's host may use the VIPs. */
+    boolean isInService(Node node) {
+        return inService.contains(node);
+    }
+
+    void setInService(Node node, boolean is) {
+        if (is) {
+            inService.add(node);
+        } else {
+            inService.remove(node);
+        }
+    }
+
+    Optional<Node> nodeOf(Address client) {
+        return nodes.stream()
+                .filter(node -> Address.node(Address.FRONT, node.index).equals(client))
+                .findFirst();
+    }
+
+    /** The first problem that any running node has. */
+    Optional<String> onAnyNode(Function<Node, Optional<String>> problem) {
+        return nodes.stream()
+                .filter(Node::isPowered)
+                .flatMap(node -> problem.apply(node).map(text -> text + " on " + node).stream())
+                .findFirst();
+    }
+
+    /** Waits until the nodes say that a failover is safe, as a careful operator does. */
+    void awaitSync() {
+        OPERATIONS_SUCCEED.await(
+                SYNC,
+                () -> onAnyNode(node -> {
+                    JsonNode status = node.get("cluster/status");
+                    return Violation.unless(
+                            status.at("/nodes/alive").asInt() == nodes.size()
+                                    && status.at("/sync/in-sync").asBoolean()
+                                    && status.path("behind").isNull(),
+                            "the cluster is not in sync: " + status);
+                }));
+        nodes.forEach(node -> node.call("POST", "cluster/sync", Map.of()));
+    }
+
+    /** Waits until a node has declared a peer dead. */
+    void awaitDeath(Node observer) {
+        OPERATIONS_SUCCEED.await(
+                SYNC,
+                () -> Violation.unless(
+                        observer.get("cluster/status").at("/nodes/dead").asInt() > 0, observer + " misses no peer"));
+    }
+}

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+/** Leads the clients' packets to the nodes. */
+interface Steering {
+
+    /** A node that gets clients' packets. */
+    Node active();
+
+    /** Whether a node's arrival moves connections. */
+    boolean usesAllNodes();
+
+    /** Called when a node has become ready. Returns when it has its role. */
+    void join(Node node);
+
+    /** Called when a node is in standby or has lost its cables. Returns when the other nodes get its packets. */
+    void leave(Node node);
+}

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.config.ConfigFile;
+import io.weir.config.KeyTable;
+import io.weir.system.Configuration.Version;
+import io.weir.system.Violation.Invariant;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import us.bpsm.edn.parser.Parsers;
+
+/** The scenarios of the system test, without running them. */
+class SystemScenariosTest {
+
+    /** The table of the manual that has the keys of a nested map. */
+    private static final Map<String, String> TABLES = Map.of(
+            ":proxies", "PROXY",
+            ":session-persistence", "PERSISTENCE",
+            ":source-routes", "SOURCE-ROUTE",
+            ":sni-routes", "SNI-ROUTE",
+            ":default-target", "TARGET",
+            ":target", "TARGET",
+            ":targets", "TARGET");
+
+    private static Stream<Scenario> scenarios(int count) {
+        return LongStream.rangeClosed(1, count).mapToObj(Scenario::of);
+    }
+
+    @Test
+    void the_scenarios_use_every_key_of_proxies_routes_and_targets() {
+        Set<String> used = new HashSet<>();
+        scenarios(50).forEach(scenario -> {
+            String text = new Configuration(scenario, Version.FIRST).shared();
+            collect(
+                    "FILE",
+                    Parsers.newParser(Parsers.defaultConfiguration()).nextValue(Parsers.newParseable(text)),
+                    used);
+        });
+        for (String table : Set.copyOf(TABLES.values())) {
+            assertThat(KeyTable.all().get(table).stream().map(row -> table + " " + row.key()))
+                    .as("a new key needs a Feature, and its text in Configuration")
+                    .isNotEmpty()
+                    .isSubsetOf(used);
+        }
+    }
+
+    private static void collect(String place, Object value, Set<String> keys) {
+        if (value instanceof List<?> items) {
+            items.forEach(item -> collect(place, item, keys));
+        } else if (value instanceof Map<?, ?> map) {
+            map.forEach((key, inner) -> {
+                keys.add(place + " " + key);
+                collect(TABLES.getOrDefault(key.toString(), place + " " + key), inner, keys);
+            });
+        }
+    }
+
+    @Test
+    void a_long_run_has_each_feasible_pair_of_features() {
+        Coverage coverage = new Coverage();
+        assertThat(coverage.missing())
+                .contains(Set.of(Feature.MAX_CONNECTIONS, Feature.POWER_OFF))
+                .doesNotContain(Set.of(Feature.GUE, Feature.SNI));
+        scenarios(1000).forEach(coverage::add);
+        assertThat(coverage.missing()).isEmpty();
+    }
+
+    @Test
+    void weir_accepts_each_configuration() {
+        scenarios(50)
+                .forEach(scenario -> Stream.of(Version.values()).forEach(version -> {
+                    String text = new Configuration(scenario, version)
+                            .file(0, Path.of("/sys/fs/bpf/weir"), Path.of("/run/bird.ctl"));
+                    assertThat(ConfigFile.parse(text, "seed " + scenario.seed()).proxies())
+                            .hasSizeGreaterThanOrEqualTo(scenario.services().size());
+                }));
+    }
+
+    @Test
+    void a_failure_shrinks_to_its_causes_and_its_command_replays_it() {
+        Scenario whole = scenarios(100)
+                .filter(scenario -> !trial(scenario).passed())
+                .findFirst()
+                .orElseThrow();
+
+        Scenario smallest =
+                Shrinker.shrink(trial(whole), 100, SystemScenariosTest::trial).scenario();
+
+        String service = smallest.services().getFirst().name();
+        assertThat(smallest.parts()).containsExactly(service, "power-off", "health-check", "backup");
+        assertThat(smallest.replay())
+                .endsWith("--seed " + whole.seed() + " --keep " + service + ",power-off,health-check,backup");
+        assertThat(Scenario.of(whole.seed()).keep(smallest.parts())).isEqualTo(smallest);
+    }
+
+    /** A product in which backups do not survive a failover. */
+    private static Outcome trial(Scenario scenario) {
+        List<Violation> violations = scenario.services().stream()
+                .filter(service -> service.has(Feature.BACKUP) && service.has(Feature.POWER_OFF))
+                .map(service -> Invariant.CONNECTIONS_SURVIVE.violated(service.name() + ": lost"))
+                .toList();
+        return new Outcome(scenario, 0, 0, violations, List.of(), List.of());
+    }
+}

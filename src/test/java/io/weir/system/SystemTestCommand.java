@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import io.weir.lab.Lab;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ThreadLocalRandom;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code ./weir system-test}. */
+@Command(name = "weir system-test", description = "Run random scenarios on real nodes, and check the invariants.")
+public final class SystemTestCommand implements Callable<Integer> {
+
+    private static final Path ROOT = Path.of(System.getProperty("weir.root", "."));
+
+    @Option(names = "--seed", paramLabel = "N", description = "The first seed. Default: a random one.")
+    long seed = ThreadLocalRandom.current().nextInt(1_000_000_000);
+
+    @Option(names = "--minutes", paramLabel = "M", description = "Continue with the next seeds for so long.")
+    double minutes;
+
+    @Option(names = "--against", paramLabel = "REV", description = "Test this revision or built checkout.")
+    Optional<Path> against = Optional.empty();
+
+    @Option(names = "--keep", paramLabel = "PART", split = ",", description = "Run only these services and features.")
+    List<String> keep = new ArrayList<>();
+
+    @Option(
+            names = "--shrink",
+            paramLabel = "TRIALS",
+            description = "Spend at most so many trials on making a failure smaller. Default: 20, and 0 with --keep.")
+    Optional<Integer> shrink = Optional.empty();
+
+    @Option(names = "--help", usageHelp = true, description = "Show this help.")
+    boolean help;
+
+    public static void main(String[] arguments) {
+        // Ctrl-C does not reach the nodes, which have their own sessions.
+        Runtime.getRuntime().addShutdownHook(new Thread(Lab::removeAll));
+        System.exit(new CommandLine(new SystemTestCommand()).execute(arguments));
+    }
+
+    @Override
+    public Integer call() {
+        if (!keep.isEmpty()) {
+            Scenario whole = Scenario.of(seed);
+            if (!whole.parts().containsAll(keep) || whole.keep(keep).services().isEmpty()) {
+                System.err.println("--keep takes a service and any other parts of seed " + seed + ": " + whole.parts());
+                return 2;
+            }
+        }
+        long began = System.nanoTime();
+        Coverage coverage = new Coverage();
+        List<Long> failed = new ArrayList<>();
+        long next = seed;
+        do {
+            Scenario scenario = keep.isEmpty() || next != seed
+                    ? Scenario.of(next)
+                    : Scenario.of(next).keep(keep);
+            Outcome outcome = trial(scenario);
+            System.out.println(outcome.summary());
+            coverage.add(scenario);
+            if (!outcome.passed()) {
+                failed.add(next);
+                report(outcome);
+            }
+            next++;
+        } while (System.nanoTime() - began < minutes * 60e9);
+        System.out.printf(
+                "seeds %d to %d in %.1f minutes, with %s: %s%n",
+                seed,
+                next - 1,
+                (System.nanoTime() - began) / 60e9,
+                coverage,
+                failed.isEmpty() ? "all passed" : "failed: " + failed);
+        return failed.isEmpty() ? 0 : 1;
+    }
+
+    private Outcome trial(Scenario scenario) {
+        return Trial.run(scenario, against.orElse(ROOT));
+    }
+
+    private void report(Outcome failed) {
+        Path directory = ROOT.resolve("target/system-test");
+        System.out.println(failed.findings() + "\n  details: " + failed.save(directory));
+        Outcome smallest = Shrinker.shrink(failed, shrink.orElse(keep.isEmpty() ? 20 : 0), smaller -> {
+            Outcome outcome = trial(smaller);
+            System.out.println("  " + (outcome.passed() ? "passes" : "fails") + " with " + smaller.parts());
+            return outcome;
+        });
+        System.out.println(
+                smallest.report() + against.map(path -> " --against " + path).orElse(""));
+        if (smallest != failed) {
+            System.out.println("details: " + smallest.save(directory));
+        }
+    }
+}

@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import static io.weir.system.Feature.ALLOW;
+import static io.weir.system.Feature.CLIENTS_ON_NODES;
+import static io.weir.system.Feature.DENY;
+import static io.weir.system.Feature.HAIRPIN;
+import static io.weir.system.Feature.REJECT_NO_NAME;
+import static io.weir.system.Feature.SERVER_SPEAKS_FIRST;
+import static io.weir.system.Feature.SNI;
+import static io.weir.system.Feature.SOURCE_ROUTE;
+
+import io.weir.lab.Host;
+import io.weir.system.Connection.Kind;
+import io.weir.system.Connection.Opening;
+import io.weir.system.Connection.Plan;
+import io.weir.testing.Seed;
+import java.net.BindException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
+
+/** Opens the connections of all services. */
+final class Traffic implements AutoCloseable {
+
+    private static final Duration INTERVAL = Duration.ofMillis(200);
+
+    /** So many connections of each lasting kind are kept open in a service. */
+    private static final int LASTING = 4;
+
+    private final Site site;
+    private final Random random;
+    private int nextPort = 33_000;
+    private volatile boolean running;
+    private CompletableFuture<Void> opener = CompletableFuture.completedFuture(null);
+
+    Traffic(Site site) {
+        this.site = site;
+        this.random = Seed.random(site.scenario.seed());
+    }
+
+    void start() {
+        running = true;
+        opener = CompletableFuture.runAsync(
+                () -> {
+                    while (running) {
+                        site.scenario.services().forEach(this::openSome);
+                        LockSupport.parkNanos(INTERVAL.toNanos());
+                    }
+                },
+                Thread::startVirtualThread);
+    }
+
+    /** Opens no more connections. */
+    void stop() {
+        running = false;
+        opener.join();
+    }
+
+    private void openSome(Service service) {
+        List<Kind> brief = new ArrayList<>(List.of(Kind.CLIENT_CLOSES));
+        for (Kind kind : Kind.values()) {
+            if (kind == Kind.CLIENT_CLOSES || !service.has(Feature.valueOf(kind.name()))) {
+                continue;
+            }
+            if (!kind.isLasting()) {
+                brief.add(kind);
+            } else if (open(service, kind) < LASTING) {
+                open(plan(service, kind, any(clients(service))));
+            }
+        }
+        List<Address> clients = clients(service);
+        if (service.has(ALLOW) || service.has(DENY)) {
+            clients.add(Address.DENIED_CLIENT);
+        }
+        Kind kind = any(brief);
+        // A UDP flow is counted for seconds after its end, so few of them leave room under a target's limit.
+        boolean skips = kind == Kind.UDP && random.nextInt(3) > 0;
+        open(plan(service, skips ? Kind.CLIENT_CLOSES : kind, any(clients)));
+    }
+
+    private long open(Service service, Kind kind) {
+        return site.history
+                .connections()
+                .filter(one -> one.plan.service() == service && one.plan.kind() == kind && one.isOpenAtClient())
+                .count();
+    }
+
+    /** The clients that a service must serve. */
+    List<Address> clients(Service service) {
+        List<Address> clients = new ArrayList<>(Address.CLIENTS);
+        if (service.has(SOURCE_ROUTE)) {
+            clients.add(Address.ROUTED_CLIENT);
+        }
+        if (service.has(HAIRPIN)) {
+            clients.add(site.network.neighbourAddress());
+        }
+        if (service.has(CLIENTS_ON_NODES)) {
+            site.nodes.stream()
+                    .filter(site::isInService)
+                    .forEach(node -> clients.add(Address.node(Address.FRONT, node.index)));
+        }
+        return clients;
+    }
+
+    Plan plan(Service service, Kind kind, Address client) {
+        List<Opening> openings = new ArrayList<>(List.of(Opening.PLAIN));
+        if (service.has(SNI) && kind != Kind.UDP) {
+            openings.addAll(List.of(Opening.ROUTED_NAME, Opening.ROUTED_NAME, Opening.OTHER_NAME));
+            if (service.has(SERVER_SPEAKS_FIRST) && !service.has(REJECT_NO_NAME) && kind == Kind.CLIENT_CLOSES) {
+                openings.add(Opening.SILENT);
+            }
+        }
+        String proxy = any(service.proxies());
+        return new Plan(
+                service, proxy, any(service.ports(proxy)), any(service.families()), client, kind, any(openings));
+    }
+
+    private <T> T any(List<T> some) {
+        return some.get(random.nextInt(some.size()));
+    }
+
+    private void open(Plan plan) {
+        prepare(plan).ifPresent(Prepared::start);
+    }
+
+    /** A connection whose socket is bound. */
+    record Prepared(Connection connection, Runnable client) {
+        Connection start() {
+            Thread.startVirtualThread(client);
+            return connection;
+        }
+
+        Connection run() {
+            client.run();
+            return connection;
+        }
+    }
+
+    /** Empty if a socket of the node has the port. */
+    synchronized Optional<Prepared> prepare(Plan plan) {
+        Connection connection = new Connection(plan, nextPort++, site.history.now());
+        Host host = host(plan.client());
+        try {
+            Runnable client = plan.kind() == Kind.UDP
+                    ? new DatagramClient(connection, host, site.history)
+                    : new Client(connection, host, site.history);
+            site.history.add(connection);
+            return Optional.of(new Prepared(connection, client));
+        } catch (IllegalStateException failed) {
+            if (failed.getCause() instanceof BindException
+                    && site.nodeOf(plan.client()).isPresent()) {
+                return Optional.empty();
+            }
+            throw failed;
+        }
+    }
+
+    private Host host(Address client) {
+        return site.nodeOf(client)
+                .map(Node::host)
+                .orElse(client.equals(site.network.neighbourAddress()) ? site.network.neighbour : site.network.clients);
+    }
+
+    @Override
+    public void close() {
+        stop();
+        site.history.connections().forEach(Connection::abort);
+    }
+}

@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import static io.weir.system.Violation.Invariant.BOTH_ENDS_LEARN;
+import static io.weir.system.Violation.Invariant.NEW_CONNECTIONS_SUCCEED;
+import static io.weir.system.Violation.Invariant.NO_FALSE_OUTAGE;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.lab.Lab;
+import io.weir.system.Connection.Kind;
+import io.weir.system.Connection.Opening;
+import io.weir.system.Connection.Plan;
+import io.weir.system.History.Rule;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
+
+/** One run of a scenario. It stops at the first step after which an invariant does not hold. */
+final class Trial {
+
+    private static final Duration CALM = Duration.ofMillis(2500);
+    private static final Duration CLOSING = Duration.ofSeconds(30);
+    private static final int BURST = 24;
+
+    private final Site site;
+    private final History history;
+    private final Traffic traffic;
+
+    private Trial(Site site, Traffic traffic) {
+        this.site = site;
+        this.history = site.history;
+        this.traffic = traffic;
+    }
+
+    /** @param checkout the built source tree whose nodes are tested */
+    static Outcome run(Scenario scenario, Path checkout) {
+        History history = new History();
+        try (Lab lab = new Lab()) {
+            Site site = new Site(lab, scenario, history, checkout);
+            Traffic traffic = lab.closes(new Traffic(site));
+            List<Violation> violations = new ArrayList<>();
+            try {
+                new Trial(site, traffic).steps();
+            } catch (Violation violation) {
+                violations.add(violation);
+            } catch (RuntimeException failed) {
+                violations.add(
+                        failed instanceof CompletionException && failed.getCause() instanceof Violation violation
+                                ? violation
+                                : Violation.Invariant.OPERATIONS_SUCCEED.violated(failed.toString()));
+            }
+            violations.addAll(0, new Judge(history).violations());
+            return Outcome.of(site, violations);
+        }
+    }
+
+    /** Leaves time in which connections must work without an excuse. It is longer than the lead of a period. */
+    static void letTrafficRun() {
+        LockSupport.parkNanos(CALM.toNanos());
+    }
+
+    private void steps() {
+        List<Runnable> steps = new ArrayList<>(List.of(this::begin));
+        site.scenario
+                .events()
+                .forEach(event -> steps.add(() -> {
+                    happen(event);
+                    letTrafficRun();
+                }));
+        steps.add(this::settle);
+        for (Runnable step : steps) {
+            step.run();
+            if (!new Judge(history).violations().isEmpty()) {
+                return;
+            }
+        }
+    }
+
+    private void begin() {
+        site.start();
+        history.log("the nodes are ready");
+        List<Service> services = site.scenario.services();
+        services.forEach(new Pools(site)::restore);
+        services.stream()
+                .filter(service -> service.has(Feature.STORED_PERSISTENCE))
+                .forEach(this::storeClients);
+        List<Service> small = services.stream()
+                .filter(service -> service.has(Feature.SMALL_BACKLOG))
+                .toList();
+        if (!small.isEmpty()) {
+            burst(small);
+        }
+        history.log("the traffic begins");
+        traffic.start();
+        letTrafficRun();
+        awaitNoOutage();
+        letTrafficRun();
+    }
+
+    /** A client's first connections may go to different servers if they begin together, so each client begins with one. */
+    private void storeClients(Service service) {
+        for (Address client : traffic.clients(service)) {
+            for (Address.Family family : service.families()) {
+                history.during(
+                        Rule.POOL_CHANGES,
+                        one -> one.plan.service() == service,
+                        () -> traffic.prepare(new Plan(
+                                        service,
+                                        service.name(),
+                                        service.firstPort(),
+                                        family,
+                                        client,
+                                        Kind.CLIENT_CLOSES,
+                                        Opening.PLAIN))
+                                .ifPresent(Traffic.Prepared::run));
+            }
+        }
+        site.awaitSync();
+    }
+
+    /** Many clients arrive while the servers are busy. They must wait, and then be served. */
+    private void burst(List<Service> services) {
+        history.log("a burst of clients for busy servers");
+        // A retry takes a client to another server.
+        History.Period retries =
+                history.begin(Rule.POOL_CHANGES, one -> one.plan.service().has(Feature.RETRIES));
+        List<Traffic.Prepared> clients = services.stream()
+                .flatMap(service -> Stream.generate(
+                                () -> traffic.plan(service, Kind.CLIENT_CLOSES, Address.CLIENTS.getFirst()))
+                        .limit(BURST))
+                .flatMap(plan -> traffic.prepare(plan).stream())
+                .toList();
+        site.network.withSlowLink(() -> {
+            services.forEach(service -> Service.SERVERS.forEach(
+                    server -> site.server(service, server).beBusy(Duration.ofSeconds(1))));
+            clients.forEach(Traffic.Prepared::start);
+            NEW_CONNECTIONS_SUCCEED.await(
+                    CLOSING,
+                    () -> clients.stream()
+                            .map(Traffic.Prepared::connection)
+                            .filter(one -> one.isOpenAtClient() && !one.wasServed())
+                            .map(Connection::toString)
+                            .findFirst());
+        });
+        services.forEach(new Pools(site)::restore);
+        retries.end();
+    }
+
+    private void happen(Feature event) {
+        NodeEvents nodes = new NodeEvents(site, history);
+        ServerEvents servers = new ServerEvents(site, history, site.scenario.victim(event));
+        switch (event) {
+            case KILL, RESTART -> nodes.restart(event == Feature.KILL);
+            case POWER_OFF -> nodes.powerOff();
+            case STANDBY, PLANNED_REBOOT -> nodes.standby(event == Feature.PLANNED_REBOOT);
+            case SPLIT, TWO_MASTERS -> nodes.split(event == Feature.TWO_MASTERS);
+            case RELOAD, REVISION -> new ServerEvents(site, history, Configuration.REMOVED).reconfigure();
+            case DRAIN -> servers.drain();
+            case SERVER_DIES, SERVER_STOPS_LISTENING -> servers.fail(event == Feature.SERVER_DIES);
+            case FORCE_UNHEALTHY -> servers.forceUnhealthy();
+            case DELETE_CONNECTIONS -> servers.deleteConnections();
+            default -> throw new IllegalArgumentException(event + " is no event");
+        }
+        history.log(event + " is over");
+    }
+
+    private void settle() {
+        history.log("no more connections begin");
+        traffic.stop();
+        history.connections().filter(one -> one.plan.kind() == Kind.UDP).forEach(one -> one.finishing = true);
+        Counts.await(site);
+        site.scenario.services().forEach(new Explanations(site, traffic)::check);
+        history.log("all connections end");
+        history.connections().forEach(one -> one.finishing = true);
+        BOTH_ENDS_LEARN.await(
+                CLOSING,
+                () -> history.connections()
+                        .filter(Connection::isOpen)
+                        .map(one -> one + "; it is still open at the " + (one.isOpenAtClient() ? "client" : "server"))
+                        .findFirst());
+        Counts.await(site);
+        awaitNoOutage();
+    }
+
+    private void awaitNoOutage() {
+        NO_FALSE_OUTAGE.await(
+                Duration.ofSeconds(15),
+                () -> site.onAnyNode(node -> {
+                    JsonNode outages = node.get("status").path("outages");
+                    return outages.isEmpty() ? Optional.empty() : Optional.of(outages.toString());
+                }));
+    }
+}

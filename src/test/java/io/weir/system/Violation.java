@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+
+/** An invariant does not hold. The message begins with the name of the service, if it concerns one. */
+final class Violation extends RuntimeException {
+
+    private static final long serialVersionUID = 1;
+    private static final Duration POLL = Duration.ofMillis(250);
+
+    enum Invariant {
+        /** An established connection keeps its server and every byte, except where the manual says that it ends. */
+        CONNECTIONS_SURVIVE,
+        /** When a connection ends, both ends learn of it. */
+        BOTH_ENDS_LEARN,
+        /** New connections succeed, apart from a bounded time around a failure. */
+        NEW_CONNECTIONS_SUCCEED,
+        /** Weir's counts equal the servers' sockets. */
+        COUNTS_MATCH,
+        /** A drain completes when its last connection has ended, and not before. */
+        DRAINS_COMPLETE,
+        DENIED_ARE_NOT_SERVED,
+        CLIENT_ADDRESS_IS_CORRECT,
+        /** A connection goes to a server of its route, and not to one that is drained, down, removed or a spare backup. */
+        SERVER_IS_ELIGIBLE,
+        PERSISTENCE_HOLDS,
+        EXPLAIN_AGREES,
+        NO_FALSE_OUTAGE,
+        /** Nodes start, find each other, notice failures and accept commands. */
+        OPERATIONS_SUCCEED;
+
+        Violation violated(String message) {
+            return new Violation(this, message);
+        }
+
+        /** Waits until there is no problem. At the timeout, the problem is a violation of this invariant. */
+        void await(Duration timeout, Supplier<Optional<String>> problem) {
+            long deadline = System.nanoTime() + timeout.toNanos();
+            while (true) {
+                // Read before the poll, so that a slow poll is not the last one.
+                boolean isLast = System.nanoTime() > deadline;
+                Optional<String> found = problem.get();
+                if (found.isEmpty()) {
+                    return;
+                }
+                if (isLast) {
+                    throw violated(found.get() + " (after " + timeout.toSeconds() + " s)");
+                }
+                LockSupport.parkNanos(POLL.toNanos());
+            }
+        }
+
+        @Override
+        public String toString() {
+            return name().toLowerCase(Locale.ROOT).replace('_', ' ');
+        }
+    }
+
+    final Invariant invariant;
+
+    private Violation(Invariant invariant, String message) {
+        super(message);
+        this.invariant = invariant;
+    }
+
+    static Optional<String> unless(boolean holds, String problem) {
+        return holds ? Optional.empty() : Optional.of(problem);
+    }
+
+    @Override
+    public String toString() {
+        return "\"" + invariant + "\" is violated: " + getMessage();
+    }
+}

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import io.weir.system.Address.Family;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/**
+ * Moves the VIPs as keepalived does, without preemption. A real keepalived also moves them when the machine stalls, and the test
+ * could not tell that from a fault.
+ */
+final class Vrrp implements Steering {
+
+    private final List<Node> nodes;
+    private final List<Address> addresses = new ArrayList<>();
+    private Node master;
+
+    Vrrp(Scenario scenario, Network network, List<Node> nodes) {
+        this.nodes = nodes;
+        addresses.add(network.gateway());
+        for (Service service : scenario.services()) {
+            if (service.has(Feature.SOURCE_ADDRESSES)) {
+                addresses.addAll(service.sourceAddresses());
+            }
+            addresses.add(service.vip());
+        }
+        master = nodes.getFirst();
+        claim(master);
+    }
+
+    @Override
+    public Node active() {
+        return master;
+    }
+
+    @Override
+    public boolean usesAllNodes() {
+        return false;
+    }
+
+    @Override
+    public void join(Node node) {
+        // it becomes the backup
+    }
+
+    @Override
+    public void leave(Node node) {
+        if (node == master) {
+            release(node);
+            master = backup();
+            claim(master);
+        }
+    }
+
+    Node backup() {
+        return nodes.get(1 - master.index);
+    }
+
+    /** Gives a node the addresses, and tells the neighbours. The kernel announces a new IPv6 address itself, unless it has `nodad`. */
+    void claim(Node node) {
+        node.host()
+                .run(forEachAddress("ip address add %1$s dev %3$s; ip address add %2$s dev %3$s preferred_lft 0")
+                        + forEachAddress("arping -q -U -c 1 -I %3$s %1$s >/dev/null 2>&1 &"));
+    }
+
+    /** Ends a time with two masters. */
+    void yieldTo(Node winner) {
+        release(master);
+        master = winner;
+    }
+
+    private void release(Node node) {
+        if (node.isPowered()) {
+            node.host().run(forEachAddress("ip address delete %1$s/32 dev %3$s; ip address delete %2$s/128 dev %3$s"));
+        }
+    }
+
+    private String forEachAddress(String command) {
+        return addresses.stream()
+                .map(address -> command.formatted(
+                        address.text(Family.V4), address.text(Family.V6), Network.device(address.net())))
+                .collect(Collectors.joining("\n", "", "\n"));
+    }
+}

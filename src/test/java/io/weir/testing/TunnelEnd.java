@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.testing;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** The end of IPIP tunnels and of GUE tunnels to port 6080, for kernels without the modules for one. */
+public final class TunnelEnd {
+
+    private static final String UNWRAP = """
+            #include <linux/bpf.h>
+            #include <bpf/bpf_helpers.h>
+            SEC("tc") int unwrap(struct __sk_buff *packet)
+            {
+                unsigned char head[64];
+
+                if (bpf_skb_load_bytes(packet, 0, head, sizeof(head)) || (head[12] != 0x86 && head[13] != 0))
+                    return 0;
+                int v6 = head[12] == 0x86, protocol = v6 ? head[20] : head[23], length = v6 ? 40 : 20;
+                if (protocol == 17 && (v6 ? head[56] << 8 | head[57] : head[36] << 8 | head[37]) == 6080)
+                    length += 8;
+                else if (protocol != 4 && protocol != 41)
+                    return 0;
+                int has_v6 = head[14 + length] >> 4 == 6;
+                unsigned char type[2] = { has_v6 ? 0x86 : 0x08, has_v6 ? 0xdd : 0 };
+                /* 128 and 256 name the inner family: BPF_F_ADJ_ROOM_DECAP_L3_IPV4 and IPV6. */
+                bpf_skb_adjust_room(packet, -length, BPF_ADJ_ROOM_MAC, BPF_F_ADJ_ROOM_FIXED_GSO | (has_v6 == v6 ? 0 : 128 << has_v6));
+                bpf_skb_store_bytes(packet, 12, type, 2, 0);
+                return 0;
+            }
+            """;
+
+    private TunnelEnd() {}
+
+    /**
+     * Returns the shell command that makes an interface unwrap what it receives.
+     *
+     * @param program where the compiled program is kept
+     */
+    public static String command(String device, Path program) {
+        try {
+            if (!Files.exists(program)) {
+                Files.write(program, Clang.object(UNWRAP));
+            }
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+        return "tc qdisc add dev %s clsact; tc filter add dev %1$s ingress bpf da obj %s sec tc"
+                .formatted(device, program);
+    }
+}
