@@ -130,9 +130,11 @@ static __always_inline void track_data(const struct scratch *scratch, struct flo
 static __always_inline void track_close(hook_context *context, const struct scratch *scratch, struct flow *flow,
 					enum direction direction, const struct settings *settings)
 {
-	struct closing closing = mode_close(context, &scratch->packet, flow, direction);
 	struct target_counters *counters;
+	struct closing closing;
 
+	mode_note_fin(context, &scratch->packet, flow, direction);
+	closing = mode_close(context, &scratch->packet, flow, direction);
 	flow->seen = jiffies(); /* first, or expiry could apply the short timeout of CLOSING to the old time */
 	if (confirmed_change(scratch, closing.event, closing.flags) != FLOW_ESTABLISHED ||
 	    closing.event != ON_TARGET_RST || elapsed(flow->created, jiffies()) > settings->hz)
@@ -243,6 +245,9 @@ __noinline enum step track_confirmed_request(hook_context *context, struct scrat
 	if (!flow || !settings)
 		return STEP_DEFER;
 	packet = &scratch->packet;
+	if (packet->tcp_flags & TCP_RST &&
+	    mode_accepts_proof(context, &scratch->packet)) /* it is for the port's next connection */
+		return refuse(scratch, REASON_SYN_CHALLENGED);
 	if (((is_syn(packet) || flow->flags & FLOW_REOPENING) && yield_to_newer_flow(context, scratch)) ||
 	    (is_udp(packet) && end_udp_if_target_gone(scratch, flow, settings)))
 		return without_confirmed_flow(scratch);
@@ -250,6 +255,8 @@ __noinline enum step track_confirmed_request(hook_context *context, struct scrat
 		return STEP_DEFER;
 	if (is_syn(packet))
 		return track_syn(scratch, flow);
+	if (mode_probes_confirmed(context, &scratch->packet, flow))
+		return STEP_PROBE;
 	if (!(packet->tcp_flags & (TCP_SYN | TCP_RST))) /* a SYN or an RST may be forged, so it wakes no silent flow */
 		wake_if_silent(scratch, flow);
 	if (packet->tcp_flags & (TCP_FIN | TCP_RST))
@@ -294,6 +301,34 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 	return STEP_TRANSLATE;
 }
 
+/*
+ * Applies mode/proxy_guard.h to a reply. A SYN-ACK shows that the target has forgotten the connection, unless it is a late copy. So it
+ * counts like a client's RST, which the target can disprove. Its own RST is final.
+ */
+__noinline enum step guard_reply(hook_context *context, struct scratch *scratch)
+{
+	struct flow *flow = scratch ? flow_at(scratch->id) : NULL;
+	struct packet *packet;
+
+	if (!flow)
+		return STEP_DEFER;
+	packet = &scratch->packet;
+	if (packet->tcp_flags & TCP_SYN) {
+		if (!is_from_target(context, packet, flow->target))
+			return refuse(scratch, REASON_HEADER_PENDING);
+		if (is_direct_reply(context, packet))
+			return STEP_TRACK_CONFIRMED_REPLY;
+		flow->seen = jiffies();
+		confirmed_change(scratch, ON_CLOSE, FLOW_RESET);
+		return refuse(scratch, REASON_HEADER_PENDING);
+	}
+	if (!(flow->flags & FLOW_RESET) || packet->tcp_flags & TCP_RST)
+		return STEP_TRACK_CONFIRMED_REPLY;
+	if (flow->flags & FLOW_CLOSED_BY_TARGET)
+		return refuse(scratch, REASON_HEADER_PENDING);
+	return is_from_target(context, packet, flow->target) ? STEP_TRACK_CONFIRMED_REPLY : STEP_TRANSLATE;
+}
+
 /* Only a reply that passes the reverse path check closes or restarts a flow. Other replies may be forged, and are only translated. */
 __noinline enum step track_confirmed_reply(hook_context *context, struct scratch *scratch)
 {
@@ -305,6 +340,12 @@ __noinline enum step track_confirmed_reply(hook_context *context, struct scratch
 		return STEP_DEFER;
 	if (reply_belongs_to_newer_flow(scratch, flow))
 		return without_confirmed_flow(scratch);
+	if (mode_is_guarded(flow)) {
+		enum step step = guard_reply(context, scratch);
+
+		if (step != STEP_TRACK_CONFIRMED_REPLY)
+			return step;
+	}
 	packet = &scratch->packet;
 	if (!(packet->tcp_flags & (TCP_SYN | TCP_RST)))
 		wake_if_silent(scratch, flow);

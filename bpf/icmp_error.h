@@ -28,6 +28,13 @@ static __always_inline bool quote_find_flow(struct scratch *scratch, enum direct
 	return true;
 }
 
+static __always_inline bool is_too_big(const struct icmp_header *icmp, __u8 family)
+{
+	return family == FAMILY_V4 ?
+		       icmp->type == ICMP_DESTINATION_UNREACHABLE && icmp->code == ICMP_FRAGMENTATION_NEEDED :
+		       icmp->type == ICMPV6_PACKET_TOO_BIG;
+}
+
 /* Whether the quoted packet may be a tunnel's. The host's own datagrams have a checksum. */
 static __always_inline bool quotes_tunnel(hook_context *context, const struct quote *quote)
 {
@@ -52,8 +59,7 @@ __noinline int learn_tunnel_mtu(hook_context *context, struct packet *packet, st
 		return 0;
 	v4 = packet->family == FAMILY_V4;
 	if (!quotes_tunnel(context, quote) || !is_target_host(packet->family, quote->key.source) ||
-	    !(v4 ? icmp->type == ICMP_DESTINATION_UNREACHABLE && icmp->code == ICMP_FRAGMENTATION_NEEDED :
-		   icmp->type == ICMPV6_PACKET_TOO_BIG))
+	    !is_too_big(icmp, packet->family))
 		return 0;
 	protocol_at = quote->network + (v4 ? offsetof(struct iphdr, ttl) : offsetof(struct ipv6hdr, nexthdr));
 	protocol = packet_at(context, protocol_at, sizeof(*protocol));
@@ -115,9 +121,22 @@ static __always_inline void report_unreachable(hook_context *context, struct scr
 				   REASON_NONE);
 }
 
+/* Whether the error reports an MTU that its receiver must not learn. IPv4 has the MTU in the low 16 bits (RFC 1191 section 4). */
+static __always_inline bool reports_harmful_mtu(hook_context *context, const struct scratch *scratch)
+{
+	const struct icmp_header *icmp = packet_at(context, scratch->packet.transport, sizeof(*icmp));
+	const __u8 family = scratch->packet.family;
+
+	return icmp && is_too_big(icmp, family) &&
+	       !mode_may_report_mtu(&scratch->rewrite, scratch->rewrite.direction == DIRECTION_FORWARD,
+				    bpf_ntohl(icmp->rest) & (family == FAMILY_V4 ? 0xffff : ~0u));
+}
+
 /* Goes on with an error whose flow was found. */
 static __always_inline enum step icmp_apply(hook_context *context, struct scratch *scratch)
 {
+	if (reports_harmful_mtu(context, scratch))
+		return refuse(scratch, REASON_TOO_BIG);
 	if (!refuses_opening(context, scratch))
 		return STEP_TRANSLATE;
 	if (mode_may_repeat_syn(&scratch->entry.flow))

@@ -125,7 +125,7 @@ __noinline bool find_repeated_open(struct scratch *scratch)
 	if (!scratch || !(scratch->entry.states & HALF_OPEN))
 		return false;
 	scratch->shadow = scratch->entry;
-	if (!record_read(&scratch->shadow, DIRECTION_FORWARD, HALF_OPEN))
+	if (!record_read(&scratch->shadow, DIRECTION_FORWARD, existing_states(&scratch->entry.flow)))
 		return false;
 	if (!mode_repeats(&scratch->shadow.flow, &scratch->entry.flow)) {
 		record_remove(&scratch->shadow, HALF_OPEN);
@@ -221,7 +221,8 @@ static __always_inline enum reason check_limits(struct flow_entry *entry, const 
 /* Datagrams that have a half-open flow keep its target, even if no new flow could begin now. */
 static __always_inline enum step refuse_opening(struct scratch *scratch, enum reason reason)
 {
-	if (!is_syn(&scratch->packet) && record_read(&scratch->entry, DIRECTION_FORWARD, HALF_OPEN))
+	if (!is_syn(&scratch->packet) &&
+	    record_read(&scratch->entry, DIRECTION_FORWARD, existing_states(&scratch->entry.flow)))
 		return STEP_TRACK_UNCONFIRMED_REQUEST;
 	return refuse(scratch, reason);
 }

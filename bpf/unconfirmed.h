@@ -149,6 +149,8 @@ __noinline enum step find_unconfirmed_request(hook_context *context, struct scra
 	if (!scratch)
 		return STEP_DEFER;
 	packet = &scratch->packet;
+	if (packet->tcp_flags & TCP_RST && mode_accepts_proof(context, &scratch->packet))
+		return refuse(scratch, REASON_SYN_CHALLENGED);
 	service = listener_find(packet);
 	entry = packet_key(scratch, DIRECTION_FORWARD);
 	if (!is_syn(packet) && !mode_hands_over_listener(service) && may_have_shadow(entry)) {
@@ -167,7 +169,8 @@ __noinline enum step find_unconfirmed_request(hook_context *context, struct scra
 	if ((!opens || !service) && record_read(entry, DIRECTION_FORWARD, HALF_OPEN))
 		return STEP_TRACK_UNCONFIRMED_REQUEST;
 	if (!service)
-		return refuse(scratch, REASON_NOT_SERVICE);
+		return !is_syn(packet) && was_just_confirmed(entry) ? STEP_FIND_CONFIRMED :
+								      refuse(scratch, REASON_NOT_SERVICE);
 	scratch->service = *service;
 	return opens ? STEP_OPEN_FLOW : pick_up(scratch, service);
 }
@@ -194,6 +197,8 @@ __noinline enum step track_unconfirmed_request(hook_context *context, struct scr
 		return STEP_HAND_OVER;
 	if (!route_request(context, scratch, settings))
 		return STEP_DEFER;
+	if (mode_probes_unconfirmed(context, scratch))
+		return STEP_PROBE;
 	if (entry->flow.state == FLOW_SHADOWED)
 		return STEP_CONFIRM;
 	if (mode_owes_header(&entry->flow))
@@ -238,6 +243,9 @@ __noinline enum step track_unconfirmed_reply(hook_context *context, struct scrat
 	route_to_client(context, scratch, &entry->flow, flow_word(&entry->flow), settings);
 	if (must_defer_to_tc(packet, &scratch->rewrite.hop))
 		return STEP_DEFER;
+	if (packet->tcp_flags & TCP_SYN && mode_is_guarded(&entry->flow))
+		return refuse(scratch,
+			      REASON_HEADER_PENDING); /* the client could complete that handshake by this flow */
 	if (entry->flow.state == FLOW_SHADOWED) /* a SYN-ACK answers a SYN that went through another node */
 		return !(packet->tcp_flags & TCP_SYN) && is_from_target(context, packet, entry->flow.target) ?
 			       STEP_CONFIRM :

@@ -6,6 +6,7 @@
  */
 #include "balance.h"
 #include "hook/tc.h"
+#include "output/fragment_queue.h"
 #include "packet/fragment.h"
 #include "proxy/handshake.h"
 #include "select/rejection.h"
@@ -76,6 +77,8 @@ __noinline int bind_reject(hook_context *context, struct scratch *scratch)
 static __always_inline int hook_divert(hook_context *context, struct scratch *scratch, enum step step, bool egress)
 {
 	(void)egress;
+	if (step == STEP_HOLD_SEGMENT)
+		return segment_hold(context);
 	if (step != STEP_REFUSE)
 		return TC_ACT_UNSPEC;
 	if (is_rejected(&scratch->packet, scratch->reason))

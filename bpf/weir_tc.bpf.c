@@ -72,6 +72,8 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 {
 	if (step == STEP_HAND_OVER)
 		return hand_over(context);
+	if (step == STEP_HOLD_SEGMENT)
+		return segment_hold(context);
 	if (step == STEP_HOLD_FRAGMENT) {
 		if (!egress && fragment_hold(context, &scratch->packet))
 			return TC_ACT_REDIRECT;
@@ -90,6 +92,11 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 		step = check_translate(context, scratch);
 	if (step != STEP_REFUSE)
 		return TC_ACT_UNSPEC;
+	/* A client can also lower the MTU of this host's route to it, by an error about any packet of the host. */
+	if (scratch->reason == REASON_TOO_BIG &&
+	    !mode_may_report_mtu(&scratch->rewrite, scratch->rewrite.direction == DIRECTION_REPLY,
+				 scratch->rewrite.hop.mtu))
+		return drop(REASON_TOO_BIG);
 	if (!egress && is_drop(scratch->reason) && is_rejected(&scratch->packet, scratch->reason))
 		return reject(context, scratch);
 	return tc_refuse(context, scratch);
@@ -123,7 +130,7 @@ int weir_ingress(struct __sk_buff *context)
 	return traced(context, scratch, balance(context, scratch, false));
 }
 
-/* Runs at the far end of the queue in which fragments wait, see output/fragment_queue.h. */
+/* Runs at the far end of the queue in which packets wait, see output/fragment_queue.h. */
 SEC("tc")
 int weir_wait(struct __sk_buff *context)
 {
@@ -132,9 +139,7 @@ int weir_wait(struct __sk_buff *context)
 	if (!scratch)
 		return TC_ACT_SHOT;
 	tc_begin(context, &scratch->packet, false);
-	if (parse_any(context, &scratch->packet) || !(scratch->packet.flags & PACKET_LATER_FRAGMENT))
-		return TC_ACT_SHOT;
-	return fragment_poll(context, &scratch->packet);
+	return parse_any(context, &scratch->packet) ? TC_ACT_SHOT : queue_poll(context, scratch);
 }
 
 SEC("tc")

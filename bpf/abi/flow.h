@@ -115,7 +115,7 @@ struct flow {
 	__u8 source;	    /* MODE_FULL_NAT: the index in the map sources, or SOURCE_VIP; MODE_DSR: see mode/dsr.h; else 0 */
 	__u8 mode;	    /* enum flow_mode */
 	__u16 hop_checked;  /* when client_hop was looked up, in units of 32 jiffies */
-	__u8 answered;	    /* half open: the bits below */
+	__u8 answered;	    /* half open: the bits below; confirmed with a PROXY header: see mode/proxy_guard.h */
 	__u8 scales;	    /* MODE_SPLICED: never 0, see mode/splice.h; else 0 */
 };
 WEIR_ASSERT_SIZE(struct flow, 64);
@@ -126,6 +126,7 @@ WEIR_ASSERT_SIZE(struct flow, 64);
 #define ANSWERED_RESET 4    /* the client has reset an earlier connection of the source port, see mode/full_nat.h */
 #define ANSWERED_HEADER 8   /* the handshake is complete, and the PROXY header was sent */
 #define ANSWERED_REFUSED 16 /* the target has refused the SYN, whose next copy goes to another one */
+#define ANSWERED_DELIVERED 32 /* the target has acknowledged the PROXY header of a spliced flow, which owes it more bytes */
 
 /* The cache line behind the record of a flow that has an IPv6 address. */
 struct flow_addresses {

@@ -97,7 +97,7 @@ WEIR_ASSERT_SIZE(struct settings, 296);
 /* The veth pair in which fragments wait for the first one of their datagram, see output/fragment_queue.h. */
 struct waiting_line {
 	__u32 interface; /* the end that they are sent to; 0: there is no queue */
-	__u32 fragments; /* how many are waiting; the node resets it when it creates the pair */
+	__u32 fragments; /* how many packets are waiting, segments before a PROXY header included; the node resets it when it creates the pair */
 	__u32 seen;	 /* when a fragment was last queued */
 };
 WEIR_ASSERT_SIZE(struct waiting_line, 12);

@@ -244,7 +244,7 @@ __noinline bool record_insert_first(struct flow_entry *entry)
 
 enum insert_result {
 	INSERT_DONE,
-	INSERT_EXISTS, /* the flow is half open already, and the entry now has its record */
+	INSERT_EXISTS, /* the flow exists already, and the entry now has its record */
 	INSERT_REPLY_TAKEN, /* the target has another half-open flow of the same client's port */
 	INSERT_NO_ROOM,
 };
@@ -261,6 +261,15 @@ __noinline bool vacancy_find(struct flow_entry *entry, struct vacancy *vacancy)
 	return false;
 }
 
+/*
+ * The states in which the flow of a packet that opens one may exist already. Another CPU may have confirmed a datagram's flow since the
+ * first lookup, and a second flow could get another target or source port. A SYN may open a second flow beside a confirmed one.
+ */
+static __always_inline __u32 existing_states(const struct flow *flow)
+{
+	return flow->protocol == IPPROTO_UDP ? HALF_OPEN | CONFIRMED : HALF_OPEN;
+}
+
 #define INSERT_TRIES 16 /* a try fails only if another CPU has changed the same bucket meanwhile */
 
 /* Inserts the entry into the table. The vacancy is found before the search for duplicates, so record_put() fails if one arrives. */
@@ -274,7 +283,7 @@ __noinline enum insert_result record_insert(struct flow_entry *entry)
 #pragma clang loop unroll(disable)
 	for (int i = 0; i < INSERT_TRIES && vacancy_find(entry, &vacancy); i++) {
 		if (is_in(HALF_OPEN, entry->flow.state) && !is_unknown_client(entry)) {
-			if (record_read(entry, DIRECTION_FORWARD, HALF_OPEN))
+			if (record_read(entry, DIRECTION_FORWARD, existing_states(&entry->flow)))
 				return INSERT_EXISTS;
 			if (flow_find(entry, DIRECTION_REPLY, HALF_OPEN) >= 0)
 				return INSERT_REPLY_TAKEN;

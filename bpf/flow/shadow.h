@@ -18,6 +18,16 @@ static __always_inline bool listener_keeps_port(const struct flow_entry *entry)
 	return service && service->flags & SERVICE_SAME_PORT;
 }
 
+/* Peers do not report whether a flow began with a PROXY header, but mode/proxy_guard.h must know it. */
+static __always_inline void shadow_infer_header(struct flow_entry *entry)
+{
+	const struct service *service =
+		listener_at(entry->addresses.vip, entry->flow.vip_port, entry->flow.protocol, entry->flow.family);
+
+	if (service && service->flags & (SERVICE_PROXY_V1 | SERVICE_PROXY_V2) && entry->flow.protocol == IPPROTO_TCP)
+		entry->flow.mode |= service->flags & SERVICE_PROXY_V1 ? MODE_PROXY_V1 : MODE_PROXY_V2;
+}
+
 /*
  * Gives a shadow this node's index of its target, and returns false if this node has no such target. A target without a port of
  * its own uses the VIP's. If another target has that very port at the same address, the listener decides between them.
@@ -42,6 +52,7 @@ __noinline bool shadow_resolve_target(struct flow_entry *entry)
 	if (!index)
 		return false;
 	entry->flow.target = *index;
+	shadow_infer_header(entry);
 	return true;
 }
 

@@ -18,6 +18,7 @@ enum step {
 	STEP_TRACK_UNCONFIRMED_REQUEST,
 	STEP_TRACK_UNCONFIRMED_REPLY,
 	STEP_TRACK_HEADER, /* the target has not acknowledged the PROXY header yet */
+	STEP_PROBE, /* the packet could open a connection without the PROXY header, so a probe takes its place */
 	STEP_CONFIRM,
 	STEP_TRANSLATE,
 	STEP_SEND,
@@ -29,6 +30,7 @@ enum step {
 	STEP_RETRY,     /* it refuses the SYN of the flow in scratch->entry, which may go to another target */
 	STEP_ICMP,     /* it is neither TCP nor UDP, and may be an ICMP error about a flow */
 	STEP_HOLD_FRAGMENT, /* it is a fragment that has overtaken the first one */
+	STEP_HOLD_SEGMENT, /* it must not reach the target before the PROXY header */
 };
 
 static __always_inline enum step refuse(struct scratch *scratch, enum reason reason)

@@ -52,6 +52,13 @@ static __always_inline enum step hook_track_header(hook_context *context, struct
 	return STEP_DEFER;
 }
 
+static __always_inline enum step hook_probe_target(hook_context *context, struct scratch *scratch)
+{
+	(void)context;
+	(void)scratch;
+	return STEP_DEFER;
+}
+
 static __always_inline __sum16 *checksum_of(hook_context *context, const struct packet *packet)
 {
 	return packet_at(context, packet->transport + checksum_offset(packet->key.protocol), sizeof(__sum16));

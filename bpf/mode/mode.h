@@ -18,6 +18,7 @@
 #include "mode/dsr.h"
 #include "mode/full_nat.h"
 #include "mode/nat.h"
+#include "mode/proxy_guard.h"
 #include "mode/proxy_protocol.h"
 #include "mode/splice.h"
 
@@ -161,12 +162,20 @@ __noinline enum reason mode_choose(hook_context *context, struct scratch *scratc
 		flow->mode |= flags & SERVICE_PROXY_V1 ? MODE_PROXY_V1 : MODE_PROXY_V2;
 		set_first_sequence(flow, bpf_ntohl(tcp->seq) + 1);
 	}
-	if (tcp && tcp->rst && is_full_nat(flow) && challenge_accept(&scratch->packet.key, bpf_ntohl(tcp->seq)))
-		return REASON_SYN_CHALLENGED;
 	/* Nobody can guess the source port of a connection that began elsewhere, or know that its target has the header. */
 	if (is_in(PICKED_UP, flow->state) && (is_full_nat(flow) || flags & (SERVICE_PROXY_V1 | SERVICE_PROXY_V2)))
 		return is_expiry_paused(settings, jiffies()) ? REASON_FLOW_PENDING : REASON_CONNECTION_UNKNOWN;
 	return reason;
+}
+
+/* Whether a client's packet is the RST that answers a challenge of flow/syn_challenge.h. If so, its address is proven from now on. */
+__noinline bool mode_accepts_proof(hook_context *context, struct packet *packet)
+{
+	const struct service *service = packet && packet->tcp_flags & TCP_RST ? listener_find(packet) : NULL;
+	const struct tcphdr *tcp = service ? tcp_header(context, packet) : NULL;
+
+	return tcp && service->flags & (SERVICE_FULL_NAT | SERVICE_HAIRPIN) &&
+	       challenge_accept(&packet->key, bpf_ntohl(tcp->seq));
 }
 
 /* Whether a refusal of this flow's SYN is kept from the client. Delayed binding repeats its own SYN. */
@@ -200,6 +209,38 @@ static __always_inline bool mode_finds_source(struct scratch *scratch)
 static __always_inline bool mode_owes_header(const struct flow *flow)
 {
 	return owes_header(flow);
+}
+
+/* Whether a second connection through this flow must be prevented, see mode/proxy_guard.h. */
+static __always_inline bool mode_is_guarded(const struct flow *flow)
+{
+	return flow->mode & MODE_PROXY && !owes_header(flow);
+}
+
+/* Whether a probe must take the place of a client's packet of this confirmed flow. */
+static __always_inline bool mode_probes_confirmed(hook_context *context, struct packet *packet, struct flow *flow)
+{
+	return mode_is_guarded(flow) && may_open_connection(context, packet, flow);
+}
+
+/* The same for the half-open flow or the shadow in scratch->entry. */
+static __always_inline bool mode_probes_unconfirmed(hook_context *context, struct scratch *scratch)
+{
+	return mode_is_guarded(&scratch->entry.flow) && guard_unconfirmed(context, scratch);
+}
+
+/* Notes a FIN before mode_close() applies it to a confirmed flow. */
+static __always_inline void mode_note_fin(hook_context *context, const struct packet *packet, struct flow *flow,
+					  enum direction direction)
+{
+	if (mode_is_guarded(flow) && (packet->tcp_flags & (TCP_FIN | TCP_RST)) == TCP_FIN)
+		guard_note_fin(context, (struct packet *)packet, flow, direction);
+}
+
+/* Whether a client's segments of this half-open flow wait in output/fragment_queue.h. */
+static __always_inline bool mode_holds_segments(const struct flow *flow)
+{
+	return owes_header(flow) && (flow->answered & (ANSWERED_HEADER | ANSWERED_DELIVERED)) == ANSWERED_HEADER;
 }
 
 /* Whether a flow has a source port or a PROXY header. Either belongs to one connection, so the next one needs a flow of its own. */
@@ -412,6 +453,12 @@ static __always_inline void mode_rewrite_quoted(struct scratch *scratch, enum di
 	mode_rewrite_entry(scratch, direction);
 	if (scratch->entry.flow.state == FLOW_SYN_SENT)
 		scratch->rewrite.header_shift = header_length(&scratch->entry);
+}
+
+/* Whether an end of a flow may be told this path MTU. */
+static __always_inline bool mode_may_report_mtu(const struct rewrite *rewrite, bool to_target, __u32 mtu)
+{
+	return !to_target || !(rewrite->mode & MODE_FULL_NAT) || mtu >= SHARED_MTU_MIN;
 }
 
 /* Whether an error about a connection without a record can still be sent to its target, because the hash names that. */

@@ -32,6 +32,12 @@ static __always_inline void set_first_sequence(struct flow *flow, __u32 sequence
 	flow->recent_totals = (__u64)sequence << 32 | flow->syn_time;
 }
 
+static __always_inline bool may_have_data(const struct packet *packet, const struct tcphdr *tcp)
+{
+	return packet->flags & (PACKET_FIRST_FRAGMENT | PACKET_LATER_FRAGMENT | PACKET_GSO) ||
+	       tcp_payload_length(packet, tcp);
+}
+
 /* The length of the entry's header; 0 if it has none. */
 static __always_inline __u32 header_length(struct flow_entry *entry)
 {

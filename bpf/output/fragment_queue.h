@@ -2,7 +2,8 @@
 /*
  * Holds fragments that have overtaken the first one, which has the ports. A BPF program cannot store a packet, so the fragment
  * circles through a veth pair of the node, whose queue limits the packet rate. When the first fragment has arrived or the time is
- * up, the fragment is injected again at its original interface.
+ * up, the fragment is injected again at its original interface. A client's segments wait in the same way until the target has
+ * acknowledged the PROXY header, see proxy/handshake.h.
  *
  * That interface and the time of arrival travel in the control buffer, see mark_sent().
  */
@@ -10,10 +11,14 @@
 #define WEIR_OUTPUT_FRAGMENT_QUEUE_H
 
 #include <linux/pkt_cls.h>
+#include "mode/mode.h"
+#include "output/send.h"
 #include "packet/fragment.h"
 
 #define QUEUE_MAX_FRAGMENTS 512 /* any further ones are passed to the kernel */
-#define QUEUE_TIMEOUT_DIVISOR 20 /* a fragment waits for at most 1/20 of a second */
+#define QUEUE_MAX_SEGMENTS 256 /* leaves room for fragments, and keeps a round below 13 ms */
+#define FRAGMENT_TIMEOUT_DIVISOR 20 /* a fragment waits for at most 1/20 of a second */
+#define SEGMENT_TIMEOUT_DIVISOR 10 /* soon after that, the client retransmits the segment anyway */
 
 static __always_inline struct waiting_line *fragment_queue_find(void)
 {
@@ -24,54 +29,79 @@ static __always_inline struct waiting_line *fragment_queue_find(void)
 
 /* Indices in the control buffer, after those of mark_sent(). */
 enum waiting {
-	WAITING_INTERFACE = 2, /* by which the fragment arrived */
+	WAITING_INTERFACE = 2, /* by which the packet arrived */
 	WAITING_SINCE = 3,
 };
 
-/* Redirects a later fragment whose first one is not known to the queue. Returns false if it cannot wait. */
-__noinline bool fragment_hold(hook_context *context, struct packet *packet)
+/* Redirects the packet to the queue. Returns false if there is none, or if this many packets are waiting already. */
+__noinline bool queue_enter(hook_context *context, __s32 most)
 {
 	const struct settings *settings = settings_find();
 	struct waiting_line *queue = fragment_queue_find();
 	__u32 now = jiffies();
 
-	if (!packet || !settings || !queue || !queue->interface || fragment_is_given_up(packet))
+	if (!settings || !queue || !queue->interface)
 		return false;
 	/* If none has circled for a second, those that are still counted were lost, for example because the pair was set down. */
 	if (queue->fragments && elapsed(queue->seen, now) > settings->hz)
 		queue->fragments = 0;
 	if (!queue->fragments) /* before it is counted, or another CPU would consider it lost */
 		queue->seen = now;
-	/* The count is negative if a fragment that was considered lost has returned. */
-	if ((__s32)__sync_fetch_and_add(&queue->fragments, 1) >= QUEUE_MAX_FRAGMENTS) {
+	/* The count is negative if a packet that was considered lost has returned. */
+	if ((__s32)__sync_fetch_and_add(&queue->fragments, 1) >= most) {
 		__sync_fetch_and_add(&queue->fragments, -1);
 		return false;
 	}
-	count_reason(REASON_FRAGMENT_EARLY);
 	context->cb[WAITING_INTERFACE] = context->ifindex;
 	context->cb[WAITING_SINCE] = now;
 	queue->seen = now;
 	return bpf_redirect(queue->interface, 0) == TC_ACT_REDIRECT;
 }
 
-/* Handles a fragment that has circled once more: it is released, or circles again. */
-static __always_inline int fragment_poll(hook_context *context, struct packet *packet)
+/* Redirects a later fragment whose first one is not known to the queue. Returns false if it cannot wait. */
+__noinline bool fragment_hold(hook_context *context, struct packet *packet)
+{
+	if (!packet || fragment_is_given_up(packet) || !queue_enter(context, QUEUE_MAX_FRAGMENTS))
+		return false;
+	count_reason(REASON_FRAGMENT_EARLY);
+	return true;
+}
+
+/* Returns the verdict for a segment that must wait for its flow's PROXY header. If it is dropped, the client retransmits it. */
+static __always_inline int segment_hold(hook_context *context)
+{
+	return queue_enter(context, QUEUE_MAX_SEGMENTS) ? TC_ACT_REDIRECT : drop(REASON_HEADER_PENDING);
+}
+
+static __always_inline bool segment_must_wait(struct scratch *scratch)
+{
+	entry_from_key(&scratch->entry, scratch->packet.family, &scratch->packet.key, DIRECTION_FORWARD);
+	return record_peek(&scratch->entry, DIRECTION_FORWARD, IN_HANDSHAKE) &&
+	       mode_holds_segments(&scratch->entry.flow);
+}
+
+/* Handles a packet that has circled once more: it is released, circles again, or has waited too long. */
+static __always_inline int queue_poll(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
 	struct waiting_line *queue = fragment_queue_find();
-	__u32 interface = context->cb[WAITING_INTERFACE], now = jiffies();
+	const bool is_fragment = scratch->packet.flags & PACKET_LATER_FRAGMENT;
+	__u32 now = jiffies(), waited = elapsed(context->cb[WAITING_SINCE], now);
+	bool must_wait;
 
 	if (!queue || !settings)
 		return TC_ACT_SHOT;
-	if (fragment_load_ports(packet)) {
-		if (elapsed(context->cb[WAITING_SINCE], now) <= settings->hz / QUEUE_TIMEOUT_DIVISOR) {
-			queue->seen = now;
-			return bpf_redirect(queue->interface, 0);
-		}
-		fragment_give_up(packet);
+	must_wait = is_fragment ? fragment_load_ports(&scratch->packet) != REASON_NONE : segment_must_wait(scratch);
+	if (must_wait && waited <= settings->hz / (is_fragment ? FRAGMENT_TIMEOUT_DIVISOR : SEGMENT_TIMEOUT_DIVISOR)) {
+		queue->seen = now;
+		return bpf_redirect(queue->interface, 0);
 	}
 	__sync_fetch_and_add(&queue->fragments, -1);
-	return bpf_redirect(interface, BPF_F_INGRESS);
+	if (must_wait && !is_fragment)
+		return drop(REASON_HEADER_PENDING);
+	if (must_wait)
+		fragment_give_up(&scratch->packet);
+	return bpf_redirect(context->cb[WAITING_INTERFACE], BPF_F_INGRESS);
 }
 
 #endif

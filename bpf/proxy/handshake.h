@@ -3,77 +3,23 @@
  * The step of balance() for a flow that owes its target the PROXY header, see mode/proxy_protocol.h. It runs only at TC, because
  * one packet may have to become two.
  *
- * The client's first packet after the SYN-ACK becomes the header, so a target that speaks first does not wait. If that packet had
- * data, a copy of it follows. No timer is needed to repeat the header: without it, the target repeats its SYN-ACK or the client its
- * data, and each makes the client send a packet.
+ * The client's first packet after the SYN-ACK becomes the header, so a target that speaks first does not wait. No timer is needed to
+ * repeat the header: without it, the target repeats its SYN-ACK or the client its data, and each makes the client send a packet.
+ *
+ * No data passes alone until the target has acknowledged the header. A busy target may have dropped the header, and if it uses SYN
+ * cookies, it resets a connection that begins with any other segment. So the client's first bytes travel with a copy of the header
+ * if they fit. Other segments wait in output/fragment_queue.h, which saves the client a retransmission timeout.
  *
  * The target trusts the header, so no byte of a client may ever take its place. Nothing but a SYN without data and an RST passes
- * before the header, nothing with a lower sequence number passes after it, and such a listener picks no connection up.
+ * before the header, and such a listener picks no connection up. mode/proxy_guard.h has the rules for the time after the header.
  */
 #ifndef WEIR_PROXY_HANDSHAKE_H
 #define WEIR_PROXY_HANDSHAKE_H
 
-#include "hook/tc.h"
-#include "output/reject.h"
 #include "output/reverse_path.h"
+#include "proxy/segment.h"
 
 #define HEADERS_A_SECOND 10 /* at most, for one flow; a client repeats its data after 200 ms at the earliest */
-#define TCP_HEADER_MAX 60
-
-/* answer_ip_header() addresses the packet to the sender. This swaps the addresses back, so that it travels as a request. */
-static __always_inline void answer_turn_around(struct answer *answer, const struct packet *packet)
-{
-	struct ipv6hdr *ip6 = (void *)answer->packet;
-	struct iphdr *ip4 = (void *)answer->packet;
-
-	if (packet->family == FAMILY_V4) {
-		ip4->saddr = packet->key.source[0];
-		ip4->daddr = packet->key.destination[0];
-	} else {
-		__builtin_memcpy(&ip6->saddr, packet->key.source, sizeof(ip6->saddr));
-		__builtin_memcpy(&ip6->daddr, packet->key.destination, sizeof(ip6->daddr));
-	}
-}
-
-/* Builds the header's segment, with the window and the options of the client's packet. Returns its length, or 0 if that fails. */
-__noinline int header_segment_build(hook_context *context, struct scratch *scratch)
-{
-	const struct tcphdr *request = scratch ? tcp_header(context, &scratch->packet) : NULL;
-	struct answer *answer = answer_find();
-	__u32 network, transport, length;
-	struct tcphdr *tcp;
-
-	if (!request || !answer)
-		return 0;
-	network = answer_header_length(&scratch->packet);
-	transport = at_most(request->doff * 4 - sizeof(*tcp), TCP_HEADER_MAX - sizeof(*tcp)) + sizeof(*tcp);
-	length = proxy_header_write(&scratch->entry, network + transport);
-	answer_ip_header(answer, &scratch->packet, IPPROTO_TCP, transport + length);
-	answer_turn_around(answer, &scratch->packet);
-	tcp = (void *)(answer->packet + network);
-	if (bpf_skb_load_bytes(context, scratch->packet.transport, tcp, transport))
-		return 0;
-	tcp->seq = bpf_htonl(first_sequence(&scratch->entry.flow) - length);
-	((__u8 *)tcp)[13] = TCP_ACK | TCP_PSH;
-	tcp->urg_ptr = 0;
-	tcp->check = 0;
-	tcp->check = answer_checksum(&scratch->packet, IPPROTO_TCP, transport + length);
-	return network + transport + length;
-}
-
-/* Turns the client's packet into the header's segment. With keeps_packet, a copy of it arrives again afterwards. */
-static __always_inline enum step header_send(hook_context *context, struct scratch *scratch, bool keeps_packet)
-{
-	int length;
-
-	if (keeps_packet && bpf_clone_redirect(context, context->ifindex, BPF_F_INGRESS))
-		count_reason(REASON_REWRITE_FAILED);
-	length = header_segment_build(context, scratch);
-	if (length <= 0 || !answer_store(context, length))
-		return refuse(scratch, REASON_REWRITE_FAILED);
-	tc_begin(context, &scratch->packet, false);
-	return parse_any(context, &scratch->packet) ? refuse(scratch, REASON_REWRITE_FAILED) : STEP_TRANSLATE;
-}
 
 /* Lets a packet that precedes the header pass, with its numbers shifted by the header's length. */
 static __always_inline enum step pass_shifted(struct scratch *scratch)
@@ -89,46 +35,71 @@ static __always_inline bool completes_handshake(const struct tcphdr *tcp, const 
 	       (is_spliced(flow) || bpf_ntohl(tcp->ack_seq) == flow->acknowledgment);
 }
 
+/* Notes that the header is sent now. Returns the reason if a limit keeps the connection out. */
+static __always_inline enum reason note_header_sent(struct flow_entry *entry)
+{
+	struct flow *flow = &entry->flow;
+	enum reason reason = flow->answered & ANSWERED_HEADER || is_spliced(flow) ? REASON_NONE :
+										    limit_check_handshake(entry, false);
+
+	if (reason) {
+		report_failed_flow(entry, FAILURE_LIMITED, reason);
+		return reason;
+	}
+	flow->answered |= ANSWERED_HEADER;
+	flow->created = jiffies();
+	return REASON_NONE;
+}
+
+/* Handles a packet that acknowledges the SYN-ACK. has_data: it has bytes or a FIN that the client would have to retransmit. */
+static __always_inline enum step send_header_or_wait(hook_context *context, struct scratch *scratch, bool has_data,
+						     const struct settings *settings)
+{
+	struct flow_entry *entry = &scratch->entry;
+	const __u32 bytes = has_data ? combinable_bytes(context, scratch) : 0;
+	bool sends = bytes;
+	enum reason reason;
+
+	if (!(entry->flow.answered & ANSWERED_HEADER) ||
+	    elapsed(entry->flow.created, jiffies()) > settings->hz / HEADERS_A_SECOND) {
+		reason = note_header_sent(entry);
+		if (reason)
+			return refuse(scratch, reason);
+		sends = record_write(entry, IN_HANDSHAKE); /* it fails if another CPU has just confirmed the flow */
+	}
+	if (!sends)
+		return has_data ? STEP_HOLD_SEGMENT : refuse(scratch, REASON_HEADER_PENDING);
+	/* The copy arrives again, and waits. */
+	if (has_data && !bytes && bpf_clone_redirect(context, context->ifindex, BPF_F_INGRESS))
+		count_reason(REASON_REWRITE_FAILED);
+	return segment_substitute(context, scratch, header_segment_build(context, scratch, bytes));
+}
+
 __noinline enum step track_request_before_header(hook_context *context, struct scratch *scratch)
 {
 	const struct tcphdr *tcp = scratch ? tcp_header(context, &scratch->packet) : NULL;
 	const struct settings *settings = settings_find();
 	bool was_sent, has_data, is_below;
-	struct flow_entry *entry;
-	enum reason reason;
 	struct flow *flow;
 
 	if (!tcp || !settings)
 		return scratch ? refuse(scratch, REASON_HEADER_PENDING) : STEP_DEFER;
-	entry = &scratch->entry;
-	flow = &entry->flow;
+	flow = &scratch->entry.flow;
 	was_sent = flow->answered & ANSWERED_HEADER;
-	has_data = tcp_payload_length(&scratch->packet, tcp) ||
-		   scratch->packet.flags & (PACKET_FIRST_FRAGMENT | PACKET_GSO);
+	has_data = may_have_data(&scratch->packet, tcp);
 	is_below = (__s32)(bpf_ntohl(tcp->seq) - first_sequence(flow)) < 0;
 
 	if (tcp->rst) {
-		mode_request_confirms(context, &scratch->packet, entry, settings);
+		mode_request_confirms(context, &scratch->packet, &scratch->entry, settings);
 		return was_sent ? STEP_TRANSLATE : pass_shifted(scratch);
 	}
 	if (is_syn(&scratch->packet) && !has_data && bpf_ntohl(tcp->seq) + 1 == first_sequence(flow))
 		return pass_shifted(scratch);
 	if (!completes_handshake(tcp, flow))
 		return refuse(scratch, REASON_HEADER_PENDING);
-	has_data |= tcp->fin;
-
-	if (!was_sent || elapsed(flow->created, jiffies()) > settings->hz / HEADERS_A_SECOND) {
-		reason = was_sent || is_spliced(flow) ? REASON_NONE : limit_check_handshake(entry, false);
-		if (reason) {
-			report_failed_flow(entry, FAILURE_LIMITED, reason);
-			return refuse(scratch, reason);
-		}
-		flow->answered |= ANSWERED_HEADER;
-		flow->created = jiffies();
-		if (record_write(entry, HALF_OPEN))
-			return header_send(context, scratch, has_data && !is_below);
-	}
-	return is_below || !was_sent ? refuse(scratch, REASON_HEADER_PENDING) : STEP_TRANSLATE;
+	if (flow->answered & ANSWERED_DELIVERED)
+		return is_below ? refuse(scratch, REASON_HEADER_PENDING) : STEP_TRANSLATE;
+	return send_header_or_wait(context, scratch, (has_data || tcp->fin) && !is_below, settings);
 }
 
 /* A target that accepts a SYN has forgotten all earlier connections of these ports. Their flows would let any bytes pass. */
@@ -158,29 +129,35 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 	if (flags == TCP_ACK && entry->flow.answered & ANSWERED_HEADER) {
 		if (!acknowledges_header(&entry->flow, acknowledgment))
 			return refuse(scratch, REASON_HEADER_PENDING);
-		return is_spliced(&entry->flow) ? STEP_TRANSLATE :
-						  STEP_CONFIRM; /* the binding program waits for more */
+		if (!is_spliced(&entry->flow))
+			return STEP_CONFIRM;
+		entry->flow.answered |= ANSWERED_DELIVERED; /* the binding program waits for more */
+		record_write(entry, IN_HANDSHAKE);
+		return STEP_TRANSLATE;
 	}
 
 	pass_shifted(scratch);
 	if (flags & TCP_RST) {
 		note_refusal(entry);
-	} else if (flags == (TCP_SYN | TCP_ACK) && !is_spliced(&entry->flow) &&
-		   acknowledgment + scratch->rewrite.header_shift == first_sequence(&entry->flow)) {
-		end_earlier_flows(scratch);
-		note_syn_ack(context, &scratch->packet, entry);
+	} else if (flags == (TCP_SYN | TCP_ACK) && !is_spliced(&entry->flow)) {
+		end_earlier_flows(scratch); /* also if it answers a SYN that the client has replaced since */
+		if (acknowledgment + scratch->rewrite.header_shift == first_sequence(&entry->flow))
+			note_syn_ack(context, &scratch->packet, entry);
 	}
 	return STEP_TRANSLATE;
 }
 
-/* A later fragment has no sequence number, and is of no use without the first one. */
+/* A client's later fragment could complete a first one that has passed by an earlier flow. */
 static __always_inline enum step hook_track_header(hook_context *context, struct scratch *scratch, bool egress)
 {
-	if (scratch->packet.flags & PACKET_LATER_FRAGMENT)
-		return STEP_TRANSLATE;
-	if (!egress && scratch->rewrite.direction == DIRECTION_FORWARD)
+	const bool is_later_fragment = scratch->packet.flags & PACKET_LATER_FRAGMENT;
+
+	if (egress || scratch->rewrite.direction != DIRECTION_FORWARD)
+		return is_later_fragment ? STEP_TRANSLATE : track_reply_before_header(context, scratch);
+	if (!is_later_fragment)
 		return track_request_before_header(context, scratch);
-	return track_reply_before_header(context, scratch);
+	return scratch->entry.flow.answered & ANSWERED_DELIVERED ? STEP_TRANSLATE :
+								   refuse(scratch, REASON_HEADER_PENDING);
 }
 
 #endif

@@ -65,6 +65,17 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 	return bind_reset(binding, REASON_HELLO_TAKEN);
 }
 
+/* A flow with a PROXY header is confirmed only by the target's own ACK of that header, or by its RST, which then closes the flow. */
+static __always_inline bool may_confirm(hook_context *context, struct scratch *scratch, const struct segment *segment)
+{
+	const struct flow *flow = &scratch->entry.flow;
+
+	return !(flow->mode & MODE_PROXY) ||
+	       ((segment->flags & TCP_RST ||
+		 (is_plain_ack(segment) && acknowledges_header(flow, segment->acknowledgment))) &&
+		is_from_target(context, &scratch->packet, flow->target));
+}
+
 /* Decides what a target's packet means for its hello. */
 __noinline enum bind_step match_target(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
 {
@@ -77,7 +88,7 @@ __noinline enum bind_step match_target(hook_context *context, struct scratch *sc
 	has_accepted = scratch->entry.flow.state == FLOW_SYN_RECEIVED;
 	flags = binding->in.flags;
 	if (!hello || hello->stage < STAGE_CONNECTING) { /* it was evicted */
-		if (has_accepted && acknowledges_header(&scratch->entry.flow, binding->in.acknowledgment))
+		if (has_accepted && may_confirm(context, scratch, &binding->in))
 			confirm_spliced(scratch, 0);
 		else if (!has_accepted && flags & (TCP_SYN | TCP_RST))
 			return bind_drop(binding, REASON_HELLO_DROPPED);
@@ -87,7 +98,8 @@ __noinline enum bind_step match_target(hook_context *context, struct scratch *sc
 		return BIND_SPLICE;
 	if (!has_accepted)
 		return handle_refusal(context, scratch, binding, hello);
-	if (flags & TCP_RST || (__s32)(binding->in.acknowledgment - hello->first) >= hello->owed) {
+	if ((flags & TCP_RST || (__s32)(binding->in.acknowledgment - hello->first) >= hello->owed) &&
+	    may_confirm(context, scratch, &binding->in)) {
 		hello_end(hello, HELLO_ABANDONED);
 		confirm_spliced(scratch, hello->closed);
 	} else if (flags & TCP_FIN) { /* the target may still read */

@@ -8,6 +8,7 @@
 
 #include "hook/tc.h"
 #include "output/reject.h"
+#include "output/valid_checksum.h"
 #include "packet/tcp_options.h"
 #include "sni/cookie.h"
 
@@ -17,7 +18,6 @@
 #define MSS_MIN \
 	256 /* the least that a target can ask for, and Linux's min_adv_mss; it bounds the segments of a replay */
 #define SYN_OPTION_BYTES 12 /* bytes */
-#define CHECKSUM_MAX_BYTES 0x10000
 
 static __always_inline __u32 default_mss(__u8 family)
 {
@@ -88,47 +88,6 @@ __noinline bool segment_read(hook_context *context, struct packet *packet, struc
 	segment->scale = value < 0 ? NO_SCALE : min_u32(value & 0xff, SCALE_MAX);
 	segment->sack = option_value(context, packet->transport, OPTION_SACK_PERMITTED, 2) >= 0;
 	return true;
-}
-
-__noinline int part_sum(hook_context *context, __u32 from, __u32 length)
-{
-	struct answer *answer = answer_find();
-	__u64 part = at_most(length - 1, CHECKSUM_PART - 1) + 1;
-
-	if (!answer || bpf_skb_load_bytes(context, from, answer->packet, part))
-		return 0;
-	__builtin_memset(answer->packet + part, 0, sizeof(__u32));
-	return checksum_fold(
-		bpf_csum_diff(NULL, 0, (__be32 *)answer->packet, at_most((part + 3) & ~3, CHECKSUM_PART), 0));
-}
-
-/* Returns the checksum of a range of the packet, not folded. */
-__noinline int bytes_sum(hook_context *context, __u32 from, __u32 length)
-{
-	__u32 sum = 0;
-
-#pragma clang loop unroll(disable)
-	for (__u32 done = 0; done < CHECKSUM_MAX_BYTES && done < length; done += CHECKSUM_PART)
-		sum += part_sum(context, from + done, length - done);
-	return sum;
-}
-
-/*
- * Buffered bytes leave with a new checksum, so the target could not notice damage. The checksum of a fragment cannot be checked. One that
- * a card has checked, or that a card was to finish, need not be.
- */
-__noinline bool has_valid_checksum(hook_context *context, struct packet *packet)
-{
-	const struct tcphdr *tcp = packet ? packet_at(context, packet->transport, sizeof(*tcp)) : NULL;
-	__u32 length, pseudo;
-
-	if (!tcp)
-		return false;
-	length = packet->network + packet->bytes - packet->transport;
-	pseudo = checksum_pseudo(&packet->key, length);
-	return packet->flags & (PACKET_GSO | PACKET_FIRST_FRAGMENT) || tcp->check == pseudo ||
-	       bpf_csum_level(context, BPF_CSUM_LEVEL_QUERY) >= 0 ||
-	       checksum_fold(pseudo + bytes_sum(context, packet->transport, length)) == 0xffff;
 }
 
 /* Stores the interface, the MACs and the VLAN tags with which a packet has arrived. */

@@ -8,6 +8,8 @@ import io.weir.model.Settings.XdpMode;
 import io.weir.testing.LabTest;
 import io.weir.testing.Run;
 import java.io.IOException;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -15,6 +17,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -34,6 +37,16 @@ class ProxyProtocolTest {
 
     private static final int TO_NGINX = 80;
     private static final int TO_TENANT = 25;
+    private static final int TO_BUSY = 26;
+    private static final int BUSY_SERVER = 2626;
+    private static final int BURST = 60;
+
+    /** Lets all clients connect first. A server whose queue is full would drop their SYNs. */
+    private static final String ONLY_SYNS = """
+            table inet handshakes {
+              chain only { type filter hook input priority 0; tcp dport %d tcp flags & syn == 0 drop; }
+            }
+            """.formatted(BUSY_SERVER);
 
     private static final String NGINX = """
             daemon off;
@@ -102,6 +115,7 @@ class ProxyProtocolTest {
                                         ":port 8080",
                                         ":port 8080 :health-check {:type :http :interval-ms 1000 :timeout-ms 1000}")
                         + Office.proxies(TO_TENANT, Office.NEAR, 2525, keys)
+                        + Office.proxies(TO_BUSY, Office.NEAR, BUSY_SERVER, keys)
                         + Office.proxies(
                                 SniSite.PORT,
                                 Office.NEAR,
@@ -203,6 +217,56 @@ class ProxyProtocolTest {
             }
         }
         assertThat(losing.run("nft list chain inet loss once")).containsPattern("packets ([89]|\\d\\d+) ");
+    }
+
+    /** The server uses SYN cookies, and accepts nothing until its queue has overflowed and headers were dropped. */
+    @Test
+    void a_burst_against_a_small_backlog_waits_and_succeeds() throws Exception {
+        long overflows = SniSite.counted(office.near, "TcpExtListenOverflows");
+        office.near.run("sysctl -qw net.ipv4.tcp_syncookies=2");
+        List<Visit> burst = new ArrayList<>();
+        try (ServerSocket server = office.near.in(() -> new ServerSocket(BUSY_SERVER, 16))) {
+            office.near.run("nft -f " + office.lab.write("handshakes.nft", ONLY_SYNS));
+            for (int i = 0; i < BURST; i++) {
+                burst.add(office.lab.closes(
+                        Visit.open(office.client, Office.VIP.both().get(i % 2), TO_BUSY)));
+            }
+            office.near.run("nft flush ruleset");
+            for (int i = 0; i < BURST; i++) {
+                burst.get(i).send(request(i).getBytes(US_ASCII));
+                burst.get(i).socket().shutdownOutput();
+            }
+            assertThat(SniSite.counted(office.near, "TcpExtListenOverflows")).isGreaterThan(overflows);
+
+            Thread.ofPlatform().daemon().start(() -> echoUntilClosed(server));
+            for (int i = 0; i < BURST; i++) {
+                assertThat(new String(burst.get(i).socket().getInputStream().readAllBytes(), US_ASCII))
+                        .startsWith(version.equals("v1") ? "PROXY TCP" : "\r\n\r\n\0\r\nQUIT\n")
+                        .endsWith(request(i));
+            }
+        } finally {
+            office.near.run("sysctl -qw net.ipv4.tcp_syncookies=1");
+        }
+    }
+
+    /** Every third request takes several segments. */
+    private static String request(int number) {
+        return ("request " + number).repeat(number % 3 == 0 ? 500 : 1);
+    }
+
+    private static void echoUntilClosed(ServerSocket server) {
+        while (!server.isClosed()) {
+            try {
+                Socket socket = server.accept();
+                Thread.startVirtualThread(new FutureTask<>(() -> {
+                    try (socket) {
+                        return socket.getInputStream().transferTo(socket.getOutputStream());
+                    }
+                }));
+            } catch (IOException closed) {
+                return;
+            }
+        }
     }
 
     @Test

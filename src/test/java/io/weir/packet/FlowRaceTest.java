@@ -22,6 +22,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -87,6 +88,46 @@ class FlowRaceTest {
         assertThat(roundsByHandshakes(family, each, 0)).isEqualTo(Map.of((long) each, ROUNDS));
     }
 
+    @ParameterizedTest
+    @EnumSource(Family.class)
+    void a_datagram_opens_no_second_flow_while_another_processor_confirms_the_first(Family family) {
+        Packet request = Packet.between(
+                family, Role.CLIENT, Role.VIP, new Transport.Udp(1, Role.VIP.port(), true, new byte[20]));
+        List<byte[]> frames = IntStream.rangeClosed(1, 7)
+                .mapToObj(
+                        port -> request.outOf(Role.CLIENT.address(family), port).frame())
+                .toList();
+        try (Surroundings surroundings = new Surroundings()) {
+            surroundings.inside(() -> {
+                try (DataPath path = new DataPath(surroundings, Row.ROOMY);
+                        ExecutorService second = Executors.newSingleThreadExecutor()) {
+                    path.install(Setup.usual().withBuckets(1));
+                    for (int round = 0; round < ROUNDS; round++) {
+                        path.forgetFlowsAlone();
+                        for (int port = 1; port <= frames.size(); port++) {
+                            Transport.Udp answer = new Transport.Udp(Role.TARGET.port(), port, true, new byte[20]);
+                            path.hand(Hook.XDP, Side.CLIENTS, frames.get(port - 1), 0);
+                            path.hand(
+                                    Hook.XDP,
+                                    Side.SERVERS,
+                                    Packet.between(family, Role.TARGET, Role.CLIENT, answer)
+                                            .frame(),
+                                    0);
+                        }
+                        AtomicInteger ready = new AtomicInteger();
+                        Future<?> other = second.submit(() -> sendTogether(path, frames, ready));
+                        sendTogether(path, frames, ready);
+                        other.get();
+                        assertThat(path.tables().count(Tables.State.ESTABLISHED))
+                                .isEqualTo(frames.size());
+                        assertThat(path.tables().count(Tables.State.UDP_NEW)).isZero();
+                    }
+                }
+                return null;
+            });
+        }
+    }
+
     /**
      * In each round two threads open connections in one empty bucket. Says how many rounds ended with how many handshakes.
      *
@@ -115,17 +156,24 @@ class FlowRaceTest {
         }
     }
 
-    /** Opens connections from so many ports, each at the same moment as another thread, if that has a processor. */
+    /** Opens connections from so many ports. */
     private static void begin(DataPath path, Family family, int port, int ports, AtomicInteger ready) {
+        List<byte[]> syns = IntStream.range(port, port + ports)
+                .mapToObj(from -> packet(family, Role.CLIENT, from, Role.VIP, Role.VIP.port(), SYN)
+                        .frame())
+                .toList();
+        sendTogether(path, syns, ready);
+    }
+
+    /** Sends each frame at the same moment as another thread, if that has a processor. */
+    private static void sendTogether(DataPath path, List<byte[]> frames, AtomicInteger ready) {
         long patience = System.nanoTime() + PATIENCE.toNanos();
-        for (int i = 0; i < ports; i++) {
-            byte[] frame = packet(family, Role.CLIENT, port + i, Role.VIP, Role.VIP.port(), SYN)
-                    .frame();
+        for (int i = 0; i < frames.size(); i++) {
             ready.incrementAndGet();
             while (ready.get() < 2 * (i + 1) && System.nanoTime() - patience < 0) {
                 Thread.onSpinWait();
             }
-            path.hand(Hook.XDP, Side.CLIENTS, frame, 0);
+            path.hand(Hook.XDP, Side.CLIENTS, frames.get(i), 0);
         }
     }
 

@@ -190,6 +190,41 @@ final class FullNatRows {
                     story.client(error(story, ROUTER, VIP, reply.outOf(VIP).toward(CLIENT)))
                             .sent(error(story, Modes.HOST, TARGET, reply).routed(Side.SERVERS, TARGET));
                 }),
+                Row.of("a target is told no path MTU below 1,280, because it would apply to all clients", story -> {
+                            Translated connection = fullNat(story).connects();
+                            Packet quoted = connection.reply(ACK).outOf(VIP).toward(CLIENT);
+                            for (int mtu : new int[] {0, 552, 1279}) {
+                                story.client(tooBig(story, ROUTER, VIP, quoted, mtu))
+                                        .dropped(Reason.TOO_BIG);
+                            }
+                            Packet request = connection.request(ACK);
+                            story.here(
+                                            Side.SERVERS,
+                                            tooBig(
+                                                    story,
+                                                    SERVER_ROUTER,
+                                                    Modes.HOST,
+                                                    connection.translated(request),
+                                                    552))
+                                    .sent(tooBig(story, VIP, CLIENT, request, 552)
+                                            .routed(Side.CLIENTS, CLIENT));
+                        })
+                        .counting(Reason.TOO_BIG),
+                Row.of("with hairpin that holds only for the flows whose source is translated", story -> {
+                            story.forwardBy(Modes.of(ServiceAbi.SERVICE_HAIRPIN));
+                            story.handshake();
+                            Packet reply = story.tcp(TARGET, CLIENT, ACK);
+                            story.client(tooBig(story, ROUTER, VIP, reply.outOf(VIP), 552))
+                                    .sent(tooBig(story, ROUTER, TARGET, reply, 552)
+                                            .routed(Side.SERVERS, TARGET));
+                            Packet syn = story.syn(SERVER_ROUTER, VIP);
+                            story.client(syn)
+                                    .counting(Count.SYNS)
+                                    .sent(Translated.usual(story).forwarded(syn));
+                            story.client(tooBig(story, SERVER_ROUTER, VIP, story.synAck(VIP, SERVER_ROUTER), 552))
+                                    .dropped(Reason.TOO_BIG);
+                        })
+                        .counting(Reason.TOO_BIG),
                 Row.of(
                                 "the sender of a packet that is too large for the path is told, as the stack cannot do that",
                                 story -> {
@@ -292,11 +327,15 @@ final class FullNatRows {
     }
 
     static Packet error(Story story, Role from, Role to, Packet quoted) {
+        return tooBig(story, from, to, quoted, 1280);
+    }
+
+    private static Packet tooBig(Story story, Role from, Role to, Packet quoted, int mtu) {
         return Packet.between(
                 story.family(),
                 from,
                 to,
-                new Icmp(story.family(), story.v4() ? 3 : 2, story.v4() ? 4 : 0, 1280, quoted.network()));
+                new Icmp(story.family(), story.v4() ? 3 : 2, story.v4() ? 4 : 0, mtu, quoted.network()));
     }
 
     static byte[] icmp(Packet about, int type, int code, int rest) {

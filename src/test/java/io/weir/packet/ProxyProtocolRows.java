@@ -18,7 +18,9 @@ import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Transport.Tcp;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Stream;
@@ -28,15 +30,15 @@ final class ProxyProtocolRows {
 
     private static final Modes V1 = Modes.of(ServiceAbi.SERVICE_PROXY_V1);
     private static final Modes V2 = Modes.of(ServiceAbi.SERVICE_PROXY_V2);
-    private static final byte[] NOTHING = {};
-    private static final byte[] DATA = {'h', 'i'};
-    private static final byte[] TIMESTAMP = HexFormat.of().parseHex("0101080a0000000700000009");
-    private static final int FIRST = CLIENT_ISN + 1;
+    static final byte[] NOTHING = {};
+    static final byte[] DATA = {'h', 'i'};
+    static final byte[] TIMESTAMP = HexFormat.of().parseHex("0101080a0000000700000009");
+    static final int FIRST = CLIENT_ISN + 1;
 
     private ProxyProtocolRows() {}
 
     /** One connection of CLIENT in NAT, whose target must get this header. */
-    private record Headed(Story story, byte[] header) {
+    record Headed(Story story, byte[] header) {
 
         static Headed v2(Story story) {
             story.forwardBy(V2);
@@ -84,6 +86,18 @@ final class ProxyProtocolRows {
         /** The client's packet becomes the header. */
         Headed sendsHeader(int flags, byte[] data) {
             story.client(request(flags, FIRST, TIMESTAMP, data)).sent(story.forwarded(segment()));
+            return this;
+        }
+
+        /** The client's first bytes leave behind a copy of the header. */
+        Headed sendsHeaderWith(byte[] data) {
+            byte[] both = ByteBuffer.allocate(header.length + data.length)
+                    .put(header)
+                    .put(data)
+                    .array();
+            story.client(request(ACK, FIRST, TIMESTAMP, data))
+                    .sent(story.forwarded(request(PSH | ACK, FIRST - header.length, TIMESTAMP, both)
+                            .withIdentification(0)));
             return this;
         }
 
@@ -156,15 +170,50 @@ final class ProxyProtocolRows {
                 Row.of("the header is repeated until it is acknowledged, but not for each packet", story -> {
                             Headed headed =
                                     Headed.v2(story).begins().isAccepted().sendsHeader(ACK | PSH | FIN, DATA);
-                            story.asks(headed.request(ACK, FIRST, TIMESTAMP, DATA));
+                            story.client(headed.request(ACK, FIRST, TIMESTAMP, NOTHING))
+                                    .dropped(Reason.HEADER_PENDING);
                             story.target(headed.reply(ACK, FIRST - headed.header().length))
                                     .dropped(Reason.HEADER_PENDING);
                             story.later(0.2);
-                            headed.sendsHeader(ACK, DATA);
+                            headed.sendsHeader(ACK, NOTHING);
                             story.later(100); // longer than a handshake may take
                             headed.isAccepted().sendsHeader(ACK, NOTHING).isAcknowledged();
                         })
                         .everywhere()
+                        .counting(Reason.HEADER_PENDING),
+                Row.of(
+                        "the client's first bytes travel with the header each time, if they fit in 1,280 bytes",
+                        story -> {
+                            Headed headed = Headed.v2(story).begins().isAccepted();
+                            byte[] most = new byte[1280 - headed.segment().network().length];
+                            Arrays.fill(most, (byte) 7);
+                            headed.sendsHeaderWith(DATA)
+                                    .sendsHeaderWith(new byte[] {1, 2, 3})
+                                    .sendsHeaderWith(most)
+                                    .isAcknowledged();
+                            story.asks(headed.request(ACK, FIRST, TIMESTAMP, DATA));
+                        }),
+                Row.of("no other byte and no FIN passes before the header is acknowledged", story -> {
+                            Headed headed =
+                                    Headed.v2(story).begins().isAccepted().sendsHeader(ACK, NOTHING);
+                            byte[] tooMany = new byte[1281 - headed.segment().network().length];
+                            List<Packet> early = List.of(
+                                    headed.request(ACK, FIRST, TIMESTAMP, tooMany),
+                                    headed.request(ACK, FIRST + DATA.length, TIMESTAMP, DATA),
+                                    headed.request(ACK | FIN, FIRST, TIMESTAMP, NOTHING));
+                            early.forEach(packet -> story.client(packet).dropped(Reason.HEADER_PENDING));
+                            headed.isAcknowledged();
+                            early.forEach(story::asks);
+                        })
+                        .counting(Reason.HEADER_PENDING),
+                Row.of("damaged bytes do not get a new checksum with the header", story -> {
+                            Headed headed =
+                                    Headed.v2(story).begins().isAccepted().sendsHeader(ACK, NOTHING);
+                            byte[] frame =
+                                    headed.request(ACK, FIRST, TIMESTAMP, DATA).frame();
+                            frame[frame.length - 1]++;
+                            story.at(story.hook(), Side.CLIENTS, frame).dropped(Reason.HEADER_PENDING);
+                        })
                         .counting(Reason.HEADER_PENDING),
                 Row.of("a refusal and an ICMP error reach the client with the numbers of its own SYN", story -> {
                     Headed headed = Headed.v2(story).begins();
@@ -232,7 +281,7 @@ final class ProxyProtocolRows {
                         .counting(Reason.CONNECTION_UNKNOWN));
     }
 
-    private static byte[] v2Header(Family family) {
+    static byte[] v2Header(Family family) {
         HexFormat hex = HexFormat.of();
         return hex.parseHex("0d0a0d0a000d0a515549540a21" + (family == Family.V4 ? "11000c" : "210024")
                 + hex.formatHex(CLIENT.address(family).bytes())

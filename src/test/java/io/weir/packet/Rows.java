@@ -43,6 +43,7 @@ final class Rows {
                         DirectReturnRows.all(),
                         SourcePortRows.all(),
                         ProxyProtocolRows.all(),
+                        ProxyGuardRows.all(),
                         PoolRows.all(),
                         RetryRows.all())
                 .flatMap(List::stream)

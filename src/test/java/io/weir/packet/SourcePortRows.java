@@ -17,11 +17,13 @@ import static io.weir.packet.Transport.TCP;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.Reason;
+import io.weir.model.Protocol;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Transport.Tcp;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** Which source port a new connection gets, and which flow gives it up. */
@@ -83,6 +85,28 @@ final class SourcePortRows {
                                     real.fromPort(7).completes().exchanges();
                                 })
                         .counting(Reason.SYN_CHALLENGED, Reason.CONNECTION_UNKNOWN),
+                Row.of("a listener without an address accepts the proof too", story -> {
+                            story.node(setup -> setup.withListeners(List.of(new Setup.Listener(
+                                    Optional.empty(),
+                                    Side.CLIENTS,
+                                    VIP.port(),
+                                    Set.of(Protocol.TCP),
+                                    Setup.PROXY,
+                                    Setup.GROUP,
+                                    false,
+                                    false))));
+                            Translated forged = withPorts(story, 1);
+                            forged.begins();
+                            forged.of(OTHER_CLIENT).proves().connects().exchanges();
+                        })
+                        .counting(Reason.SYN_CHALLENGED),
+                Row.of("an earlier flow of the client's port does not take the proof for its own RST", story -> {
+                            Translated real = withPorts(story, 1).connects();
+                            story.weights(Role.OTHER_TARGET);
+                            real.of(OTHER_CLIENT).to(Role.OTHER_TARGET).begins();
+                            real.to(Role.OTHER_TARGET).proves().begins();
+                        })
+                        .counting(Reason.SYN_CHALLENGED),
                 Row.of(
                                 "a new client can neither read from the port's earlier connection at the target nor send into it",
                                 story -> {

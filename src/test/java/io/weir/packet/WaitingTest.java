@@ -1,8 +1,12 @@
 package io.weir.packet;
 
+import static io.weir.packet.ProxyProtocolRows.DATA;
+import static io.weir.packet.ProxyProtocolRows.FIRST;
+import static io.weir.packet.ProxyProtocolRows.NOTHING;
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.VIP;
+import static io.weir.packet.Transport.ACK;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,6 +17,7 @@ import io.weir.dataplane.maps.BpfObjects;
 import io.weir.libbpf.BpfMap;
 import io.weir.libbpf.TestRun;
 import io.weir.model.IpAddress.Family;
+import io.weir.packet.ProxyProtocolRows.Headed;
 import io.weir.testing.KernelTest;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -21,7 +26,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Later fragments that come before the first one of their datagram go round until it has come. */
+/** Later fragments that come before the first one of their datagram go round until it has come. So do segments before a PROXY header. */
 @KernelTest
 class WaitingTest extends SurroundedTest {
 
@@ -30,6 +35,9 @@ class WaitingTest extends SurroundedTest {
 
     /** TC_ACT_REDIRECT. */
     private static final int SENT = 7;
+
+    /** TC_ACT_SHOT. */
+    private static final int DROPPED = 2;
 
     /** struct __sk_buff.cb[3], the time at which a fragment began to wait. */
     private static final int SINCE = 60;
@@ -60,9 +68,7 @@ class WaitingTest extends SurroundedTest {
         tell(family, story -> {
             List<Packet> pieces = story.udp(CLIENT, VIP, 1400).pieces(PIECE);
             TestRun.Result waiting = story.path().hand(Hook.INGRESS, Side.CLIENTS, frame(pieces, 1), 0);
-            MemorySegment context = MemorySegment.ofArray(waiting.context());
-            context.set(
-                    JAVA_INT.withByteAlignment(1), SINCE, context.get(JAVA_INT.withByteAlignment(1), SINCE) - Setup.HZ);
+            backdate(waiting);
             round(story, waiting);
             assertThat(waiting(story)).isZero();
             story.client(pieces.get(1)).passed(Reason.FRAGMENT_UNKNOWN);
@@ -105,6 +111,32 @@ class WaitingTest extends SurroundedTest {
         });
     }
 
+    @ParameterizedTest
+    @EnumSource(Family.class)
+    void a_segment_waits_for_the_acknowledgment_of_the_proxy_header_but_not_for_ever(Family family) {
+        tell(family, story -> {
+            Headed headed = Headed.v2(story).begins().isAccepted().sendsHeader(ACK, NOTHING);
+            byte[] second = headed.request(ACK, FIRST + 1000, NOTHING, DATA).frame();
+            TestRun.Result waiting = round(story, story.path().hand(Hook.INGRESS, Side.CLIENTS, second, 0));
+            TestRun.Result late = story.path().hand(Hook.INGRESS, Side.CLIENTS, second, 0);
+            assertThat(waiting(story)).isEqualTo(2);
+
+            backdate(late);
+            assertThat(poll(story, late).action()).isEqualTo(DROPPED);
+            assertThat(waiting(story)).isEqualTo(1);
+
+            headed.isAcknowledged();
+            assertThat(round(story, waiting).packet()).isEqualTo(second);
+            assertThat(waiting(story)).as("it comes in again").isZero();
+        });
+    }
+
+    /** Makes a packet look as if it had waited for a second. */
+    private static void backdate(TestRun.Result waiting) {
+        MemorySegment context = MemorySegment.ofArray(waiting.context());
+        context.set(JAVA_INT.withByteAlignment(1), SINCE, context.get(JAVA_INT.withByteAlignment(1), SINCE) - Setup.HZ);
+    }
+
     /** No piece has gone round for more than a second. */
     private static void beSilent(Story story) {
         try (Arena arena = Arena.ofConfined()) {
@@ -122,12 +154,16 @@ class WaitingTest extends SurroundedTest {
 
     /** The piece comes out at the other end of the pair of interfaces. */
     private static TestRun.Result round(Story story, TestRun.Result before) {
-        TestRun.Result after = story.path()
+        TestRun.Result after = poll(story, before);
+        assertThat(after.action()).isEqualTo(SENT);
+        return after;
+    }
+
+    private static TestRun.Result poll(Story story, TestRun.Result before) {
+        return story.path()
                 .objects()
                 .program(BpfObjects.WAIT)
                 .run(TestRun.packet(before.packet()).withContext(before.context()));
-        assertThat(after.action()).isEqualTo(SENT);
-        return after;
     }
 
     private static int waiting(Story story) {

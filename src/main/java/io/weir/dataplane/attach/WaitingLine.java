@@ -28,14 +28,14 @@ public final class WaitingLine {
     /** What goes round. */
     public enum Use {
         /**
-         * Fragments that wait for the first one, see {@code bpf/output/fragment_queue.h}. More rounds would find that sooner,
-         * and cost more of a processor while none comes: one takes about 2 µs.
+         * Fragments that wait for the first one, and segments that wait for a PROXY header, see {@code
+         * bpf/output/fragment_queue.h}. More rounds would release them sooner, and cost more of a processor: one takes about 2 µs.
          */
         FRAGMENTS(
                 WaitingInterfaces.FRAGMENTS,
                 20_000,
                 BpfObjects.WAIT,
-                "datagrams whose fragments arrive in another order than they were sent are lost"),
+                "datagrams whose fragments arrive in another order than they were sent are lost, and large first requests after a PROXY header are delayed"),
         /** The tick of {@code bpf/sni/tick.h}. */
         TICK(
                 WaitingInterfaces.TICK,

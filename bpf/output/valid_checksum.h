@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/* Sums a TCP segment at TC, for bytes that are copied to another segment. It overwrites the per-CPU buffer for answers. */
+#ifndef WEIR_OUTPUT_VALID_CHECKSUM_H
+#define WEIR_OUTPUT_VALID_CHECKSUM_H
+
+#include "output/reject.h"
+
+#define CHECKSUM_MAX_BYTES 0x10000
+
+__noinline int part_sum(hook_context *context, __u32 from, __u32 length)
+{
+	struct answer *answer = answer_find();
+	__u64 part = at_most(length - 1, CHECKSUM_PART - 1) + 1;
+
+	if (!answer || bpf_skb_load_bytes(context, from, answer->packet, part))
+		return 0;
+	__builtin_memset(answer->packet + part, 0, sizeof(__u32));
+	return checksum_fold(
+		bpf_csum_diff(NULL, 0, (__be32 *)answer->packet, at_most((part + 3) & ~3, CHECKSUM_PART), 0));
+}
+
+/* Returns the checksum of a range of the packet, not folded. */
+__noinline int bytes_sum(hook_context *context, __u32 from, __u32 length)
+{
+	__u32 sum = 0;
+
+#pragma clang loop unroll(disable)
+	for (__u32 done = 0; done < CHECKSUM_MAX_BYTES && done < length; done += CHECKSUM_PART)
+		sum += part_sum(context, from + done, length - done);
+	return sum;
+}
+
+/*
+ * Copied bytes leave with a new checksum, so the target could not notice damage. The checksum of a fragment cannot be checked. One that
+ * a card has checked, or that a card was to finish, need not be.
+ */
+__noinline bool has_valid_checksum(hook_context *context, struct packet *packet)
+{
+	const struct tcphdr *tcp = packet ? packet_at(context, packet->transport, sizeof(*tcp)) : NULL;
+	__u32 length, pseudo;
+
+	if (!tcp)
+		return false;
+	length = packet->network + packet->bytes - packet->transport;
+	pseudo = checksum_pseudo(&packet->key, length);
+	return packet->flags & (PACKET_GSO | PACKET_FIRST_FRAGMENT) || tcp->check == pseudo ||
+	       bpf_csum_level(context, BPF_CSUM_LEVEL_QUERY) >= 0 ||
+	       checksum_fold(pseudo + bytes_sum(context, packet->transport, length)) == 0xffff;
+}
+
+#endif
