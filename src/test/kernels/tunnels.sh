@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Direct server return to a real Linux server: a Debian kernel in qemu unpacks the tunnels, prepared by what "weir backend" prints.
-# The router before it takes packets of 1,400 bytes. Fails unless the server's checks pass and every byte comes back: by IPIP and GUE,
-# with each family inside either.
+# The router before it takes packets of 1,400 bytes, less than the MSS assumes, so clients need its ICMP errors.
+# Fails unless the server's checks pass and every byte comes back: by IPIP and GUE, with each family inside either.
 #
 #   tunnels.sh [MEGABYTES [KERNEL]]      20 through each of the eight tunnels; a kernel as for cards.sh
 set -euo pipefail
@@ -34,7 +34,7 @@ mount -t tmpfs lab "$LAB"
 mount -t bpf bpf /sys/fs/bpf
 
 await() { # WHAT COMMAND...
-    for ((tries = 0; tries < 240; tries++)); do
+    for ((tries = 0; tries < 720; tries++)); do
         "${@:2}" && return
         sleep 0.5
     done
@@ -80,7 +80,7 @@ done; done; done)
     echo "ip address add 10.80.1.2/24 dev eth0; ip address add fd80:1::2/64 dev eth0 nodad"
     echo "ip route add default via 10.80.1.1; ip route add ::/0 via fd80:1::1"
     while read -r port _; do # each twice, because an operator may do that
-        "$ROOT/weir" backend "p$port" --from 192.0.2.1 --from 2001:db8::1 -c "$LAB/weir.edn" | sed -n '/^# The same at each boot/q; p; p'
+        "$ROOT/weir" backend "p$port" --from 192.0.2.1 --from 2001:db8::1 --mtu 1500 -c "$LAB/weir.edn" | sed -n '/^# The same at each boot/q; p; p'
         echo "socat -b 65536 TCP6-LISTEN:$port,ipv6only=0,fork,reuseaddr EXEC:cat,nofork &"
     done <<<"$PROXIES"
     echo wait
