@@ -68,6 +68,8 @@ static __always_inline int balance(hook_context *context, struct scratch *scratc
 		step = track_unconfirmed_request(context, scratch);
 	if (step == STEP_TRACK_UNCONFIRMED_REPLY)
 		step = track_unconfirmed_reply(context, scratch);
+	if (step == STEP_TRACK_DELETED)
+		step = track_deleted(context, scratch);
 	if (step == STEP_TRACK_HEADER)
 		step = hook_track_header(context, scratch, egress);
 	if (step == STEP_PROBE && !egress)

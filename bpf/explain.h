@@ -204,7 +204,7 @@ static __always_inline void explain(hook_context *context, struct scratch *scrat
 		question->ends.proxy = flow_proxy(flow);
 		question->state = flow->state;
 		question->is_over = explain_is_over(scratch);
-		question->owner = flow->owner;
+		question->owner = flow->state == FLOW_SHADOWED ? flow->owner : 0;
 		question->age = elapsed(flow->created, jiffies());
 		question->idle = elapsed(flow->seen, jiffies());
 		is_new = question->is_over && !explain_is_reused(scratch);

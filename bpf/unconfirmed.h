@@ -9,6 +9,7 @@
 #ifndef WEIR_UNCONFIRMED_H
 #define WEIR_UNCONFIRMED_H
 
+#include "deleted.h"
 #include "flow/confirm.h"
 #include "flow/direct.h"
 #include "flow/retry.h"
@@ -75,6 +76,8 @@ __noinline enum step find_unconfirmed_reply(hook_context *context, struct scratc
 		return STEP_TRACK_UNCONFIRMED_REPLY;
 	if (!is_direct && was_just_confirmed(entry))
 		return STEP_FIND_CONFIRMED;
+	if (!is_direct && entry->states & REPLACED && find_deleted(context, scratch))
+		return STEP_TRACK_DELETED;
 	if (may_await_upgrade(&scratch->packet, settings))
 		return refuse(scratch, REASON_FLOW_PENDING);
 	return scratch->may_be_request ? STEP_FIND_UNCONFIRMED_REQUEST : refuse(scratch, REASON_NOT_SERVICE);
@@ -117,22 +120,13 @@ __noinline enum step find_shadow_of_request(hook_context *context, struct scratc
 	return STEP_TRACK_UNCONFIRMED_REQUEST;
 }
 
-/* Whether an operator has ended the connection with the entry's key. */
-static __always_inline bool was_ended_by_operator(struct flow_entry *entry)
-{
-	int id = flow_find(entry, DIRECTION_FORWARD, REPLACED);
-	const struct flow *flow = id < 0 ? NULL : flow_at(id);
-
-	return flow && was_deleted(flow_word(flow));
-}
-
 /* Decides whether a listener takes a TCP connection that began elsewhere, for example on a node that has died. */
-static __always_inline enum step pick_up(struct scratch *scratch, const struct service *service)
+static __always_inline enum step pick_up(hook_context *context, struct scratch *scratch, const struct service *service)
 {
 	if (was_just_confirmed(&scratch->entry))
 		return STEP_FIND_CONFIRMED;
-	if (was_ended_by_operator(&scratch->entry))
-		return refuse(scratch, REASON_ENDED);
+	if (find_deleted(context, scratch))
+		return STEP_TRACK_DELETED;
 	if (!(service->flags & SERVICE_PICK_UP))
 		return refuse(scratch, REASON_NO_FLOW);
 	return mode_proxies_listener(service) ? refuse(scratch, REASON_CONNECTION_UNKNOWN) : STEP_OPEN_FLOW;
@@ -172,7 +166,7 @@ __noinline enum step find_unconfirmed_request(hook_context *context, struct scra
 		return !is_syn(packet) && was_just_confirmed(entry) ? STEP_FIND_CONFIRMED :
 								      refuse(scratch, REASON_NOT_SERVICE);
 	scratch->service = *service;
-	return opens ? STEP_OPEN_FLOW : pick_up(scratch, service);
+	return opens ? STEP_OPEN_FLOW : pick_up(context, scratch, service);
 }
 
 /* Gives a request the rewrite and the next hop of the flow in scratch->entry. False if it must be left to TC. */

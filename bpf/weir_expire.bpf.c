@@ -174,6 +174,43 @@ __noinline int flow_examine(__u32 id)
 
 #define MAX_AGE 0x70000000u /* jiffies; a greater age would soon wrap around and look like a time in the future */
 
+/*
+ * Asks for a probe of a flow if one is due, and returns whether it did. With mark, an idle flow gets new tries first. A deleted flow is
+ * probed if its endpoints have not answered the node's first probes.
+ */
+__noinline bool flow_probe(__u32 id, bool mark, bool may_send)
+{
+	const struct settings *settings = settings_find();
+	struct flow *flow = flow_at(id);
+
+	if (!settings || !flow || flow->protocol != IPPROTO_TCP || !is_in(CONFIRMED | REPLACED, flow->state))
+		return false;
+	if (!is_open(flow, flow_word(flow)) && !was_deleted(flow_word(flow))) {
+		probe_cancel(flow);
+		return false;
+	}
+	if (mark && flow->state != FLOW_REPLACED && elapsed(flow->seen, jiffies()) >= settings->hz)
+		probe_inherited(flow);
+	return may_send && probe_if_due(id, flow, settings);
+}
+
+/* Marks and probes the flows of a bucket. One probe for each visit spreads those of a large table over several rounds. */
+__noinline int bucket_probe(__u32 index, bool mark)
+{
+	const struct flow_bucket *bucket = bucket_find(index);
+	__u32 sent = 0;
+
+#pragma clang loop unroll(disable)
+	for (int way = 0; bucket && way < FLOW_WAYS; way++) {
+		const struct flow *flow = &bucket->flows[way];
+
+		if (bucket->tag[way] > TAG_V6_ADDRESSES && flow->state != FLOW_SHADOWED &&
+		    (mark || flow->probes & PROBES_LEFT))
+			sent |= flow_probe(flow_id(index, way), mark, !sent);
+	}
+	return 0;
+}
+
 /* Examines the flows of a bucket. Free ways are not read, and an active established flow needs only a check of its time. */
 __noinline int bucket_examine(__u32 number)
 {
@@ -220,6 +257,9 @@ static int expire_slice(void *map, __u32 *key, struct expiry *expiry)
 	expiry->jiffies = now;
 	expiry->slices++;
 	for (__u32 i = 0; i < SLICE && i < settings->buckets && !is_expiry_paused(settings, now); i++) {
+		bucket_probe(expiry->cursor, expiry->unmarked > 0);
+		if (expiry->unmarked > 0)
+			__sync_fetch_and_add(&expiry->unmarked, -1);
 		bucket_examine(expiry->cursor++);
 		if (expiry->cursor >= settings->buckets) {
 			expiry->cursor = 0;

@@ -27,6 +27,7 @@ static __always_inline void entry_from_order(struct flow_entry *entry, const str
 	entry_set_target(entry, order->target, order->target_port);
 	entry_locate(entry, settings);
 	flow->state = FLOW_SHADOWED;
+	flow->flags = order->flags & FLOW_CLOSE_FLAGS;
 	flow->seen = jiffies();
 	flow->created = flow->seen - order->age;
 	flow->owner = order->owner;
@@ -59,6 +60,24 @@ static __always_inline bool is_same_connection(__u32 id, const struct flow_entry
 }
 
 /*
+ * Whether the peer's FINs and RSTs are valid for this node's flow between the same ends. They are not if the peer's connection is an
+ * earlier one of the client's port. The ages of one connection differ by the delay of its first report.
+ */
+static __always_inline bool is_peer_current(const struct flow_order *order, const struct flow *flow, __u32 now,
+					    const struct settings *settings)
+{
+	return order->age <= elapsed(flow->created, now) + settings->hz / 2;
+}
+
+/* Both nodes carry a connection while the VIP moves, or if its directions pass different nodes. Each then sees only some of its FINs. */
+static __always_inline void merge_close_flags(__u32 id, const struct flow *flow, const struct flow_entry *entry)
+{
+	enum flow_event event = flags_mean_closing(flow, flow->flags | entry->flow.flags) ? ON_ADOPT_CLOSING : ON_FLAGS;
+
+	flow_change(id, flow_word(&entry->flow), event, entry->flow.flags);
+}
+
+/*
  * Decides between a peer's flow and one of this node's own with the same key. The local flow wins (ORDER_KEPT) if its last
  * packet is later than the peer's, or so recent that flow.seen cannot tell. If they are different connections, the newer one wins.
  * A closing flow is left to end here. With give_up, a local flow that loses is ended without a report, as the connection goes on.
@@ -77,9 +96,14 @@ __noinline enum order_result resolve_ownership(struct flow_order *order, struct 
 	if (!flow)
 		return ORDER_DONE;
 	idle = elapsed(flow->seen, jiffies());
-	if (is_same_connection(id, entry) ? idle < order->idle || idle < 2 * settings->hz :
-					    elapsed(flow->created, entry->flow.seen) < order->age)
+	if (!is_same_connection(id, entry)) {
+		if (elapsed(flow->created, entry->flow.seen) < order->age)
+			return ORDER_KEPT;
+	} else if (idle < order->idle || idle < 2 * settings->hz) {
+		if (entry->flow.flags && is_peer_current(order, flow, entry->flow.seen, settings))
+			merge_close_flags(id, flow, entry);
 		return ORDER_KEPT;
+	}
 	return !give_up || flow_change(id, flow_word(&entry->flow), ON_MOVED_TO_PEER, 0) ? ORDER_DONE : ORDER_KEPT;
 }
 
@@ -106,8 +130,13 @@ static __always_inline enum order_result order_put(struct flow_order *order, str
 	if (record_peek(known, DIRECTION_FORWARD, SHADOWED)) {
 		entry->id = known->id;
 		/* The write fails if a packet has just promoted the shadow. */
-		if (is_same_connection(known->id, entry))
-			return record_write(entry, SHADOWED) ? ORDER_DONE : ORDER_KEPT;
+		if (is_same_connection(known->id, entry)) {
+			entry->flow.flags |= known->flow.flags & FLOW_REOPENING;
+			if (record_write(entry, SHADOWED))
+				return ORDER_DONE;
+			resolve_ownership(order, entry, false); /* for the peer's FINs */
+			return ORDER_KEPT;
+		}
 		if (is_outdated(order, &known->flow, entry->flow.seen))
 			return ORDER_OUTDATED;
 		record_remove(known, SHADOWED);
@@ -173,15 +202,58 @@ __noinline enum order_result order_claim(struct flow_order *order, struct scratc
 	return record_remove(shadow, SHADOWED) ? ORDER_KEPT : ORDER_ABSENT;
 }
 
-/* Ends a flow for an operator. The client's next packet is answered by an RST, see was_deleted(). */
-static __always_inline enum order_result order_end(struct flow_entry *entry)
+/* Ends a flow for an operator. The next segment of either endpoint resets both, see deleted.h. */
+static __always_inline enum order_result order_end(const struct flow_entry *entry, int id)
 {
-	int id = flow_find(entry, DIRECTION_FORWARD, CONFIRMED);
 	struct flow *flow = id < 0 ? NULL : flow_at(id);
 
 	if (!flow || !flow_change(id, flow_word(&entry->flow), ON_END, FLOW_DELETED))
 		return ORDER_ABSENT;
 	flow->seen = jiffies();
+	probe_deleted(id, flow);
+	return ORDER_DONE;
+}
+
+/* Turns a shadow into the record of a deleted flow. False if there is no room for one. */
+static __always_inline bool delete_shadow(struct flow_entry *shadow, const struct settings *settings)
+{
+	if (is_full(expiry_find(), settings) || !shadow_resolve_target(shadow))
+		return false;
+	entry_apply(shadow, ON_CONFIRM, 0);
+	entry_apply(shadow, ON_END, FLOW_DELETED);
+	shadow->flow.probes = 0;
+	shadow->flow.seen = jiffies();
+	if (!record_write(shadow, SHADOWED))
+		return false;
+	count_flows(expiry_find(), is_forgeable(&shadow->flow), 1);
+	return true;
+}
+
+/* Ends a TCP connection that a peer has deleted. This node may have the VIP, and then gets the answers to the peer's probes. */
+__noinline enum order_result order_delete(struct flow_order *order, struct scratch *scratch)
+{
+	const struct settings *settings = settings_find();
+	const struct flow *flow;
+	int id;
+
+	if (!order || !scratch || !settings)
+		return ORDER_REFUSED;
+	if (read_owned_shadow(order, scratch) && delete_shadow(&scratch->shadow, settings))
+		return ORDER_DONE;
+	id = flow_find(&scratch->entry, DIRECTION_FORWARD, CONFIRMED);
+	flow = id < 0 ? NULL : flow_at(id);
+	if (flow && is_same_connection(id, &scratch->entry) && is_peer_current(order, flow, jiffies(), settings))
+		order_end(&scratch->entry, id);
+	return order_remove(order, scratch);
+}
+
+static __always_inline enum order_result order_probe_all(void)
+{
+	const struct settings *settings = settings_find();
+	struct expiry *expiry = expiry_find();
+
+	if (settings && expiry)
+		expiry->unmarked = settings->buckets;
 	return ORDER_DONE;
 }
 
@@ -302,17 +374,19 @@ static __always_inline enum order_result order_dispatch(struct flow_order *order
 	switch (order->work) {
 	case ORDER_PUT:
 		result = order_put(order, scratch);
-		if (result == ORDER_DONE)
+		if (result == ORDER_DONE && !(order->flags & FLOW_RESET))
 			persistence_note(scratch->entry.id);
 		return result == ORDER_DONE && !shadow_resolve_target(&scratch->entry) ? ORDER_UNKNOWN : result;
 	case ORDER_REMOVE:
-		return order_remove(order, scratch);
+		return order->flags & FLOW_DELETED ? order_delete(order, scratch) : order_remove(order, scratch);
+	case ORDER_PROBE_ALL:
+		return order_probe_all();
 	case ORDER_CLAIM:
 		return order_claim(order, scratch);
 	case ORDER_TURN:
 		return order_change_owner(order, scratch);
 	case ORDER_END:
-		return order_end(&scratch->entry);
+		return order_end(&scratch->entry, flow_find(&scratch->entry, DIRECTION_FORWARD, CONFIRMED));
 	case ORDER_ADOPT:
 		return order_adopt(order, &scratch->entry);
 	default:

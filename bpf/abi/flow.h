@@ -41,6 +41,9 @@ enum flow_flag {
 	FLOW_REOPENING = 64,	    /* a new connection of the client's port has its own record, and is not proven yet */
 };
 
+/* The flags that say how far a TCP connection has closed. Peers get them with the flow, so their values are fixed. */
+#define FLOW_CLOSE_FLAGS (FLOW_FIN_CLIENT | FLOW_FIN_TARGET | FLOW_RESET | FLOW_CLOSED_BY_TARGET)
+
 /* How a flow is forwarded, see mode/mode.h. A flow keeps the mode that it began with. */
 enum flow_mode {
 	MODE_NAT = 0,
@@ -101,7 +104,10 @@ struct flow {
 		__u32 retries;	       /* FLOW_SYN_SENT, unless MODE_DSR: see flow/retry.h */
 	};
 	__u8 proxy[3];	  /* low byte first */
-	__u8 owner;	  /* the number of the peer that carries the flow; 0: this node */
+	union {
+		__u8 owner;  /* FLOW_SHADOWED: the number of the peer that carries the flow */
+		__u8 probes; /* confirmed or deleted: the PROBE bits below, see flow/probe.h; half open: 0 */
+	};
 	union {
 		__u64 client_hop;     /* names the next hop to the client in client_hops, see output/next_hop.h */
 		struct tunnel tunnel; /* MODE_DSR */
@@ -127,6 +133,10 @@ WEIR_ASSERT_SIZE(struct flow, 64);
 #define ANSWERED_HEADER 8   /* the handshake is complete, and the PROXY header was sent */
 #define ANSWERED_REFUSED 16 /* the target has refused the SYN, whose next copy goes to another one */
 #define ANSWERED_DELIVERED 32 /* the target has acknowledged the PROXY header of a spliced flow, which owes it more bytes */
+
+/* Bits of flow.probes. */
+#define PROBES_LEFT 3	    /* the number of probes that may still be sent */
+#define PROBE_INHERITED 128 /* a peer carried the flow before */
 
 /* The cache line behind the record of a flow that has an IPv6 address. */
 struct flow_addresses {

@@ -71,7 +71,7 @@ struct settings {
 	__u32 max_flows;	  /* the limit for this node's flows, and separately for shadows */
 	__u32 high_watermark;	  /* with this many flows, UDP is not confirmed; with this many of TCP, a client's RST is trusted */
 	__u32 trace_until;   /* packets are traced until then, see trace.h; 0: none are */
-	__u32 pad;
+	__u32 replicates;    /* not 0: this node sends its flows to peers, which need EVENT_CLOSE_FLAGS */
 	__u32 no_vips[4]; /* bit n: no listener and no source has or had an address whose bytes XOR to n modulo 128 */
 	__u32 source_rate; /* with SETTINGS_LIMIT_SOURCES: a client's new connections per second */
 	__u32 source_burst; /* how many of them may come at once */
@@ -105,9 +105,11 @@ WEIR_ASSERT_SIZE(struct waiting_line, 12);
 enum event_type {
 	EVENT_OPENED = 1,
 	EVENT_CLOSED = 2,
+	EVENT_CLOSE_FLAGS = 3, /* a FIN or an RST has passed, or an RST was undone */
+	EVENT_PROBE_DUE = 4,   /* see flow/probe.h; it is written even without SETTINGS_EVENTS */
 };
 
-/* Reports that a flow was opened or closed. The addresses are those that the client sees, and the target is given by its index. */
+/* Reports a change of a flow. The addresses are those that the client sees, and the target is given by its index. */
 struct event {
 	__u64 time; /* of the report, in nanoseconds of the monotonic clock */
 	__u64 packets[2];
@@ -146,8 +148,9 @@ struct expiry {
 	__u32 counting;	 /* the same for the current round, so far */
 	__u32 cursor;	 /* the next bucket */
 	__u32 jiffies;	 /* when the last slice ran; user space cannot read jiffies itself */
+	__s64 unmarked;	 /* buckets whose idle TCP flows are still to be marked for probes, after ORDER_PROBE_ALL */
 };
-WEIR_ASSERT_SIZE(struct expiry, 72);
+WEIR_ASSERT_SIZE(struct expiry, 80);
 
 /* clang-format on */
 

@@ -34,6 +34,7 @@ enum order_work {
 	ORDER_TURN = 4,    /* transfers a shadow to another peer that carries the flow too */
 	ORDER_END = 5,	   /* ends one of this node's flows for an operator */
 	ORDER_ADOPT = 6,   /* inserts a flow that an earlier data path carried */
+	ORDER_PROBE_ALL = 7, /* names no flow: has all idle TCP flows of this node probed, see flow/probe.h */
 };
 
 enum order_result {
@@ -66,9 +67,9 @@ struct flow_order {
 	__be16 source_port;
 	__u8 source;
 	__u8 mode;
-	/* The rest is for ORDER_ADOPT. */
+	/* The rest is for ORDER_ADOPT, unless it says otherwise. */
 	__u8 state;
-	__u8 flags;
+	__u8 flags;    /* as in struct flow; for other orders FLOW_CLOSE_FLAGS, and FLOW_DELETED with ORDER_REMOVE */
 	__u8 answered;
 	__u8 pad;
 	__u32 index;   /* of its target */

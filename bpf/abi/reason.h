@@ -51,7 +51,7 @@ enum reason {
 	REASON_SOURCE_LIMITED = 31,	/* dropped: the client opens connections faster than :per-source allows */
 	REASON_TARGET_LIMITED = 32,	/* dropped: the target is sent connections faster than :per-backend allows */
 	REASON_OWN_CLIENT = 33,		/* dropped: the client is itself the only target, or has a loopback address */
-	REASON_ENDED = 34,		/* dropped: an operator has ended its connection; the client is told */
+	REASON_ENDED = 34,		/* dropped: an operator or :on-unhealthy has ended its connection; both ends get an RST */
 	REASON_LOOPBACK = 35,		/* dropped: from the wire with a loopback address, or with enough tags to hide one */
 	REASON_PROTECTED = 36,		/* dropped: a client sent it straight to a protected target */
 	REASON_NO_MEMORY = 37,		/* forwarded: no memory for a fragment or statistics entry */

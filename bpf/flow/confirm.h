@@ -164,12 +164,14 @@ static __always_inline void entry_confirm(struct flow_entry *entry, __u64 word)
 	flow->seen = jiffies();
 	if (flow->protocol == IPPROTO_UDP)
 		flow->target_checked = flow->seen;
-	if (flow->state != FLOW_SHADOWED)
+	flow->probes = 0;
+	if (flow->state == FLOW_SHADOWED)
+		probe_inherited(flow);
+	else
 		flow->created = flow->seen;
 	flow->state = state_of(word);
 	flow->flags = flags_of(word);
 	flow->answered = 0;
-	flow->owner = 0;
 	flow->recent_totals = 0;
 }
 
@@ -185,6 +187,8 @@ static __always_inline void account_confirmed(const struct flow_entry *entry, bo
 		persistence_note(entry->id);
 	if (settings->flags & SETTINGS_EVENTS)
 		report_flow(entry->id, EVENT_OPENED, was_shadow ? FLOW_PROMOTED : 0, handshake_us);
+	if (entry->flow.flags & FLOW_CLOSE_FLAGS)
+		report_close_flags(entry->id);
 }
 
 /* Confirms the entry's flow, with the state and the flags of this word. Afterwards entry->id is the id of its record. */
@@ -197,6 +201,8 @@ static __always_inline enum confirm_result flow_confirm(struct flow_entry *entry
 
 	if (result != CONFIRM_DONE)
 		return result;
+	if (is_shadow && flags_mean_closing(&entry->flow, flags_of(word)))
+		word = flow_next(word, ON_ADOPT_CLOSING, 0);
 	entry_confirm(entry, word);
 	if (!record_write(entry, is_shadow ? SHADOWED : HALF_OPEN))
 		return CONFIRM_ALREADY;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Tells the node that a flow has opened or closed. If the ring buffer is full, the event is counted as lost. */
+/* Reports changes of flows to the node. If the ring buffer is full, the event is counted as lost. */
 #ifndef WEIR_FLOW_EVENT_H
 #define WEIR_FLOW_EVENT_H
 
@@ -85,6 +85,15 @@ __noinline int report_flow(__u32 id, enum event_type type, __u32 flags, __u32 ha
 	/* A wakeup would cost 765 ns, and the event itself costs 38. The node polls. */
 	bpf_ringbuf_submit(event, BPF_RB_NO_WAKEUP);
 	return 0;
+}
+
+/* Without this report, a peer would take a closed connection over as an established one. */
+static __always_inline void report_close_flags(__u32 id)
+{
+	const struct settings *settings = settings_find();
+
+	if (settings && settings->replicates)
+		report_flow(id, EVENT_CLOSE_FLAGS, 0, 0);
 }
 
 #endif

@@ -21,7 +21,7 @@
  *   ESTABLISHED              ON_IDLE            the timeout has passed                     SILENT
  *   SILENT                   ON_ACTIVE          a packet                                   ESTABLISHED
  *   confirmed                ON_END             expiry, a new connection, an operator      REPLACED
- *   confirmed                ON_ADOPT_CLOSING   it closed in the pre-upgrade table     CLOSING
+ *   confirmed                ON_ADOPT_CLOSING   it closed on a peer or before an upgrade   CLOSING
  *   confirmed                ON_ADOPT_ENDED     it ended in the pre-upgrade table      REPLACED, not reported
  *   ESTABLISHED, SILENT      ON_MOVED_TO_PEER   a peer has seen it more recently       REPLACED, not reported
  *   REPLACED                 ON_FORGET          a new flow has the same key            REPLACED, with its client erased
@@ -37,6 +37,7 @@
 
 #include "flow/counts.h"
 #include "flow/event.h"
+#include "flow/probe.h"
 #include "flow/totals.h"
 
 enum flow_event {
@@ -67,8 +68,6 @@ struct closing {
 	enum flow_event event;
 	__u32 flags;
 };
-
-#define BOTH_FINS (FLOW_FIN_CLIENT | FLOW_FIN_TARGET)
 
 static __always_inline __u64 transition(__u64 word, __u32 from, __u8 to, __u8 flags)
 {
@@ -156,6 +155,13 @@ static __always_inline bool is_closed_unseen(const struct flow *flow, __u64 word
 	return flow->mode & MODE_DSR && flags_of(word) & FLOW_FIN_CLIENT;
 }
 
+/* Whether these flags, which a peer has reported, are those of a flow in FLOW_CLOSING. */
+static __always_inline bool flags_mean_closing(const struct flow *flow, __u8 flags)
+{
+	return flags & FLOW_CLOSED_BY_TARGET ||
+	       (flags & FLOW_FIN_TARGET && flags & (flow->mode & MODE_DSR ? FLOW_RESET : FLOW_RESET | FLOW_FIN_CLIENT));
+}
+
 /* How many source ports a flow in this state keeps from new flows: 0 or 1. */
 static __always_inline int ports_held(const struct flow *flow, __u8 state)
 {
@@ -188,7 +194,7 @@ static __always_inline void account_change(__u32 id, struct flow *flow, __u8 fro
 
 /*
  * The exchange of flow_change(). Returns 0 if nothing changed. Otherwise bits 0 to 7 have the old state, bits 8 to 15 the new one,
- * and bits 16 and 17 is_open() before and after. It is a global function, so
+ * bits 16 and 17 is_open() before and after, and bits 24 to 31 the flags that have changed. It is a global function, so
  * that the verifier checks the accounting once and not for each event.
  */
 __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 added)
@@ -207,8 +213,8 @@ __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 
 		if (event == ON_ACTIVE) /* first, or expiry could see the old time and make the flow silent again */
 			flow->seen = jiffies();
 		if (__sync_val_compare_and_swap((__u64 *)flow, current, next) == current)
-			return is_open(flow, next) << 17 | is_open(flow, current) << 16 | state_of(next) << 8 |
-			       state_of(current);
+			return flags_of(current ^ next) << 24 | is_open(flow, next) << 17 |
+			       is_open(flow, current) << 16 | state_of(next) << 8 | state_of(current);
 	}
 	return 0;
 }
@@ -228,6 +234,10 @@ __noinline enum flow_state flow_change(__u32 id, __u64 word, enum flow_event eve
 	if (flow && (before != after || open_delta))
 		account_change(id, flow, before, after, open_delta,
 			       event != ON_ADOPT_ENDED && event != ON_MOVED_TO_PEER);
+	if (flow && states >> 24 & (BOTH_FINS | FLOW_RESET) && is_in(CONFIRMED, after)) {
+		probe_again_if_inherited(flow);
+		report_close_flags(id);
+	}
 	return before;
 }
 

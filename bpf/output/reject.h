@@ -264,6 +264,23 @@ __noinline int answer_send(hook_context *context, __u32 length)
 	return bpf_redirect(context->ifindex, 0);
 }
 
+/* Turns a deleted flow's segment into an RST, and lets a copy arrive again, which deleted.h forwards to the other endpoint. */
+__noinline int reset_other_endpoint(hook_context *context, struct packet *packet)
+{
+	struct tcphdr *tcp = packet ? tcp_header(context, packet) : NULL;
+	__u16 *flags, before;
+
+	if (!tcp || tcp->syn)
+		return 0;
+	flags = (__u16 *)&tcp->ack_seq + 2;
+	before = *flags;
+	tcp->rst = 1;
+	tcp->fin = 0;
+	if (hook_fix_checksum(context, packet, 0, (__u16)~before + *flags))
+		bpf_clone_redirect(context, context->ifindex, BPF_F_INGRESS);
+	return 0;
+}
+
 /* Answers the packet, which is refused for scratch->reason, and returns the verdict. If it gets no answer, it is just dropped. */
 __noinline int reject(hook_context *context, struct scratch *scratch)
 {
@@ -283,6 +300,8 @@ __noinline int reject(hook_context *context, struct scratch *scratch)
 		length = answer_tcp(context, packet, reason);
 	if (length <= 0)
 		return drop(reason);
+	if (reason == REASON_ENDED)
+		reset_other_endpoint(context, packet);
 	verdict = answer_send(context, length);
 	if (!verdict)
 		return drop(REASON_REWRITE_FAILED);

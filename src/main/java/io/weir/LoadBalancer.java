@@ -37,6 +37,7 @@ import io.weir.engine.image.Image;
 import io.weir.engine.loop.Engine;
 import io.weir.engine.loop.Outbox;
 import io.weir.host.CheckDetours;
+import io.weir.host.EndpointProbes;
 import io.weir.host.HeldVips;
 import io.weir.host.HostListeners;
 import io.weir.host.HostView;
@@ -164,6 +165,7 @@ public final class LoadBalancer implements Operations {
                         .map(observer -> new FlowStatistics(dataplane.events(), names, failures, observer))
                         .orElseGet(() -> new FlowStatistics(dataplane.events(), names, failures)),
                 FlowStatistics::close);
+        resources.add(new EndpointProbes(statistics.stream()), EndpointProbes::close);
         this.connections = new TrackedConnections(dataplane, names);
         this.counts = new KernelCounts(dataplane.counters());
         this.diagnosis = new Diagnosis(

@@ -6,7 +6,6 @@ import io.weir.checks.ConnectionResets;
 import io.weir.checks.HealthNotifier;
 import io.weir.dataplane.KernelDataplane;
 import io.weir.engine.loop.Engine;
-import io.weir.host.ClientPrompt;
 import io.weir.host.OpenResources;
 import io.weir.model.ProxyOption;
 import io.weir.operations.StoredClients;
@@ -54,7 +53,7 @@ final class Pools implements AutoCloseable {
     /** Call this when the first configuration is in force. */
     void start(DataPathCounts counts) {
         parts.add(new HealthNotifier(engine, started), HealthNotifier::close);
-        parts.add(new ConnectionResets(engine, dataplane, counts, new ClientPrompt()), ConnectionResets::close);
+        parts.add(new ConnectionResets(engine, dataplane, counts), ConnectionResets::close);
         var _ = parts.add(
                         Executors.newSingleThreadScheduledExecutor(Thread.ofPlatform()
                                 .name("weir-persistence")

@@ -178,6 +178,7 @@ class ArchitectureTest {
             Map.entry(
                     "host",
                     List.of(
+                            "stats",
                             "model",
                             "files",
                             "policy",

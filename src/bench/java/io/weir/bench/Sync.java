@@ -162,6 +162,11 @@ final class Sync implements Part {
         }
 
         @Override
+        public boolean readsCloseFlags() {
+            return true;
+        }
+
+        @Override
         public FlowKind holds() {
             return FlowKind.NEWEST;
         }

@@ -12,6 +12,7 @@ import io.weir.dataplane.abi.ServiceAbi;
 import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.abi.TargetAbi;
 import io.weir.dataplane.abi.VipFilter;
+import io.weir.dataplane.flows.FlowOrders;
 import io.weir.dataplane.flows.OwnFlowTable;
 import io.weir.dataplane.flows.ShadowTable;
 import io.weir.dataplane.maps.BpfObjects;
@@ -30,7 +31,9 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -56,6 +59,7 @@ final class WeirTables implements AutoCloseable {
     private final Arena arena = Arena.ofShared();
     private final Wire wire;
     private final int protocol;
+    private final List<FlowOrders> orders = new ArrayList<>();
 
     /**
      * The interfaces, next hops and clock.
@@ -120,7 +124,9 @@ final class WeirTables implements AutoCloseable {
 
     /** @param proxies names by number */
     OwnFlows ownFlows(Map<Integer, String> proxies) {
-        return OwnFlowTable.of(objects, wire.hz(), () -> proxies);
+        FlowOrders own = new FlowOrders(objects);
+        orders.add(own);
+        return OwnFlowTable.of(objects, own, wire.hz(), () -> proxies);
     }
 
     /** The flows of peers, of the one listener. */
@@ -336,6 +342,7 @@ final class WeirTables implements AutoCloseable {
 
     @Override
     public void close() {
+        orders.forEach(FlowOrders::close);
         objects.close();
         arena.close();
     }

@@ -24,7 +24,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -42,7 +41,6 @@ public final class ConnectionResets implements AutoCloseable {
     private final Engine engine;
     private final TrackedFlows flows;
     private final DataPathCounts counts;
-    private final Consumer<Flow> prompt;
     private final Thread thread =
             Thread.ofPlatform().name("weir-resets").daemon().unstarted(this::follow);
 
@@ -52,12 +50,10 @@ public final class ConnectionResets implements AutoCloseable {
     /** The failed targets that still got new connections at the last look, because no other could. */
     private Set<Place> lastResorts = Set.of();
 
-    /** @param prompt makes the client of an ended flow send a packet, which the data path answers with the reset */
-    public ConnectionResets(Engine engine, TrackedFlows flows, DataPathCounts counts, Consumer<Flow> prompt) {
+    public ConnectionResets(Engine engine, TrackedFlows flows, DataPathCounts counts) {
         this.engine = engine;
         this.flows = flows;
         this.counts = counts;
-        this.prompt = prompt;
         thread.start();
     }
 
@@ -140,7 +136,6 @@ public final class ConnectionResets implements AutoCloseable {
             return true;
         });
         flows.end(ended);
-        ended.forEach(prompt);
         if (!ended.isEmpty()) {
             LOG.info("reset {} of failed or removed targets", Plural.of(ended.size(), "connection"));
         }

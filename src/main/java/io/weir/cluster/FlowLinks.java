@@ -79,7 +79,7 @@ final class FlowLinks implements AutoCloseable {
     private synchronized void isUp(NodeId node, Route route, Identity peer) {
         if (!route.over && peer.node().equals(node)) {
             route.up = true;
-            Link link = new Link(node, route, holds(peer));
+            Link link = new Link(node, route, holds(peer), peer.readsCloseFlags());
             replication.ifPresent(listener -> listener.up(link));
             persistence.filter(_ -> peer.holdsPersistence()).ifPresent(exchange -> exchange.up(node, link::offer));
         }
@@ -137,11 +137,13 @@ final class FlowLinks implements AutoCloseable {
         private final NodeId peer;
         private final Route route;
         private final FlowKind holds;
+        private final boolean readsCloseFlags;
 
-        Link(NodeId peer, Route route, FlowKind holds) {
+        Link(NodeId peer, Route route, FlowKind holds, boolean readsCloseFlags) {
             this.peer = peer;
             this.route = route;
             this.holds = holds;
+            this.readsCloseFlags = readsCloseFlags;
         }
 
         @Override
@@ -152,6 +154,11 @@ final class FlowLinks implements AutoCloseable {
         @Override
         public FlowKind holds() {
             return holds;
+        }
+
+        @Override
+        public boolean readsCloseFlags() {
+            return readsCloseFlags;
         }
 
         @Override

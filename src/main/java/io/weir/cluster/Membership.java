@@ -148,6 +148,7 @@ public final class Membership implements AutoCloseable {
                 true,
                 true,
                 standing.get(),
+                true,
                 true);
     }
 

@@ -113,6 +113,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
         this.halfOpen = new HalfOpenTargets(loaded.objects().map(MapShape.FLOWS), counters);
         this.orders = new FlowOrders(loaded.objects());
         this.ending = new FlowEnding(orders);
+        tables.settings().writeReplicates(Sizes.of(settings).shadows() > 0);
         if (Sizes.of(settings).shadows() == 0) {
             ShadowTable.forgetAll(loaded.objects(), orders, loaded.jiffies());
         }
@@ -414,7 +415,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
      * @param proxyNames names of proxies by number; a new map after each change
      */
     public OwnFlows ownFlows(Supplier<Map<Integer, String>> proxyNames) {
-        return new OwnFlowTable(loaded.objects()::map, loaded.jiffies(), new ProxyNames(proxyNames), counters);
+        return new OwnFlowTable(loaded.objects()::map, loaded.jiffies(), new ProxyNames(proxyNames), counters, orders);
     }
 
     /** What SNI routes need, before a listener has the first. */

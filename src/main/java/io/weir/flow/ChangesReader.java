@@ -70,7 +70,8 @@ final class ChangesReader {
                         | ChangesWriter.SPLICED
                         | ChangesWriter.TRANSLATED
                         | ChangesWriter.DIRECT
-                        | ChangesWriter.TUNNEL);
+                        | ChangesWriter.TUNNEL
+                        | ChangesWriter.CLOSE_FLAGS);
         Listener listener = place(listeners, frame);
         Endpoint target = place(targets, frame);
         IpAddress client = address(frame, listener.vip().address().family() == IpAddress.Family.V6);
@@ -87,7 +88,16 @@ final class ChangesReader {
                         millis(frame),
                         (bits & ChangesWriter.SPLICED) == 0 ? Optional.empty() : Optional.of(splice(frame, listener)),
                         (bits & ChangesWriter.TRANSLATED) == 0 ? Optional.empty() : Optional.of(source(frame, client)),
-                        directReturn(frame, bits)));
+                        directReturn(frame, bits),
+                        (bits & ChangesWriter.CLOSE_FLAGS) == 0 ? CloseFlags.NONE : closeFlags(frame, listener)));
+    }
+
+    private static CloseFlags closeFlags(ByteBuffer frame, Listener listener) {
+        CloseFlags flags = new CloseFlags(bits(frame, CloseFlags.ALL));
+        if (flags.isEmpty() || listener.protocol() != Protocol.TCP) {
+            throw new MalformedFlowFrameException("a flow's close flags are empty, or it is not TCP");
+        }
+        return flags;
     }
 
     private static Optional<DirectReturn> directReturn(ByteBuffer frame, int bits) {

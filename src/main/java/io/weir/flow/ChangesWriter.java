@@ -18,10 +18,12 @@ import java.util.function.Consumer;
  * <pre>
  * listeners (2), then each: bits (1; 1: UDP, 2: IPv6), address (4 or 16), port (2), length of the proxy's name (1), the name
  * targets (2), then each: bits (1; 2: IPv6), address (4 or 16), port (2), length of the zone's name (1), the name
- * flows (2), then each: bits (1; 1: carried no more, 2: spliced, 4: translated, 8: direct return, 16: through a tunnel),
+ * flows (2), then each: bits (1; 1: carried no more, 2: spliced, 4: translated, 8: direct return, 16: through a tunnel,
+ *         32: with close flags),
  *         listener (2), target (2), client's address (4 or 16), port (2),
  *         age (4) and idle time (4) in milliseconds; if spliced, offset (4) and scales (1); if translated,
- *         the source address (4 or 16) and port (2); through a tunnel, the port of GUE or 0 (2)
+ *         the source address (4 or 16) and port (2); through a tunnel, the port of GUE or 0 (2); with close flags,
+ *         the bits of {@link CloseFlags}, not all zero (1)
  * </pre>
  */
 final class ChangesWriter {
@@ -33,6 +35,7 @@ final class ChangesWriter {
     static final int TRANSLATED = 4;
     static final int DIRECT = 8;
     static final int TUNNEL = 16;
+    static final int CLOSE_FLAGS = 32;
 
     /** Bytes of a frame: the most that a link of any version takes. A peer applies it in about ten milliseconds. */
     static final int LIMIT = 65_536;
@@ -91,6 +94,7 @@ final class ChangesWriter {
                 .put((byte) ((open ? 0 : CLOSED)
                         | (flow.splice().isPresent() ? SPLICED : 0)
                         | (flow.source().isPresent() ? TRANSLATED : 0)
+                        | (flow.closeFlags().isEmpty() ? 0 : CLOSE_FLAGS)
                         | directBits(flow)))
                 .putShort((short) listener)
                 .putShort((short) target);
@@ -105,6 +109,9 @@ final class ChangesWriter {
         }
         if ((directBits(flow) & TUNNEL) != 0) {
             flowBytes.putShort((short) flow.directReturn().orElseThrow().guePort());
+        }
+        if (!flow.closeFlags().isEmpty()) {
+            flowBytes.put((byte) flow.closeFlags().bits());
         }
         version = (byte) Math.max(version, FlowFrameWriter.versionFor(flow));
         flows++;

@@ -29,6 +29,9 @@ public final class DisabledReplication implements Replication {
     public void opened(FlowRecord flow, long nanos) {}
 
     @Override
+    public void closeFlagsChanged(FlowRecord flow, long nanos) {}
+
+    @Override
     public void closed(FlowRecord flow, long nanos) {}
 
     @Override

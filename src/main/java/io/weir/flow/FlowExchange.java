@@ -39,6 +39,10 @@ final class FlowExchange {
     private final Map<NodeId, OutgoingStream> outgoing = new TreeMap<>();
     private final Map<NodeId, IncomingStream> incoming = new TreeMap<>();
     private final Map<NodeId, PeerLink> links = new TreeMap<>();
+
+    /** Linked peers that have not received all flows since their link came up. */
+    private final Set<NodeId> reconnecting = new TreeSet<>();
+
     private final OrphanedFlows orphans;
     private final FlowOwners owners;
     private Optional<TableSync> sync = Optional.empty();
@@ -91,6 +95,15 @@ final class FlowExchange {
         }
     }
 
+    /** The event of one processor can follow the flow's end on another, and must not bring the flow back. */
+    void closeFlagsChanged(FlowRecord flow, long at, long now) {
+        if (carried.flows().containsAsIs(carried.flows().of(flow))) {
+            for (OutgoingStream peer : outgoing.values()) {
+                peer.closeFlagsChanged(flow, at, now);
+            }
+        }
+    }
+
     void closed(FlowRecord flow, long at, long now) {
         if (outgoing.isEmpty()) {
             return;
@@ -119,6 +132,7 @@ final class FlowExchange {
         clock = now;
         NodeId peer = link.peer();
         links.put(peer, link);
+        reconnecting.add(peer);
         orphans.back(peer);
         Optional.ofNullable(outgoing.put(
                         peer, new OutgoingStream(link, carried, own.table(), lags, streams, sumNanos, now)))
@@ -129,6 +143,7 @@ final class FlowExchange {
 
     void down(NodeId peer) {
         links.remove(peer);
+        reconnecting.remove(peer);
         Optional.ofNullable(outgoing.remove(peer)).ifPresent(OutgoingStream::close);
         if (outgoing.isEmpty()) {
             stopSync();
@@ -206,6 +221,17 @@ final class FlowExchange {
         outgoing.values().forEach(peer -> peer.tick(now));
         sync(now);
         orphans.tick(links.keySet(), now);
+        probeAfterReconnect();
+    }
+
+    /**
+     * While a link was down, the peer may have carried some of this node's connections to their end, and its reports of that are lost. The
+     * probes wait until the peer has the flows, because it gets the answers if it has the VIP.
+     */
+    private void probeAfterReconnect() {
+        if (reconnecting.removeIf(peer -> unheld(peer).isPresent())) {
+            own.probeIdle();
+        }
     }
 
     private void checkLostEvents(long now) {

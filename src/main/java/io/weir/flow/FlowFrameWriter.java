@@ -23,8 +23,11 @@ final class FlowFrameWriter {
     /** Version 1 computed fingerprints differently. */
     static final byte VERSION = 2;
 
-    /** The version of CHANGES is higher by one for each {@link FlowKind}, up to the newest that it has. See {@link PeerLink#holds}. */
-    static final int NEWEST_VERSION = VERSION + FlowKind.NEWEST.ordinal();
+    /**
+     * The version of CHANGES with close flags, see {@link PeerLink#readsCloseFlags}. Without them, it is higher than {@link #VERSION} by
+     * one for each {@link FlowKind}, up to the newest in the frame, see {@link PeerLink#holds}.
+     */
+    static final int NEWEST_VERSION = 6;
 
     static final int HEAD = 14;
     static final int BITMAP = Fingerprint.BUCKETS / 8;
@@ -34,7 +37,7 @@ final class FlowFrameWriter {
 
     /** The lowest version of a frame with this flow. */
     static int versionFor(FlowRecord flow) {
-        return VERSION + flow.kind().ordinal();
+        return flow.closeFlags().isEmpty() ? VERSION + flow.kind().ordinal() : NEWEST_VERSION;
     }
 
     static byte[] write(FlowFrame frame) {

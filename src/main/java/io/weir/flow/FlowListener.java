@@ -10,6 +10,9 @@ public interface FlowListener {
      */
     void opened(FlowRecord flow, long nanos);
 
+    /** A FIN or an RST of the flow has passed, or an RST has turned out to be forged. */
+    void closeFlagsChanged(FlowRecord flow, long nanos);
+
     /** The data path no longer carries the flow. */
     void closed(FlowRecord flow, long nanos);
 }

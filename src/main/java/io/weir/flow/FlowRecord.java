@@ -20,6 +20,7 @@ import java.util.Optional;
  * @param splice without which no node can carry a spliced flow on
  * @param source what the target sees, if that is not the client
  * @param directReturn how its packets reach a target that answers directly
+ * @param closeFlags the FINs and RSTs that have passed; they are no part of the flow's identity or fingerprint
  */
 public record FlowRecord(
         Protocol protocol,
@@ -31,7 +32,8 @@ public record FlowRecord(
         Duration idle,
         Optional<Flow.Splice> splice,
         Optional<TranslatedSource> source,
-        Optional<DirectReturn> directReturn) {
+        Optional<DirectReturn> directReturn,
+        CloseFlags closeFlags) {
 
     /** A flow whose target sees the client. */
     public FlowRecord(
@@ -43,7 +45,18 @@ public record FlowRecord(
             Duration age,
             Duration idle,
             Optional<Flow.Splice> splice) {
-        this(protocol, client, vip, target, proxy, age, idle, splice, Optional.empty(), Optional.empty());
+        this(
+                protocol,
+                client,
+                vip,
+                target,
+                proxy,
+                age,
+                idle,
+                splice,
+                Optional.empty(),
+                Optional.empty(),
+                CloseFlags.NONE);
     }
 
     /** A flow that is not spliced. */
@@ -59,15 +72,19 @@ public record FlowRecord(
     }
 
     public FlowRecord withSplice(Optional<Flow.Splice> other) {
-        return new FlowRecord(protocol, client, vip, target, proxy, age, idle, other, source, directReturn);
+        return new FlowRecord(protocol, client, vip, target, proxy, age, idle, other, source, directReturn, closeFlags);
     }
 
     public FlowRecord withSource(Optional<TranslatedSource> other) {
-        return new FlowRecord(protocol, client, vip, target, proxy, age, idle, splice, other, directReturn);
+        return new FlowRecord(protocol, client, vip, target, proxy, age, idle, splice, other, directReturn, closeFlags);
     }
 
     public FlowRecord withDirectReturn(Optional<DirectReturn> other) {
-        return new FlowRecord(protocol, client, vip, target, proxy, age, idle, splice, source, other);
+        return new FlowRecord(protocol, client, vip, target, proxy, age, idle, splice, source, other, closeFlags);
+    }
+
+    public FlowRecord withCloseFlags(CloseFlags other) {
+        return new FlowRecord(protocol, client, vip, target, proxy, age, idle, splice, source, directReturn, other);
     }
 
     FlowKind kind() {

@@ -135,8 +135,16 @@ final class OutgoingStream {
         }
     }
 
+    /** Sends the new close flags of a flow that the peer has already. */
+    void closeFlagsChanged(FlowRecord flow, long at, long now) {
+        if (link.readsCloseFlags()) {
+            change(true, flow, at, now);
+        }
+    }
+
     /** @return false if the stream was restarted instead */
-    private boolean add(boolean open, FlowRecord flow, long now) {
+    private boolean add(boolean open, FlowRecord whole, long now) {
+        FlowRecord flow = link.readsCloseFlags() ? whole : whole.withCloseFlags(CloseFlags.NONE);
         if (batch.isEmpty()) {
             batchSince = now;
         }

@@ -12,6 +12,9 @@ public interface OwnFlows {
     /** The present flow with the same protocol, client and VIP, whatever its target. */
     Optional<FlowRecord> find(FlowRecord flow);
 
+    /** Has the endpoints of all idle TCP flows probed, which closes the flows whose connections have ended elsewhere. Does not wait. */
+    void probeIdle();
+
     /** Number of flows. */
     long count();
 

@@ -16,6 +16,9 @@ public interface PeerLink {
     /** The newest kind of flow that the peer's version knows. It is not told of newer ones. */
     FlowKind holds();
 
+    /** Whether the peer's version knows {@link CloseFlags}. Otherwise it gets flows without them. */
+    boolean readsCloseFlags();
+
     /**
      * Queues a frame; never blocks.
      *

@@ -323,7 +323,8 @@ final class ReplicatedFlows {
                 here ? idle.plus(MARGIN) : idle,
                 flow.splice(),
                 flow.source(),
-                flow.directReturn());
+                flow.directReturn(),
+                flow.closeFlags());
     }
 
     private void close(List<FlowRecord> closed) {
@@ -334,7 +335,9 @@ final class ReplicatedFlows {
             Optional<NodeId> other = owners.otherOwner(owner, flow);
             if (owners.isOwn(flow)) {
                 gone.add(flow);
-                owners.resend(owner, flow);
+                if (!flow.closeFlags().isDeleted()) {
+                    owners.resend(owner, flow);
+                }
             } else if (other.isPresent()) {
                 others.computeIfAbsent(other.get(), _ -> new ArrayList<>()).add(flow);
             } else {

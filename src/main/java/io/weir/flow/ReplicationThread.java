@@ -26,8 +26,8 @@ public final class ReplicationThread implements Replication, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicationThread.class);
 
-    /** One second at 16,000 new connections, 5 MB. */
-    private static final int EVENTS = 32_768;
+    /** One second at 16,000 new connections with four events each, 10 MB. */
+    private static final int EVENTS = 65_536;
 
     private static final int FRAMES = 64;
 
@@ -52,7 +52,13 @@ public final class ReplicationThread implements Replication, AutoCloseable {
     private long published;
     private long lastWarning;
 
-    private record Event(boolean open, FlowRecord flow, long at) {}
+    private enum EventType {
+        OPENED,
+        CLOSE_FLAGS_CHANGED,
+        CLOSED
+    }
+
+    private record Event(EventType type, FlowRecord flow, long at) {}
 
     private record Arrival(NodeId peer, byte[] frame) {}
 
@@ -85,12 +91,17 @@ public final class ReplicationThread implements Replication, AutoCloseable {
 
     @Override
     public void opened(FlowRecord flow, long at) {
-        event(new Event(true, flow, at));
+        event(new Event(EventType.OPENED, flow, at));
+    }
+
+    @Override
+    public void closeFlagsChanged(FlowRecord flow, long at) {
+        event(new Event(EventType.CLOSE_FLAGS_CHANGED, flow, at));
     }
 
     @Override
     public void closed(FlowRecord flow, long at) {
-        event(new Event(false, flow, at));
+        event(new Event(EventType.CLOSED, flow, at));
     }
 
     private void event(Event event) {
@@ -197,10 +208,10 @@ public final class ReplicationThread implements Replication, AutoCloseable {
         }
         events.drainTo(batch);
         for (Event event : batch) {
-            if (event.open()) {
-                exchange.opened(event.flow(), event.at(), System.nanoTime());
-            } else {
-                exchange.closed(event.flow(), event.at(), System.nanoTime());
+            switch (event.type()) {
+                case OPENED -> exchange.opened(event.flow(), event.at(), System.nanoTime());
+                case CLOSE_FLAGS_CHANGED -> exchange.closeFlagsChanged(event.flow(), event.at(), System.nanoTime());
+                case CLOSED -> exchange.closed(event.flow(), event.at(), System.nanoTime());
             }
         }
         batch.clear();

@@ -1,8 +1,10 @@
 package io.weir.peers;
 
+import io.weir.flow.CloseFlags;
 import io.weir.flow.FlowListener;
 import io.weir.flow.FlowRecord;
 import io.weir.model.Endpoint;
+import io.weir.model.Protocol;
 import io.weir.stats.FlowEvent;
 import io.weir.stats.FlowStream;
 import io.weir.stats.RawEvent;
@@ -19,14 +21,29 @@ public record FlowEventAdapter(FlowListener listener) implements FlowStream.Obse
     public void seen(FlowEvent event, RawEvent raw) {
         switch (event) {
             case FlowEvent.Opened opened ->
-                record(opened, opened.age(), raw).ifPresent(flow -> listener.opened(flow, raw.nanos()));
-            case FlowEvent.Closed closed ->
-                record(closed, closed.duration(), raw).ifPresent(flow -> listener.closed(flow, raw.nanos()));
+                record(opened.connection(), raw, opened.age(), Duration.ZERO, CloseFlags.NONE)
+                        .ifPresent(flow -> listener.opened(flow, raw.nanos()));
+            case FlowEvent.Closed closed -> {
+                boolean isDeleted = closed.ending() == FlowEvent.Ending.DELETED && raw.protocol() == Protocol.TCP;
+                record(
+                                closed.connection(),
+                                raw,
+                                closed.duration(),
+                                Duration.ZERO,
+                                isDeleted ? new CloseFlags(CloseFlags.DELETED) : CloseFlags.NONE)
+                        .ifPresent(flow -> listener.closed(flow, raw.nanos()));
+            }
         }
     }
 
-    private static Optional<FlowRecord> record(FlowEvent event, Duration age, RawEvent raw) {
-        FlowEvent.Connection connection = event.connection();
+    @Override
+    public void flagsChanged(FlowEvent.Connection connection, RawEvent raw, RawEvent.FlagsChanged change) {
+        record(connection, raw, change.age(), change.idle(), CloseFlags.among(change.flags()))
+                .ifPresent(flow -> listener.closeFlagsChanged(flow, raw.nanos()));
+    }
+
+    private static Optional<FlowRecord> record(
+            FlowEvent.Connection connection, RawEvent raw, Duration age, Duration idle, CloseFlags closeFlags) {
         return connection
                 .place()
                 .map(target -> new FlowRecord(
@@ -37,9 +54,10 @@ public record FlowEventAdapter(FlowListener listener) implements FlowStream.Obse
                         new Endpoint(target.address(), Optional.empty(), target.port()),
                         connection.proxy().orElse(""),
                         age,
-                        Duration.ZERO,
+                        idle,
                         connection.splice(),
                         raw.source(),
-                        raw.directReturn()));
+                        raw.directReturn(),
+                        closeFlags));
     }
 }

@@ -31,9 +31,17 @@ public final class FlowStatistics implements AutoCloseable {
      */
     public FlowStatistics(EventSource source, IndexLookup names, FailureLog failures, FlowStream.Observer observer) {
         this.failures = failures;
-        FlowStream.Observer observers = (event, raw) -> {
-            observer.seen(event, raw);
-            latencies.add(event);
+        FlowStream.Observer observers = new FlowStream.Observer() {
+            @Override
+            public void seen(FlowEvent event, RawEvent raw) {
+                observer.seen(event, raw);
+                latencies.add(event);
+            }
+
+            @Override
+            public void flagsChanged(FlowEvent.Connection connection, RawEvent raw, RawEvent.FlagsChanged change) {
+                observer.flagsChanged(connection, raw, change);
+            }
         };
         this.stream = new FlowStream(source, names, observers, FlowStream.SHORT_PAUSE_NANOS);
     }

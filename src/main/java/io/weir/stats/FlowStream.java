@@ -2,6 +2,7 @@ package io.weir.stats;
 
 import io.weir.model.Feed;
 import io.weir.model.Subscription;
+import io.weir.model.TranslatedSource;
 import io.weir.stats.FlowEvent.Closed;
 import io.weir.stats.FlowEvent.Connection;
 import java.time.Instant;
@@ -32,6 +33,7 @@ public final class FlowStream implements AutoCloseable {
     private final Feed<FlowEvent> all = new Feed<>();
     private final Feed<Sourced<FlowEvent>> sourced = new Feed<>();
     private final Feed<Sourced<Closed>> ends = new Feed<>();
+    private final Feed<ProbeRequest> probes = new Feed<>();
     private final Thread thread;
     private volatile boolean closed;
 
@@ -40,6 +42,9 @@ public final class FlowStream implements AutoCloseable {
 
         /** @param raw the same event as the data path wrote it, with its time and its connection's mode */
         void seen(FlowEvent event, RawEvent raw);
+
+        /** Receives the FINs and RSTs of connections. Subscribers do not get them. */
+        default void flagsChanged(Connection connection, RawEvent raw, RawEvent.FlagsChanged change) {}
     }
 
     /**
@@ -91,6 +96,11 @@ public final class FlowStream implements AutoCloseable {
         return ends.subscribe(capacity);
     }
 
+    /** Subscribes to the data path's requests for probes from now on. */
+    public Subscription<ProbeRequest> subscribeToProbes(int capacity) {
+        return probes.subscribe(capacity);
+    }
+
     /** The number of events that were lost because the buffer was full, since the data path was loaded. */
     public long lost() {
         return source.lost();
@@ -114,7 +124,7 @@ public final class FlowStream implements AutoCloseable {
         // Read both clocks together, because the wall clock may have been set since the last poll.
         Instant now = Instant.now();
         long nanos = System.nanoTime();
-        return source.read(event -> deliver(resolve(event, now.plusNanos(event.nanos() - nanos)), event), BATCH);
+        return source.read(event -> dispatch(event, now.plusNanos(event.nanos() - nanos)), BATCH);
     }
 
     private void deliver(FlowEvent event, RawEvent raw) {
@@ -130,7 +140,7 @@ public final class FlowStream implements AutoCloseable {
         }
     }
 
-    private FlowEvent resolve(RawEvent event, Instant written) {
+    private void dispatch(RawEvent event, Instant written) {
         Connection connection = new Connection(
                 event.protocol(),
                 event.client(),
@@ -138,12 +148,26 @@ public final class FlowStream implements AutoCloseable {
                 names.proxy(event.proxy()),
                 names.target(event.target()),
                 event.splice());
-        return switch (event.what()) {
+        switch (event.what()) {
             case RawEvent.Opening opening ->
-                new FlowEvent.Opened(written, connection, opening.handshake(), opening.promoted(), opening.age());
+                deliver(
+                        new FlowEvent.Opened(
+                                written, connection, opening.handshake(), opening.promoted(), opening.age()),
+                        event);
             case RawEvent.End end ->
-                new FlowEvent.Closed(written.minus(end.idle()), connection, end.duration(), end.totals(), end.ending());
-        };
+                deliver(
+                        new FlowEvent.Closed(
+                                written.minus(end.idle()), connection, end.duration(), end.totals(), end.ending()),
+                        event);
+            case RawEvent.FlagsChanged change -> observer.flagsChanged(connection, event, change);
+            case RawEvent.ProbeDue due ->
+                probes.tell(new ProbeRequest(
+                        event.client(),
+                        event.vip(),
+                        event.source().map(TranslatedSource::peer).orElse(event.client()),
+                        connection.place().filter(_ -> event.directReturn().isEmpty()),
+                        due.isDeleted()));
+        }
     }
 
     /** Stops reading. Unread events stay in the buffer for the next reader. */

@@ -55,4 +55,20 @@ public record RawEvent(
      */
     public record End(Duration duration, Duration idle, Flow.Totals totals, FlowEvent.Ending ending)
             implements Change {}
+
+    /**
+     * A FIN or an RST has passed. Only a node that replicates its flows gets this.
+     *
+     * @param age time since the connection was established
+     * @param idle time since its last packet
+     * @param flags all flags of the flow, as in {@code enum flow_flag}
+     */
+    public record FlagsChanged(Duration age, Duration idle, int flags) implements Change {}
+
+    /**
+     * The data path asks the node to probe the connection's endpoints.
+     *
+     * @param isDeleted whether the connection was ended here, and its endpoints are still to be reset
+     */
+    public record ProbeDue(boolean isDeleted) implements Change {}
 }

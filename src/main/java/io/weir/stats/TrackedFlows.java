@@ -54,8 +54,8 @@ public interface TrackedFlows {
     }
 
     /**
-     * Removes flows from the table and returns when this is done. The data path then treats their next packets as
-     * packets without a flow. Flows that no longer exist are ignored.
+     * Removes flows from the table and returns when this is done. Both endpoints of a TCP connection are reset soon
+     * afterwards. Flows that no longer exist are ignored.
      */
     void end(List<Flow> flows);
 }

@@ -33,6 +33,7 @@ class NodeNamesTest {
                 true,
                 true,
                 Identity.Standing.UNKNOWN,
+                true,
                 true));
     }
 

@@ -37,6 +37,11 @@ final class ModelTables implements OwnFlows, Shadows {
     private final Consumer<Supplier<String>> trace;
     private final int sliceFlows;
     private BiConsumer<Boolean, FlowRecord> events = (open, flow) -> {};
+
+    /** The close flags of this node's flows, and the latest that a peer has reported. */
+    final Map<Key, CloseFlags> closeFlags = new HashMap<>();
+
+    int probeRequests;
     long lost;
     long capacity = Long.MAX_VALUE;
     boolean fails;
@@ -150,7 +155,8 @@ final class ModelTables implements OwnFlows, Shadows {
     }
 
     private FlowRecord record(Key key, Own carried) {
-        return record(key, carried.way(), clock.getAsLong() - carried.created(), clock.getAsLong() - carried.seen());
+        return record(key, carried.way(), clock.getAsLong() - carried.created(), clock.getAsLong() - carried.seen())
+                .withCloseFlags(closeFlags.getOrDefault(key, CloseFlags.NONE));
     }
 
     private FlowRecord record(Key key, Shadow shadow) {
@@ -169,6 +175,11 @@ final class ModelTables implements OwnFlows, Shadows {
                         way.splice())
                 .withSource(way.source())
                 .withDirectReturn(way.directReturn());
+    }
+
+    @Override
+    public void probeIdle() {
+        probeRequests++;
     }
 
     @Override
@@ -235,6 +246,7 @@ final class ModelTables implements OwnFlows, Shadows {
             } else {
                 close(key);
                 stored++;
+                closeFlags.put(key, flow.closeFlags());
                 shadows.put(
                         key,
                         new Shadow(
@@ -270,6 +282,7 @@ final class ModelTables implements OwnFlows, Shadows {
             trace.accept(() -> line(Key.of(flow), "remove for " + owner));
             Shadow shadow = shadows.get(Key.of(flow));
             if (shadow != null && shadow.owner().equals(owner)) {
+                closeFlags.put(Key.of(flow), flow.closeFlags());
                 shadows.remove(Key.of(flow));
             }
         }

@@ -25,6 +25,9 @@ public class NoFlows implements OwnFlows {
     }
 
     @Override
+    public void probeIdle() {}
+
+    @Override
     public long count() {
         return 0;
     }

@@ -39,6 +39,9 @@ final class SideBySide {
     /** Nodes of the version that knows splices, and no translated sources. */
     final Set<NodeId> withoutSources = new TreeSet<>();
 
+    /** Nodes of the version that knows all kinds of flows, and no close flags. */
+    final Set<NodeId> withoutCloseFlags = new TreeSet<>();
+
     final class Node {
         final NodeId id;
         ModelTables tables;
@@ -80,6 +83,11 @@ final class SideBySide {
             tables.packet(key(number));
         }
 
+        void setCloseFlags(int number, CloseFlags flags) {
+            tables.closeFlags.put(key(number), flags);
+            exchange.closeFlagsChanged(tables.find(Flows.numbered(number)).orElseThrow(), now, now);
+        }
+
         void close(int number) {
             tables.close(key(number));
         }
@@ -100,7 +108,7 @@ final class SideBySide {
         FlowKind holds = earlier.contains(to)
                 ? FlowKind.PLAIN
                 : withoutSources.contains(to) ? FlowKind.SPLICED : FlowKind.NEWEST;
-        return new TestLink(to, holds, frame -> {
+        return new TestLink(to, holds, holds == FlowKind.NEWEST && !withoutCloseFlags.contains(to), frame -> {
             if (underway.size() >= room) {
                 return false;
             }

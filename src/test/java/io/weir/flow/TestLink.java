@@ -8,7 +8,11 @@ import java.util.function.Predicate;
  *
  * @param road accepts a frame, or returns false if it is full
  */
-record TestLink(NodeId peer, FlowKind holds, Predicate<byte[]> road) implements PeerLink {
+record TestLink(NodeId peer, FlowKind holds, boolean readsCloseFlags, Predicate<byte[]> road) implements PeerLink {
+
+    TestLink(NodeId peer, FlowKind holds, Predicate<byte[]> road) {
+        this(peer, holds, holds == FlowKind.NEWEST, road);
+    }
 
     TestLink(NodeId peer, boolean holdsSplices, Predicate<byte[]> road) {
         this(peer, holdsSplices ? FlowKind.NEWEST : FlowKind.PLAIN, road);
@@ -16,7 +20,7 @@ record TestLink(NodeId peer, FlowKind holds, Predicate<byte[]> road) implements 
 
     @Override
     public boolean offer(byte[] frame) {
-        if (frame[0] > 2 + holds.ordinal()) {
+        if (frame[0] > (readsCloseFlags ? 6 : 2 + holds.ordinal())) {
             throw new AssertionError(peer + " holds " + holds + ", and got a frame of version " + frame[0]);
         }
         return road.test(frame);

@@ -184,6 +184,11 @@ public final class DataPath implements AutoCloseable {
         return new Outcome(passage.verdict(), passage.frame(), after.since(before));
     }
 
+    /** Leaves the counts of an order that was just given out of the next packet's outcome. */
+    void rereadCounters() {
+        last = null;
+    }
+
     /** @param frame the resulting packet */
     public record Passage(Hook.Verdict verdict, byte[] frame) {}
 

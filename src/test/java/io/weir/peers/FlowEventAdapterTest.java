@@ -24,6 +24,7 @@ class FlowEventAdapterTest {
     private static final Flow.Peer VIP = new Flow.Peer(IpAddress.parse("2001:db8::80"), 80);
 
     private final List<FlowRecord> opened = new ArrayList<>();
+    private final List<FlowRecord> changed = new ArrayList<>();
     private final List<FlowRecord> closed = new ArrayList<>();
     private final FlowEventAdapter adapter = new FlowEventAdapter(new Heard());
 
@@ -31,6 +32,11 @@ class FlowEventAdapterTest {
         @Override
         public void opened(FlowRecord flow, long nanos) {
             opened.add(flow);
+        }
+
+        @Override
+        public void closeFlagsChanged(FlowRecord flow, long nanos) {
+            changed.add(flow);
         }
 
         @Override

@@ -29,6 +29,7 @@ import java.util.regex.Pattern;
  * @param holdsDirect whether it reads frames with flows of direct server return: the fourth bit
  * @param standing at the moment of the handshake
  * @param holdsPersistence whether it reads frames with stored clients: the seventh bit
+ * @param readsCloseFlags whether it reads frames with the FINs and RSTs of flows: the eighth bit
  */
 public record Identity(
         NodeId node,
@@ -40,7 +41,8 @@ public record Identity(
         boolean holdsSources,
         boolean holdsDirect,
         Standing standing,
-        boolean holdsPersistence) {
+        boolean holdsPersistence,
+        boolean readsCloseFlags) {
 
     /**
      * What a caller may want to know before it hands VIPs over or takes them.
@@ -78,6 +80,7 @@ public record Identity(
     private static final int OUT = 16;
     private static final int MARKS = 32;
     private static final int PERSISTENCE = 64;
+    private static final int CLOSE_FLAGS = 128;
 
     private static final Pattern HOST_NAME = Pattern.compile("[A-Za-z0-9._-]{1,64}");
 
@@ -87,7 +90,7 @@ public record Identity(
 
     /** A node of this version that goes by its id. */
     public Identity(NodeId node, UUID boot, PeerAddress address, Duration age) {
-        this(node, boot, address, age, true, Optional.empty(), true, true, Standing.UNKNOWN, true);
+        this(node, boot, address, age, true, Optional.empty(), true, true, Standing.UNKNOWN, true, true);
     }
 
     /** Stored clients and {@link LinkKind#CONFIG} came with the same version, and share a bit. */
@@ -115,6 +118,7 @@ public record Identity(
                         | (holdsSources ? SOURCES : 0)
                         | (holdsDirect ? DIRECT : 0)
                         | (holdsPersistence ? PERSISTENCE : 0)
+                        | (readsCloseFlags ? CLOSE_FLAGS : 0)
                         | (standing.isOut() ? OUT : 0)
                         | (standing.hasMarks() ? MARKS : 0));
             }
@@ -166,7 +170,8 @@ public record Identity(
                     (abilities & DIRECT) != 0,
                     new Standing(
                             (abilities & OUT) != 0, hasMarks ? marks(in) : List.of(), hasMarks ? marks(in) : List.of()),
-                    (abilities & PERSISTENCE) != 0);
+                    (abilities & PERSISTENCE) != 0,
+                    (abilities & CLOSE_FLAGS) != 0);
         } catch (IOException | IllegalArgumentException malformed) {
             throw new RefusedLinkException(LinkRefusal.MALFORMED);
         }

@@ -25,6 +25,8 @@ public final class NodeAbi {
 
     public static final int EVENT_OPENED = 1;
     public static final int EVENT_CLOSED = 2;
+    public static final int EVENT_CLOSE_FLAGS = 3;
+    public static final int EVENT_PROBE_DUE = 4;
 
     private NodeAbi() {}
 
@@ -86,6 +88,7 @@ public final class NodeAbi {
         public static final Field HIGH_WATERMARK = LAYOUT.field("high_watermark");
         public static final Field TCP_RETENTION = LAYOUT.field("tcp_retention");
         public static final Field TRACE_UNTIL = LAYOUT.field("trace_until");
+        public static final Field REPLICATES = LAYOUT.field("replicates");
         public static final Field UDP_RETENTION = LAYOUT.field("udp_retention");
         public static final Field MAX_FLOWS = LAYOUT.field("max_flows");
         public static final Field NO_VIPS = LAYOUT.field("no_vips");

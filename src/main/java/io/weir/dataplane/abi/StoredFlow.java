@@ -119,7 +119,7 @@ public final class StoredFlow {
                 && (flags & BOTH_FINS) != BOTH_FINS;
     }
 
-    /** The number of the peer that carries it; 0 for this node. */
+    /** The number of the peer that carries it, if it is a shadow. */
     public int owner() {
         return getInt(FlowAbi.Flow.OWNER);
     }

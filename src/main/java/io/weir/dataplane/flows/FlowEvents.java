@@ -59,7 +59,7 @@ public final class FlowEvents implements EventSource {
                 NodeAbi.Event.PROXY.getInt(record),
                 NodeAbi.Event.TARGET.getInt(record),
                 StoredFlow.splice(NodeAbi.Event.OFFSET.getInt(record), NodeAbi.Event.SCALES.getInt(record)),
-                NodeAbi.Event.TYPE.get(record) == NodeAbi.EVENT_OPENED ? opening(record) : end(record),
+                change(record),
                 source(record, family),
                 Tunnel.directReturn(NodeAbi.Event.MODE.getInt(record), NodeAbi.Event.TUNNEL.getInt(record)));
     }
@@ -70,6 +70,20 @@ public final class FlowEvents implements EventSource {
                 ? Optional.empty()
                 : Optional.of(StoredFlow.source(
                         Addresses.read(record, NodeAbi.Event.SOURCE, family), port, NodeAbi.Event.MODE.getInt(record)));
+    }
+
+    private RawEvent.Change change(MemorySegment record) {
+        int flags = NodeAbi.Event.FLAGS.getInt(record);
+        return switch (NodeAbi.Event.TYPE.getInt(record)) {
+            case NodeAbi.EVENT_OPENED -> opening(record);
+            case NodeAbi.EVENT_CLOSE_FLAGS ->
+                new RawEvent.FlagsChanged(
+                        jiffies.duration(NodeAbi.Event.DURATION.get(record) + NodeAbi.Event.IDLE.get(record)),
+                        jiffies.duration(NodeAbi.Event.IDLE.get(record)),
+                        flags);
+            case NodeAbi.EVENT_PROBE_DUE -> new RawEvent.ProbeDue((flags & FlowAbi.FLOW_DELETED) != 0);
+            default -> end(record);
+        };
     }
 
     private RawEvent.Opening opening(MemorySegment record) {

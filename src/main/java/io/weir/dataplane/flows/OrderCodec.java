@@ -8,6 +8,7 @@ import io.weir.dataplane.abi.OrderAbi;
 import io.weir.dataplane.abi.StoredFlow;
 import io.weir.dataplane.abi.Tunnel;
 import io.weir.dataplane.maps.SourceTable;
+import io.weir.flow.CloseFlags;
 import io.weir.flow.FlowRecord;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
@@ -60,6 +61,7 @@ public final class OrderCodec {
         OrderAbi.FlowOrder.OWNER.set(order, owner);
         OrderAbi.FlowOrder.proxy(order, proxies.number(flow.proxy()));
         OrderAbi.FlowOrder.WORK.set(order, work);
+        OrderAbi.FlowOrder.FLAGS.set(order, flow.closeFlags().bits());
         if (flow.splice().isPresent()) {
             Flow.Splice splice = flow.splice().get();
             OrderAbi.FlowOrder.ACKNOWLEDGMENT.set(order, Integer.toUnsignedLong(splice.offset()));
@@ -106,6 +108,7 @@ public final class OrderCodec {
                 jiffies.since(stored.get(FlowAbi.Flow.SEEN), now),
                 stored.splice(),
                 stored.source(sources),
-                Tunnel.directReturn(stored.getInt(FlowAbi.Flow.MODE), stored.tunnel()));
+                Tunnel.directReturn(stored.getInt(FlowAbi.Flow.MODE), stored.tunnel()),
+                CloseFlags.among(stored.getInt(FlowAbi.Flow.FLAGS)));
     }
 }

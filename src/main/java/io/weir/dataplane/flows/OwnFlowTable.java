@@ -3,6 +3,7 @@ package io.weir.dataplane.flows;
 import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.OrderAbi;
 import io.weir.dataplane.abi.StoredFlow;
 import io.weir.dataplane.host.KernelErrors;
 import io.weir.dataplane.maps.BpfObjects;
@@ -20,6 +21,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.ValueLayout;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -36,10 +38,13 @@ public final class OwnFlowTable implements OwnFlows {
     private final Function<String, BpfMap> maps;
     private final OrderCodec codec;
     private final Counters counters;
+    private final FlowOrders orders;
     private final long table;
 
     /** @param maps the maps by name; the caller closes them */
-    public OwnFlowTable(Function<String, BpfMap> maps, Jiffies jiffies, ProxyNames proxies, Counters counters) {
+    public OwnFlowTable(
+            Function<String, BpfMap> maps, Jiffies jiffies, ProxyNames proxies, Counters counters, FlowOrders orders) {
+        this.orders = orders;
         this.maps = maps;
         this.codec = new OrderCodec(jiffies, proxies);
         this.counters = counters;
@@ -50,10 +55,13 @@ public final class OwnFlowTable implements OwnFlows {
     /**
      * For programs that are loaded without a node.
      *
+     * @param orders closed by the caller
      * @param hz what the settings have
      */
-    public static OwnFlowTable of(BpfObjects objects, int hz, Supplier<Map<Integer, String>> proxyNames) {
-        return new OwnFlowTable(objects::map, new Jiffies(hz), new ProxyNames(proxyNames), new Counters(objects::map));
+    public static OwnFlowTable of(
+            BpfObjects objects, FlowOrders orders, int hz, Supplier<Map<Integer, String>> proxyNames) {
+        return new OwnFlowTable(
+                objects::map, new Jiffies(hz), new ProxyNames(proxyNames), new Counters(objects::map), orders);
     }
 
     @Override
@@ -69,6 +77,14 @@ public final class OwnFlowTable implements OwnFlows {
                         .find(flow.client(), flow.vip(), flow.protocol(), OwnFlowTable::isToldOf)
                         .map(stored -> codec.flow(stored, now(), SourceTable.reader(maps)));
             }
+        });
+    }
+
+    @Override
+    public void probeIdle() {
+        KernelErrors.translate(() -> {
+            orders.runAll(List.of(OrderAbi.ORDER_PROBE_ALL), (work, order) -> OrderAbi.FlowOrder.WORK.set(order, work));
+            return true;
         });
     }
 

@@ -92,6 +92,11 @@ public final class SettingsTable implements AutoCloseable {
         write(NodeAbi.Settings.TRACE_UNTIL, jiffies);
     }
 
+    /** Sets whether the data path writes the events that only replication needs. */
+    public void writeReplicates(boolean replicates) {
+        write(NodeAbi.Settings.REPLICATES, replicates ? 1 : 0);
+    }
+
     public void resumeExpiry() {
         write(NodeAbi.Settings.EXPIRY_PAUSED_UNTIL, 0);
     }

@@ -59,6 +59,7 @@ class FirstVersionTest {
                 false,
                 false,
                 Identity.Standing.UNKNOWN,
+                false,
                 false);
     }
 
@@ -73,6 +74,8 @@ class FirstVersionTest {
                 .endsWith(0b100_1101);
         assertThat(Identity.of(present.bytes()).holdsPersistence()).isTrue();
         assertThat(Identity.of(first.bytes()).holdsPersistence()).isFalse();
+        assertThat(Identity.of(present.bytes()).readsCloseFlags()).isTrue();
+        assertThat(Identity.of(first.bytes()).readsCloseFlags()).isFalse();
         assertThat(Identity.of(present.bytes()).holdsSplices()).isTrue();
         assertThat(Identity.of(first.bytes()).holdsSplices()).isFalse();
         assertThat(Identity.of(present.bytes()).holdsSources()).isTrue();
@@ -100,6 +103,7 @@ class FirstVersionTest {
                 true,
                 true,
                 standing,
+                true,
                 true);
 
         assertThat(present.bytes()).startsWith(first.bytes()).hasSizeLessThan(900);

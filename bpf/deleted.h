@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * The steps of balance() for TCP connections that were ended by an operator or by :on-unhealthy :reset.
+ *
+ * An RST needs exact sequence numbers, which no record has. But any segment of either endpoint has those of both, and the node sends
+ * probes that make the endpoints answer. So a segment of a deleted flow is refused, and output/reject.h turns it into two RSTs: one goes
+ * back to the sender, and the other comes here again to be forwarded.
+ */
+#ifndef WEIR_DELETED_H
+#define WEIR_DELETED_H
+
+#include "flow/direct.h"
+#include "mode/mode.h"
+#include "output/next_hop.h"
+
+/* Long enough for the answers to all probes. Later packets of the target may belong to a direct connection that is not known here. */
+#define DELETED_REPLY_SECONDS 20
+
+/* Whether the packet belongs to a deleted flow. If so, scratch->entry has the record afterwards, and otherwise still the key. */
+__noinline bool find_deleted(hook_context *context, struct scratch *scratch)
+{
+	const struct settings *settings = settings_find();
+	struct flow_entry *entry;
+	struct flow *flow;
+	int id;
+
+	if (!scratch || !settings || is_udp(&scratch->packet))
+		return false;
+	entry = &scratch->entry;
+	id = flow_find(entry, entry->direction, REPLACED);
+	flow = id < 0 ? NULL : flow_at(id);
+	if (!flow || !was_deleted(flow_word(flow)))
+		return false;
+	if (entry->direction == DIRECTION_REPLY &&
+	    (is_syn(&scratch->packet) || elapsed(flow->seen, jiffies()) > DELETED_REPLY_SECONDS * settings->hz ||
+	     (!mode_translates_source(flow) && is_direct_reply(context, &scratch->packet))))
+		return false;
+	if (!(scratch->packet.tcp_flags & TCP_RST))
+		probe_cancel(flow);
+	entry->id = id;
+	return record_copy(entry, entry->direction, REPLACED, false);
+}
+
+/* Whether a deleted flow's source port now belongs to another connection, which the first client's RSTs must not reach. */
+__noinline bool is_source_port_reused(struct flow *flow)
+{
+	struct port_key key;
+
+	if (!flow || !flow->source_port)
+		return false;
+	key = port_key_of(flow);
+	return slot_holder(slot_at(port_search(&key)));
+}
+
+/* The next step for a packet of the deleted flow in scratch->entry: only an RST is forwarded. */
+__noinline enum step track_deleted(hook_context *context, struct scratch *scratch)
+{
+	if (!scratch)
+		return STEP_DEFER;
+	if (!(scratch->packet.tcp_flags & TCP_RST) || is_source_port_reused(&scratch->entry.flow))
+		return refuse(scratch, REASON_ENDED);
+	mode_rewrite_entry(scratch, scratch->entry.direction);
+	if (hook_is_egress(&scratch->packet))
+		return STEP_TRANSLATE;
+	hop_lookup(context,
+		   scratch); /* not the target's cached hop, because its index may be another target's by now */
+	hop_leave_room(&scratch->rewrite);
+	return must_defer_to_tc(&scratch->packet, &scratch->rewrite.hop) ? STEP_DEFER : STEP_TRANSLATE;
+}
+
+#endif

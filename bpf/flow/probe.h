@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * Finds TCP flows whose FIN or RST has passed another node without being reported, as happens in the last moment before that node dies,
+ * or while the cluster is split. Such a flow would count against its target for hours.
+ *
+ * A flow in doubt is marked in flow.probes. Once it is idle, expiry asks the node to send an empty segment to both endpoints, because a
+ * timer cannot send packets. An endpoint without a socket answers with an RST, which closes the flow like any other RST.
+ */
+#ifndef WEIR_FLOW_PROBE_H
+#define WEIR_FLOW_PROBE_H
+
+#include "flow/event.h"
+
+#define PROBE_TRIES 3
+
+/* Marks a flow that was taken over from a peer. */
+static __always_inline void probe_inherited(struct flow *flow)
+{
+	if (flow->protocol == IPPROTO_TCP)
+		flow->probes = PROBE_INHERITED | PROBE_TRIES;
+}
+
+/* An inherited flow that sees one FIN may have missed the other, even if both endpoints have answered a probe since. */
+static __always_inline void probe_again_if_inherited(struct flow *flow)
+{
+	if (flow->probes & PROBE_INHERITED)
+		probe_inherited(flow);
+}
+
+/* Asks for the first probe of a deleted flow at once, because its endpoints are reset only when one of them sends a segment. */
+static __always_inline void probe_deleted(__u32 id, struct flow *flow)
+{
+	if (flow->protocol != IPPROTO_TCP || flow->flags & FLOW_RESET || (flow->flags & BOTH_FINS) == BOTH_FINS)
+		return;
+	flow->probes = PROBE_TRIES - 1;
+	report_flow(id, EVENT_PROBE_DUE, 0, 0);
+}
+
+static __always_inline void probe_cancel(struct flow *flow)
+{
+	if (flow->probes & PROBES_LEFT)
+		flow->probes &= ~PROBES_LEFT;
+}
+
+/*
+ * Asks the node for a probe if one is due, and returns whether it did. The tries need one, two and three seconds of silence, which
+ * keeps them apart in a small table that expiry walks many times a second.
+ */
+static __always_inline bool probe_if_due(__u32 id, struct flow *flow, const struct settings *settings)
+{
+	__u32 left = flow->probes & PROBES_LEFT;
+
+	if (!left || elapsed(flow->seen, jiffies()) < (PROBE_TRIES + 1 - left) * settings->hz)
+		return false;
+	flow->probes--;
+	report_flow(id, EVENT_PROBE_DUE, 0, 0);
+	return true;
+}
+
+#endif

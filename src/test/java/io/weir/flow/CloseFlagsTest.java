@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.flow;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.model.NodeId;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Replication of the FINs and RSTs of flows. */
+class CloseFlagsTest {
+
+    private static final Duration MOMENT = Duration.ofMillis(300);
+    private static final CloseFlags BOTH_FINS = new CloseFlags(CloseFlags.CLIENT_FIN | CloseFlags.TARGET_FIN);
+
+    private final SideBySide nodes = new SideBySide();
+    private final SideBySide.Node owner = nodes.add("lb-1");
+    private final SideBySide.Node peer = nodes.add("lb-2");
+
+    @Test
+    void a_peer_learns_each_change_and_a_joining_node_learns_the_last() {
+        nodes.carry(owner, 2);
+        for (CloseFlags flags : List.of(new CloseFlags(CloseFlags.RESET), CloseFlags.NONE, BOTH_FINS)) {
+            owner.setCloseFlags(1, flags);
+            nodes.run(MOMENT);
+            assertThat(peer.tables.closeFlags).containsEntry(SideBySide.key(1), flags);
+        }
+
+        SideBySide.Node joining = nodes.add("lb-3");
+        nodes.run(MOMENT);
+        assertThat(joining.tables.closeFlags)
+                .containsEntry(SideBySide.key(0), CloseFlags.NONE)
+                .containsEntry(SideBySide.key(1), BOTH_FINS);
+    }
+
+    @Test
+    void an_earlier_version_gets_the_flows_without_flags_and_stays_in_sync() {
+        nodes.carry(owner, 2);
+        owner.setCloseFlags(0, BOTH_FINS);
+        nodes.withoutCloseFlags.add(new NodeId("lb-3"));
+        SideBySide.Node earlier = nodes.add("lb-3");
+        nodes.run(MOMENT);
+        owner.setCloseFlags(1, BOTH_FINS);
+        nodes.run(SideBySide.DIGESTS.multipliedBy(2));
+
+        assertThat(earlier.tables.shadows).hasSize(2);
+        assertThat(earlier.tables.closeFlags.values()).containsOnly(CloseFlags.NONE);
+        assertThat(nodes.status(earlier).peers().values()).allMatch(one -> one.repairs() == 0);
+
+        owner.setCloseFlags(1, new CloseFlags(CloseFlags.DELETED));
+        owner.close(1);
+        nodes.run(MOMENT);
+        assertThat(earlier.tables.shadows).containsOnlyKeys(SideBySide.key(0));
+        assertThat(peer.tables.closeFlags.get(SideBySide.key(1)).isDeleted()).isTrue();
+    }
+
+    @Test
+    void a_change_that_is_reported_after_the_end_does_not_bring_the_flow_back() {
+        nodes.carry(owner, 1);
+        FlowRecord late = owner.tables.find(Flows.numbered(0)).orElseThrow().withCloseFlags(BOTH_FINS);
+        owner.close(0);
+        owner.exchange.closeFlagsChanged(late, nodes.now(), nodes.now());
+        nodes.run(MOMENT);
+        assertThat(peer.tables.shadows).isEmpty();
+    }
+
+    @Test
+    void idle_flows_are_probed_once_after_each_new_link() {
+        nodes.carry(owner, 1);
+        nodes.run(SideBySide.DIGESTS.multipliedBy(2));
+        assertThat(owner.tables.probeRequests).isEqualTo(1);
+
+        nodes.restart(peer, true);
+        nodes.step();
+        assertThat(owner.tables.probeRequests)
+                .as("before the peer has the flows")
+                .isEqualTo(1);
+        nodes.run(MOMENT);
+        assertThat(owner.tables.probeRequests).isEqualTo(2);
+    }
+
+    @Test
+    void version_6_has_the_flags_in_the_last_byte_of_a_flow() {
+        FlowFrame.Head head = new FlowFrame.Head(7, 3, 0);
+        FlowFrame open = new FlowFrame.Changes(head, List.of(new FlowFrame.Change(true, Flows.numbered(1))));
+        FlowFrame closed = new FlowFrame.Changes(
+                head, List.of(new FlowFrame.Change(true, Flows.numbered(1).withCloseFlags(BOTH_FINS))));
+        byte[] expected = HexFormat.of().parseHex(HexFormat.of().formatHex(FlowFrameWriter.write(open)) + "03");
+        expected[0] = 6;
+        expected[expected.length - 20] = 32; // the flow's first byte: it has 19 bytes without the flags
+
+        assertThat(FlowFrameWriter.write(closed)).isEqualTo(expected);
+        assertThat(FlowFrameReader.read(expected)).isEqualTo(closed);
+        for (int wrong : new int[] {0, 32}) {
+            expected[expected.length - 1] = (byte) wrong;
+            assertThatThrownBy(() -> FlowFrameReader.read(expected)).isInstanceOf(MalformedFlowFrameException.class);
+        }
+    }
+}

@@ -1,0 +1,214 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.packet;
+
+import static io.weir.flow.CloseFlags.CLIENT_FIN;
+import static io.weir.flow.CloseFlags.CLOSED_BY_TARGET;
+import static io.weir.flow.CloseFlags.RESET;
+import static io.weir.flow.CloseFlags.TARGET_FIN;
+import static io.weir.packet.PeerFlows.PEER;
+import static io.weir.packet.Role.CLIENT;
+import static io.weir.packet.Role.OTHER_CLIENT;
+import static io.weir.packet.Role.TARGET;
+import static io.weir.packet.Role.VIP;
+import static io.weir.packet.Transport.ACK;
+import static io.weir.packet.Transport.FIN;
+import static io.weir.packet.Transport.RST;
+import static io.weir.packet.Transport.TCP;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.NodeAbi;
+import io.weir.dataplane.abi.OrderAbi;
+import io.weir.dataplane.abi.Reason;
+import io.weir.dataplane.maps.SettingsTable;
+import io.weir.flow.CloseFlags;
+import io.weir.flow.FlowRecord;
+import io.weir.lab.Await;
+import io.weir.libbpf.RingBuffer;
+import io.weir.model.IpAddress.Family;
+import io.weir.packet.Tables.State;
+import io.weir.testing.KernelTest;
+import java.lang.foreign.Arena;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Connections that close or are deleted while another node carries them, and the probes that find unreported ends. */
+@KernelTest
+class ClosedElsewhereTest extends SurroundedTest {
+
+    @Test
+    void each_fin_and_rst_is_reported_once_and_so_is_an_rst_that_was_forged() {
+        tell(Family.V4, story -> {
+            story.handshake();
+            story.asks(story.tcp(CLIENT, VIP, RST));
+            story.later(2);
+            story.asks(story.tcp(CLIENT, VIP, ACK));
+            story.asks(story.tcp(CLIENT, VIP, FIN | ACK));
+            story.asks(story.tcp(CLIENT, VIP, FIN | ACK));
+            story.answers(story.tcp(TARGET, CLIENT, FIN | ACK));
+            assertThat(flagsOfEvents(story, NodeAbi.EVENT_CLOSE_FLAGS))
+                    .containsExactly(RESET, 0, CLIENT_FIN, CLIENT_FIN | TARGET_FIN);
+        });
+    }
+
+    @Test
+    void a_claimed_flow_has_the_state_that_its_dead_owner_reported() {
+        record Case(int flags, State state) {}
+        for (Case reported : List.of(
+                new Case(CLIENT_FIN, State.ESTABLISHED),
+                new Case(RESET, State.ESTABLISHED),
+                new Case(CLIENT_FIN | TARGET_FIN, State.CLOSING),
+                new Case(TARGET_FIN | RESET, State.CLOSING),
+                new Case(RESET | CLOSED_BY_TARGET, State.CLOSING))) {
+            tell(Family.V4, story -> {
+                report(story, peerFlow(story), 0);
+                report(story, peerFlow(story), reported.flags());
+                assertThat(story.path().shadows().claim(PEER, _ -> true)).isEqualTo(1);
+                assertFlow(story, reported.state(), reported.flags());
+                assertThat(flagsOfEvents(story, NodeAbi.EVENT_CLOSE_FLAGS)).containsExactly(reported.flags());
+            });
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(Family.class)
+    void a_connection_closes_if_its_two_fins_pass_different_nodes(Family family) {
+        tell(family, story -> {
+            report(story, peerFlow(story), TARGET_FIN);
+            Packet fin = story.tcp(CLIENT, VIP, FIN | ACK);
+            story.path().pass(Hook.XDP, Side.CLIENTS, fin.frame(), 0);
+            assertFlow(story, State.CLOSING, CLIENT_FIN | TARGET_FIN);
+        });
+        tell(family, story -> {
+            story.handshake();
+            story.asks(story.tcp(CLIENT, VIP, FIN | ACK));
+            report(story, peerFlow(story), TARGET_FIN); // an earlier connection of the client's port
+            assertFlow(story, State.ESTABLISHED, CLIENT_FIN);
+            report(story, PeerFlows.aged(peerFlow(story), Duration.ZERO), TARGET_FIN);
+            assertFlow(story, State.CLOSING, CLIENT_FIN | TARGET_FIN);
+        });
+    }
+
+    @Test
+    void an_inherited_idle_flow_is_probed_three_times_and_again_after_a_fin() {
+        tell(Family.V4, story -> {
+            story.handshake(OTHER_CLIENT, VIP, TARGET);
+            report(story, peerFlow(story), 0);
+            story.path().shadows().claim(PEER, _ -> true);
+            assertThat(probesAfterSilence(story)).isEqualTo(3);
+            assertThat(probesAfterSilence(story)).isZero();
+            story.asks(story.tcp(CLIENT, VIP, FIN | ACK));
+            assertThat(probesAfterSilence(story)).isEqualTo(3);
+        });
+    }
+
+    @Test
+    void an_answer_of_the_target_ends_the_probes_and_a_closed_flow_gets_none() {
+        tell(Family.V4, story -> {
+            report(story, peerFlow(story), 0);
+            report(story, PeerFlows.flow(story.family(), OTHER_CLIENT, VIP, TARGET, TCP), RESET);
+            story.path().shadows().claim(PEER, _ -> true);
+            story.later(2);
+            story.answers(story.tcp(TARGET, CLIENT, ACK));
+            assertThat(probesAfterSilence(story)).isZero();
+        });
+    }
+
+    @Test
+    void on_request_the_idle_flows_that_began_here_are_probed_too() {
+        tell(Family.V4, story -> {
+            story.handshake();
+            assertThat(probesAfterSilence(story)).isZero();
+            story.path()
+                    .tables()
+                    .order(
+                            story.key(CLIENT, VIP, TCP),
+                            order -> OrderAbi.FlowOrder.WORK.set(order, OrderAbi.ORDER_PROBE_ALL));
+            assertThat(probesAfterSilence(story)).isEqualTo(3);
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource(Family.class)
+    void a_flow_that_a_peer_has_deleted_is_reset_here_also_if_a_packet_has_just_taken_it_over(Family family) {
+        for (boolean isPromoted : new boolean[] {false, true}) {
+            tell(family, story -> {
+                Packet data = story.tcp(CLIENT, VIP, ACK);
+                report(story, peerFlow(story), 0);
+                if (isPromoted) {
+                    story.client(data).promoting(TARGET).sent(story.forwarded(data));
+                }
+                story.path()
+                        .shadows()
+                        .remove(PEER, List.of(peerFlow(story).withCloseFlags(new CloseFlags(CloseFlags.DELETED))));
+                assertThat(story.path().shadows().size()).isZero();
+                assertThat(story.path().tables().flowCount()).isEqualTo(1);
+                story.path().rereadCounters();
+                story.path().forgetSums(true);
+                story.client(data).answered(Reason.ENDED, Translated.reset(data));
+            });
+        }
+    }
+
+    private static FlowRecord peerFlow(Story story) {
+        return PeerFlows.flow(story.family(), CLIENT, VIP, TARGET, TCP);
+    }
+
+    private static void report(Story story, FlowRecord flow, int flags) {
+        story.path().shadows().put(PEER, List.of(flow.withCloseFlags(new CloseFlags(flags))));
+    }
+
+    private static void assertFlow(Story story, State state, int flags) {
+        assertThat(story.flow(CLIENT, VIP, TCP).orElseThrow())
+                .returns(state, Tables.Flow::state)
+                .returns(flags, Tables.Flow::flags);
+    }
+
+    /** Lets all flows be idle for five seconds, and expiry pass them more often than a flow has tries. */
+    private static int probesAfterSilence(Story story) {
+        story.later(5);
+        story.path().objects().startExpiry();
+        long before = rounds(story);
+        Await.until("expiry has passed all flows", () -> rounds(story) > before + 5);
+        return flagsOfEvents(story, NodeAbi.EVENT_PROBE_DUE).size();
+    }
+
+    private static long rounds(Story story) {
+        try (Arena arena = Arena.ofConfined()) {
+            return NodeAbi.Expiry.ROUNDS.get(story.path().tables().expiry(arena));
+        }
+    }
+
+    private static List<Integer> flagsOfEvents(Story story, int type) {
+        List<Integer> flags = new ArrayList<>();
+        try (RingBuffer ring = new RingBuffer(story.path().objects().map(MapShape.EVENTS))) {
+            ring.consume(
+                    event -> {
+                        if (NodeAbi.Event.TYPE.getInt(event) == type) {
+                            flags.add(NodeAbi.Event.FLAGS.getInt(event));
+                        }
+                    },
+                    Integer.MAX_VALUE);
+        }
+        return flags;
+    }
+
+    private static void tell(Family family, Consumer<Story> test) {
+        surroundings.inside(() -> {
+            try (DataPath path = new DataPath(surroundings, Row.ROOMY)) {
+                Story story = new Story(family, Hook.XDP, path);
+                try (SettingsTable settings = new SettingsTable(path.objects().map(MapShape.SETTINGS))) {
+                    settings.writeReplicates(true);
+                }
+                test.accept(story);
+                story.finish();
+            }
+            return null;
+        });
+    }
+}

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.packet;
+
+import static io.weir.packet.Role.CLIENT;
+import static io.weir.packet.Role.OTHER_CLIENT;
+import static io.weir.packet.Role.TARGET;
+import static io.weir.packet.Role.VIP;
+import static io.weir.packet.Transport.ACK;
+import static io.weir.packet.Transport.FIN;
+import static io.weir.packet.Transport.RST;
+import static io.weir.packet.Transport.TCP;
+
+import io.weir.dataplane.abi.Reason;
+import io.weir.model.IpAddress.Family;
+import io.weir.testing.KernelTest;
+import java.util.List;
+import java.util.function.Consumer;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The packets of connections that an operator has ended. */
+@KernelTest
+class DeletedFlowsTest extends SurroundedTest {
+
+    @ParameterizedTest
+    @EnumSource(Family.class)
+    void a_client_segment_becomes_an_rst_for_the_client_and_one_for_the_target(Family family) {
+        tell(family, story -> {
+            story.handshake();
+            delete(story);
+            Packet fin = story.tcp(CLIENT, VIP, FIN | ACK);
+            Packet reset = story.tcp(CLIENT, VIP, RST | ACK);
+            surroundings.tap().take();
+            story.client(fin).answered(Reason.ENDED, Translated.reset(fin));
+            Step.assertFrames(surroundings.tap().take(), List.of(reset));
+            story.asks(reset);
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource(Family.class)
+    void in_full_nat_the_target_is_reset_by_its_own_segment_and_its_rst_reaches_the_client(Family family) {
+        tell(family, story -> {
+            story.forwardBy(FullNatRows.FULL_NAT);
+            Translated connection = Translated.usual(story).connects();
+            delete(story);
+            story.target(connection.reply(ACK)).answered(Reason.ENDED, Translated.reset(connection.reply(ACK)));
+            connection.answers(connection.reply(RST | ACK));
+            connection.asks(connection.request(RST | ACK));
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource(Family.class)
+    void an_rst_does_not_reach_the_next_connection_of_the_source_port(Family family) {
+        tell(family, story -> {
+            story.forwardBy(FullNatRows.FULL_NAT);
+            Translated first = Translated.usual(story).connects();
+            delete(story);
+            Translated second = first.of(OTHER_CLIENT).connects();
+            story.client(first.request(RST)).dropped(Reason.ENDED);
+            second.exchanges();
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource(Family.class)
+    void a_late_packet_of_the_target_is_left_alone_because_it_may_be_of_a_direct_connection(Family family) {
+        tell(family, story -> {
+            story.handshake();
+            delete(story);
+            Packet synAck = story.synAck(TARGET, CLIENT);
+            story.target(synAck).answered(Reason.ENDED, Translated.reset(synAck));
+            story.later(21);
+            story.target(synAck).passed(Reason.NOT_SERVICE);
+        });
+    }
+
+    private static void delete(Story story) {
+        story.path().tables().end(story.key(CLIENT, VIP, TCP));
+        story.path().rereadCounters();
+        story.path().forgetSums(true);
+    }
+
+    private static void tell(Family family, Consumer<Story> test) {
+        surroundings.inside(() -> {
+            try (DataPath path = new DataPath(surroundings, Row.ROOMY)) {
+                Story story = new Story(family, Hook.XDP, path);
+                test.accept(story);
+                story.finish();
+            }
+            return null;
+        });
+    }
+}
