@@ -44,6 +44,7 @@ final class Migration {
             MapShape.TOTALS,
             MapShape.PORT_INDEX,
             MapShape.SCRATCH,
+            MapShape.ZERO_COUNTS,
             MapShape.CLIENT_HOPS,
             MapShape.ANSWERS,
             MapShape.SAVED_SYNS,
