@@ -79,6 +79,8 @@ __noinline enum step find_confirmed(hook_context *context, struct scratch *scrat
 	direction = scratch->entry.direction;
 	if (!bucket || !confirmed_read(scratch, id, direction))
 		return without_confirmed_flow(scratch);
+	if (is_own_full_nat_reply(scratch))
+		return refuse(scratch, REASON_NOT_SERVICE);
 	scratch->id = id;
 	if (direction == DIRECTION_FORWARD)
 		route_to_target(context, scratch, settings);
@@ -236,6 +238,22 @@ static __always_inline bool end_udp_if_target_gone(struct scratch *scratch, stru
 	return !may_serve(&scratch->packet, flow->target, SERVES_DATAGRAMS) && confirmed_change(scratch, ON_END, 0);
 }
 
+/*
+ * Whether a peer has balanced this request of direct server return to this host. The flow here is left from the time when this node had
+ * the VIP. It goes to the peer once it is idle, and a SYN ends it.
+ */
+static __always_inline bool yields_to_own_server(hook_context *context, struct scratch *scratch)
+{
+	const bool opens = is_syn(&scratch->packet);
+
+	if (!mode_keeps_addresses(scratch->rewrite.mode) || (!opens && scratch->rewrite.hop.interface != HOP_STACK) ||
+	    !is_for_own_server(context, &scratch->packet))
+		return false;
+	if (opens)
+		confirmed_change(scratch, ON_END, 0);
+	return true;
+}
+
 __noinline enum step track_confirmed_request(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
@@ -248,6 +266,8 @@ __noinline enum step track_confirmed_request(hook_context *context, struct scrat
 	if (packet->tcp_flags & TCP_RST &&
 	    mode_accepts_proof(context, &scratch->packet)) /* it is for the port's next connection */
 		return refuse(scratch, REASON_SYN_CHALLENGED);
+	if (yields_to_own_server(context, scratch))
+		return refuse(scratch, REASON_LOCAL_TARGET);
 	if (((is_syn(packet) || flow->flags & FLOW_REOPENING) && yield_to_newer_flow(context, scratch)) ||
 	    (is_udp(packet) && end_udp_if_target_gone(scratch, flow, settings)))
 		return without_confirmed_flow(scratch);

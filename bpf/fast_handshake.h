@@ -81,7 +81,7 @@ __noinline int forward_syn(hook_context *context, struct flow_entry *entry, stru
 	prefetch_home_bucket(entry, &packet, DIRECTION_FORWARD, settings);
 	service = listener_find(&packet);
 	if (!service || !mode_has_fast_syn(service) || is_multicast(context, &packet) ||
-	    select_target(&packet, service, settings, choice, &index))
+	    bypasses_listener(context, &packet, service) || select_target(&packet, service, settings, choice, &index))
 		return SLOW_PATH;
 	target = target_at(index);
 	counters = reachable_target(&packet, index, settings);

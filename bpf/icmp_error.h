@@ -137,6 +137,10 @@ static __always_inline enum step icmp_apply(hook_context *context, struct scratc
 {
 	if (reports_harmful_mtu(context, scratch))
 		return refuse(scratch, REASON_TOO_BIG);
+	if (is_translated_elsewhere(context, scratch))
+		return refuse(scratch, REASON_ICMP_UNMATCHED);
+	if (mode_keeps_addresses(scratch->rewrite.mode) && is_for_own_server(context, &scratch->packet))
+		return refuse(scratch, REASON_LOCAL_TARGET);
 	if (!refuses_opening(context, scratch))
 		return STEP_TRANSLATE;
 	if (mode_may_repeat_syn(&scratch->entry.flow))

@@ -10,6 +10,7 @@
 #define WEIR_UNCONFIRMED_H
 
 #include "deleted.h"
+#include "endpoint.h"
 #include "flow/confirm.h"
 #include "flow/direct.h"
 #include "flow/retry.h"
@@ -146,6 +147,8 @@ __noinline enum step find_unconfirmed_request(hook_context *context, struct scra
 	if (packet->tcp_flags & TCP_RST && mode_accepts_proof(context, &scratch->packet))
 		return refuse(scratch, REASON_SYN_CHALLENGED);
 	service = listener_find(packet);
+	if (bypasses_listener(context, &scratch->packet, service))
+		return refuse(scratch, REASON_LOCAL_TARGET);
 	entry = packet_key(scratch, DIRECTION_FORWARD);
 	if (!is_syn(packet) && !mode_hands_over_listener(service) && may_have_shadow(entry)) {
 		enum step step = find_shadow_of_request(context, scratch);
@@ -234,6 +237,8 @@ __noinline enum step track_unconfirmed_reply(hook_context *context, struct scrat
 	entry = &scratch->entry;
 	packet = &scratch->packet;
 	mode_rewrite_entry(scratch, DIRECTION_REPLY);
+	if (is_translated_elsewhere(context, scratch))
+		return refuse(scratch, REASON_NOT_SERVICE);
 	route_to_client(context, scratch, &entry->flow, flow_word(&entry->flow), settings);
 	if (must_defer_to_tc(packet, &scratch->rewrite.hop))
 		return STEP_DEFER;

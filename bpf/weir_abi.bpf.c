@@ -39,6 +39,7 @@ struct abi {
 	struct fragment fragment;
 	struct link link;
 	struct own_address own_address;
+	struct server_mac server_mac;
 	struct settings settings;
 	struct waiting_line waiting_line;
 	struct quote quote;

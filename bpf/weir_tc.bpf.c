@@ -68,6 +68,37 @@ static __always_inline int hand_over(hook_context *context)
 	return drop(REASON_HELLO_DROPPED);
 }
 
+/*
+ * Whether a packet is a reply that the node of its server has translated (endpoint.h), and has a VIP of this host as its source. The
+ * kernel would drop it as a martian. If so, scratch->rewrite sends it on to the client unchanged.
+ */
+__noinline bool find_translated_reply(hook_context *context, struct scratch *scratch)
+{
+	const struct settings *settings = settings_find();
+	struct rewrite *rewrite;
+	struct packet *packet;
+
+	if (!scratch || !settings)
+		return false;
+	packet = &scratch->packet;
+	rewrite = &scratch->rewrite;
+	if (packet->interface == LOOPBACK_INTERFACE || cannot_be_vip(settings, packet->key.source) ||
+	    !is_listener_port(packet->key.source_port, packet->key.protocol))
+		return false;
+	scratch->quote.key = (struct flow_key){ .protocol = packet->key.protocol };
+	key_reverse(&scratch->quote.key, &packet->key);
+	if (!quote_find_flow(scratch, DIRECTION_FORWARD) || rewrite->mode & (MODE_FULL_NAT | MODE_DSR))
+		return false;
+	*rewrite = (struct rewrite){ .direction = DIRECTION_REPLY, .target = rewrite->target, .source.changes = true };
+	__builtin_memcpy(rewrite->source.address, packet->key.source, sizeof(packet->key.source));
+	rewrite->source.port = packet->key.source_port;
+	if (!is_local_source(context, packet, rewrite))
+		return false;
+	scratch->id = NO_FLOW;
+	hop_lookup(context, scratch);
+	return true;
+}
+
 static __always_inline int hook_divert(hook_context *context, struct scratch *scratch, enum step step, bool egress)
 {
 	if (step == STEP_HAND_OVER)
@@ -83,9 +114,12 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 		step = icmp_find_flow(context, scratch);
 		if (step == STEP_TRANSLATE)
 			step = icmp_translate(context, scratch);
-		if (step == STEP_SEND)
-			return hook_send(context, scratch);
+	} else if (!egress && step == STEP_REFUSE && scratch->reason == REASON_NOT_SERVICE &&
+		   find_translated_reply(context, scratch)) {
+		step = hook_translate(context, scratch);
 	}
+	if (step == STEP_SEND)
+		return hook_send(context, scratch);
 	if (step == STEP_RETRY)
 		return retry_syn(context, scratch);
 	if (step == STEP_REFUSE && scratch->reason == REASON_NOT_SERVICE)

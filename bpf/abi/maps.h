@@ -281,6 +281,15 @@ struct {
 	__type(value, struct settings);
 } settings SEC(".maps");
 
+/* Only for the VIPs that have a server on this host. Writer: the node. */
+struct {
+	__uint(type, BPF_MAP_TYPE_HASH);
+	__uint(map_flags, BPF_F_NO_PREALLOC);
+	__uint(max_entries, WEIR_TARGETS);
+	__type(key, struct server_mac);
+	__type(value, __u32);
+} server_macs SEC(".maps");
+
 /* Counters and caches. Writer: data path. */
 struct {
 	__uint(type, BPF_MAP_TYPE_PERCPU_ARRAY);

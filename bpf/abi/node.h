@@ -39,6 +39,14 @@ struct own_address {
 };
 WEIR_ASSERT_SIZE(struct own_address, 20);
 
+/* The MAC of another server of a VIP with direct server return, see endpoint.h. */
+struct server_mac {
+	__be32 vip[4];
+	__u8 mac[6];
+	__u16 family;
+};
+WEIR_ASSERT_SIZE(struct server_mac, 24);
+
 enum expiry_pause {
 	EXPIRY_PAUSE_SECONDS = 60, /* the longest pause, see settings.expiry_paused_until */
 };

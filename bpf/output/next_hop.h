@@ -84,13 +84,19 @@ static __always_inline __u8 family_after(const struct packet *packet, const stru
 	return rewrite->tunnel.family ?: packet->family;
 }
 
+/* Fills all parameters of a lookup but its addresses. */
+static __always_inline void fib_begin(struct bpf_fib_lookup *fib, const struct packet *packet, __u8 family)
+{
+	fib->tot_len = 1; /* makes the lookup report the path's MTU, and never fail for it */
+	fib->ifindex = bond_of(packet->interface);
+	fib->family = family == FAMILY_V4 ? ADDRESS_FAMILY_INET : ADDRESS_FAMILY_INET6;
+}
+
 /* Fills the parameters of the lookup for a packet as it will be after its rewrite. */
 static __always_inline void fib_parameters(struct bpf_fib_lookup *fib, const struct packet *packet,
 					   const struct rewrite *rewrite)
 {
-	fib->tot_len = 1; /* makes the lookup report the path's MTU, and never fail for it */
-	fib->ifindex = bond_of(packet->interface);
-	fib->family = family_after(packet, rewrite) == FAMILY_V4 ? ADDRESS_FAMILY_INET : ADDRESS_FAMILY_INET6;
+	fib_begin(fib, packet, family_after(packet, rewrite));
 	if (!rewrite->tunnel.family)
 		end_address(fib->ipv6_src, &rewrite->source, packet->key.source);
 	end_address(fib->ipv6_dst, &rewrite->destination, packet->key.destination);
@@ -109,6 +115,23 @@ static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_loo
 		return result;
 	fib->ifindex = settings->route_interface;
 	return bpf_fib_lookup(context, fib, sizeof(*fib), 0);
+}
+
+/*
+ * Whether the rewrite gives a packet an address of this host as its source. The routing table also knows an address that has moved
+ * here while the node's process is dead. It gives the same result for an address without a route.
+ */
+__noinline bool is_local_source(hook_context *context, struct packet *packet, struct rewrite *rewrite)
+{
+	struct bpf_fib_lookup fib = {};
+
+	if (!packet || !rewrite || !rewrite->source.changes)
+		return false;
+	if (is_own_address(packet->family, rewrite->source.address))
+		return true;
+	fib_begin(&fib, packet, packet->family);
+	__builtin_memcpy(fib.ipv6_dst, rewrite->source.address, sizeof(fib.ipv6_dst));
+	return fib_lookup(context, &fib) == BPF_FIB_LKUP_RET_NOT_FWDED;
 }
 
 /* Asks the kernel for this packet's next hop, and writes it into the rewrite. */

@@ -78,23 +78,22 @@ __noinline int send_to_neighbour(hook_context *context, struct packet *packet, s
 /*
  * Whether a packet for this host must be redirected to the loopback interface. With route_localnet, Linux accepts 127.0.0.0/8 from
  * other interfaces, but it never accepts ::1 (RFC 4291 section 2.5.3). It also refuses a packet whose source is one of its own
- * addresses, as the VIP is when this host is the client.
+ * addresses: the VIP when this host is the client, or the source address of a peer's flow to a server on this host.
  */
-static __always_inline bool needs_loopback(const struct packet *packet, const struct rewrite *rewrite)
+static __always_inline bool needs_loopback(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
 	if (packet->interface == LOOPBACK_INTERFACE)
 		return false;
-	return rewrite->direction == DIRECTION_FORWARD ?
-		       packet->family == FAMILY_V6 && address_is_loopback(FAMILY_V6, rewrite->destination.address) :
-		       is_own_address(packet->family, rewrite->source.address);
+	return (rewrite->direction == DIRECTION_FORWARD && packet->family == FAMILY_V6 &&
+		address_is_loopback(FAMILY_V6, rewrite->destination.address)) ||
+	       is_local_source(context, packet, rewrite);
 }
 
-static __always_inline int deliver_locally(hook_context *context, const struct packet *packet,
-					   const struct rewrite *rewrite)
+static __always_inline int deliver_locally(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
 	const __u8 loopback_mac[ETH_ALEN] = {};
 
-	if (!needs_loopback(packet, rewrite))
+	if (!needs_loopback(context, packet, rewrite))
 		return TC_ACT_UNSPEC;
 	mark_sent(context);
 	/* The loopback interface drops packets for another MAC than its own. */

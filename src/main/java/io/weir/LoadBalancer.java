@@ -46,6 +46,7 @@ import io.weir.host.InferredRoles;
 import io.weir.host.NextHopWatch;
 import io.weir.host.OpenResources;
 import io.weir.host.PinOwnership;
+import io.weir.host.ServerMacs;
 import io.weir.metrics.Metrics;
 import io.weir.metrics.Metrics.Format;
 import io.weir.metrics.ReloadCounts;
@@ -142,12 +143,14 @@ public final class LoadBalancer implements Operations {
         NextHopWatch nextHops = resources
                 .add(new NextHopWatch(desired.settings().pinPath()), NextHopWatch::close)
                 .start();
-        Consumer<Set<Endpoint>> reported = nextHops::changed;
+        ServerMacs serverMacs = new ServerMacs(dataplane::writeServerMacs);
+        Consumer<Set<Endpoint>> reported = targets -> {
+            nextHops.changed(targets);
+            dataplane.reviewSourcePorts();
+            serverMacs.update(engine.snapshot());
+        };
         resources
-                .add(
-                        new HostWatch(
-                                engine, HostView.ofKernel(), reported.andThen(_ -> dataplane.reviewSourcePorts())),
-                        HostWatch::close)
+                .add(new HostWatch(engine, HostView.ofKernel(), reported), HostWatch::close)
                 .start(targets(desired));
         this.probes = resources.add(
                 TargetProbes.over(engine, desired.settings().control(), new CheckDetours(dataplane.checks())::put),

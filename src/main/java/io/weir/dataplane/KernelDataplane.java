@@ -270,6 +270,14 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
         });
     }
 
+    /** Sets the MAC addresses of the other servers of each VIP that has a server on this host. For any thread. */
+    public void writeServerMacs(Map<IpAddress, List<byte[]>> macs) {
+        KernelErrors.translate(() -> {
+            HostTables.writeServerMacs(loaded.objects().map(MapShape.SERVER_MACS), macs);
+            return true;
+        });
+    }
+
     /** From now on this node gives out only one of so many shares of the source ports, counted from 0. For any thread. */
     public void shareSourcePorts(int share, int shares) {
         tables.settings().writePortShare(share, shares);

@@ -1,14 +1,17 @@
 package io.weir.host;
 
 import io.weir.libbpf.Interfaces;
+import io.weir.libbpf.OwnAddresses;
 import io.weir.libbpf.RoutingTable;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 
-/** Reads the interfaces and routes of this host from the kernel. Both methods can fail for a short time. */
+/** Reads the interfaces and routes of this host from the kernel. The methods can fail for a short time. */
 public interface HostView {
 
     /** All interface indices, by interface name. */
@@ -22,6 +25,11 @@ public interface HostView {
     /** The interface that leads to each target. A target without a route is absent. */
     Map<Endpoint, String> paths(Set<Endpoint> targets);
 
+    /** The addresses of this host's interfaces. */
+    default Set<IpAddress> addresses() {
+        return Set.of();
+    }
+
     /** Reads from the kernel, in the network namespace of the calling thread. */
     static HostView ofKernel() {
         return new HostView() {
@@ -33,6 +41,11 @@ public interface HostView {
             @Override
             public Map<String, Set<Cidr>> networks() {
                 return HostListeners.networks();
+            }
+
+            @Override
+            public Set<IpAddress> addresses() {
+                return OwnAddresses.all().stream().map(IpAddress::ofBytes).collect(Collectors.toSet());
             }
 
             @Override

@@ -1,11 +1,13 @@
 package io.weir.host;
 
+import io.weir.dataplane.host.Sysctls;
 import io.weir.engine.Snapshot;
 import io.weir.engine.facts.Event;
 import io.weir.engine.loop.Engine;
 import io.weir.libbpf.NetworkChanges;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -46,6 +48,7 @@ public final class HostWatch implements AutoCloseable {
     private final CountDownLatch closed = new CountDownLatch(1);
     private volatile Set<Endpoint> initialTargets = Set.of();
     private volatile Set<Endpoint> reportedTargets = Set.of();
+    private volatile Map<IpAddress, Set<IpAddress>> reportedServers = Map.of();
     private volatile boolean mustRetry;
 
     HostWatch(Engine engine, HostView host) {
@@ -108,7 +111,8 @@ public final class HostWatch implements AutoCloseable {
                 seconds++;
                 if (mustRetry
                         || seconds % INTERFACE_POLL_SECONDS == 0
-                        || !targets().equals(reportedTargets)) {
+                        || !targets().equals(reportedTargets)
+                        || !ServerMacs.servers(engine.snapshot()).equals(reportedServers)) {
                     reportAll();
                 }
             } while (!closed.await(TARGET_POLL_SECONDS, TimeUnit.SECONDS));
@@ -124,9 +128,21 @@ public final class HostWatch implements AutoCloseable {
                 .forEach((name, index) ->
                         links.put(name, new Event.Link(index, networks.getOrDefault(name, Set.of()))));
         engine.tell(new Event.LinksChanged(links));
-        engine.tell(new Event.PathsChanged(host.paths(targets)));
+        engine.tell(new Event.PathsChanged(replyPaths(targets)));
         reportedTargets = targets;
+        reportedServers = ServerMacs.servers(engine.snapshot());
         reported.accept(targets);
+    }
+
+    /** A target on a loopback address is left out, because no peer can have a connection to it. */
+    private Map<Endpoint, String> replyPaths(Set<Endpoint> targets) {
+        Map<Endpoint, String> paths = new HashMap<>(host.paths(targets));
+        Set<IpAddress> own = host.addresses();
+        targets.stream()
+                .filter(target ->
+                        own.contains(target.address()) && !target.address().isLoopback())
+                .forEach(target -> paths.putIfAbsent(target, Sysctls.LOOPBACK));
+        return paths;
     }
 
     /**

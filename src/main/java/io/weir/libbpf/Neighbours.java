@@ -20,6 +20,7 @@ public final class Neighbours implements AutoCloseable {
     private static final int HEADER = 12;
 
     private static final int NDA_DST = 1;
+    private static final int NDA_LLADDR = 2;
     private static final int NDA_CACHEINFO = 3;
     private static final int NDA_PROTOCOL = 12;
     private static final int NDA_FLAGS_EXT = 15;
@@ -48,6 +49,7 @@ public final class Neighbours implements AutoCloseable {
      * An entry of the tables.
      *
      * @param address 4 or 16 bytes, network order
+     * @param mac no bytes while it is unknown
      * @param protocol who made the entry, as RTPROT_*; 0 if unknown
      * @param isManaged whether the kernel keeps its MAC address known by itself
      * @param isFixed whether the kernel never asks for its MAC address: somebody has set it, or the link has none
@@ -58,6 +60,7 @@ public final class Neighbours implements AutoCloseable {
     public record Entry(
             int interfaceIndex,
             byte[] address,
+            byte[] mac,
             int protocol,
             boolean isManaged,
             boolean isFixed,
@@ -85,6 +88,7 @@ public final class Neighbours implements AutoCloseable {
         return new Entry(
                 message.body().getInt(4),
                 attributes.bytes(NDA_DST),
+                attributes.bytes(NDA_LLADDR),
                 protocol.length == 0 ? 0 : protocol[0] & 0xff,
                 (attributes.number(NDA_FLAGS_EXT) & NTF_EXT_MANAGED) != 0,
                 (state & (NUD_PERMANENT | NUD_NOARP)) != 0,

@@ -13,6 +13,7 @@ import io.weir.libbpf.BpfException;
 import io.weir.libbpf.BpfMap;
 import io.weir.libbpf.Cpus;
 import io.weir.libbpf.TestRun;
+import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -103,6 +104,16 @@ public final class DataPath implements AutoCloseable {
         for (Family family : Family.values()) {
             surroundings.change("ip neighbour replace " + role.address(family) + " lladdr " + mac + " dev "
                     + role.side().device() + " nud permanent");
+        }
+    }
+
+    /** Gives this host an address during some steps. The maps do not change, as when the node's process is dead. */
+    void holding(IpAddress address, Runnable steps) {
+        surroundings.change("ip route add local " + address + " dev lo table local");
+        try {
+            steps.run();
+        } finally {
+            surroundings.change("ip route del local " + address + " dev lo table local");
         }
     }
 

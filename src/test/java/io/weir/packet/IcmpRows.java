@@ -250,7 +250,7 @@ final class IcmpRows {
      *
      * @param quoted how many bytes after the IP header are quoted
      */
-    private static Packet error(Story story, Role by, Role to, Packet about, int quoted) {
+    static Packet error(Story story, Role by, Role to, Packet about, int quoted) {
         byte[] network = about.network();
         int header = story.v4() ? 20 : 40;
         byte[] quote = quoted > network.length ? network : Arrays.copyOf(network, header + quoted);

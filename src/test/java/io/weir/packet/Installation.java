@@ -57,6 +57,7 @@ final class Installation {
             links(arena);
             localMacs(arena);
             addresses(arena);
+            DataPath.deleteAll(map(MapShape.SERVER_MACS));
             targets(arena);
             groups(setup, arena);
             routes(setup, arena);

@@ -20,6 +20,7 @@ final class Rows {
                         LinkRows.all(),
                         UdpRows.all(),
                         PromotionRows.all(),
+                        EndpointRows.all(),
                         SharedPortRows.all(),
                         DirectRows.all(),
                         RangeRows.all(),

@@ -127,6 +127,8 @@ public final class Surroundings implements AutoCloseable {
         return """
                 ip route add 198.51.100.0/24 via 192.0.2.1
                 ip -6 route add 2001:db8:f::/64 via 2001:db8:c::1
+                ip route add 203.0.113.0/24 via 192.0.2.1
+                ip -6 route add 2001:db8:a::/64 via 2001:db8:c::1
                 ip route add unreachable 10.9.0.0/24
                 ip -6 route add unreachable 2001:db8:9::/64
                 ip route add 10.8.0.0/24 encap ip id 1 dst 10.0.0.250 via 10.0.0.250 dev servers0

@@ -62,6 +62,16 @@ public final class NodeAbi {
         private OwnAddress() {}
     }
 
+    /** The MAC address of another server of a VIP with direct server return. */
+    public static final class ServerMac {
+        public static final Layout LAYOUT = Layout.of("server_mac");
+        public static final Field VIP = LAYOUT.field("vip");
+        public static final Field MAC = LAYOUT.field("mac");
+        public static final Field FAMILY = LAYOUT.field("family");
+
+        private ServerMac() {}
+    }
+
     /** The interface by which fragments wait for the first one of their datagram. */
     public static final class WaitingLine {
         public static final Layout LAYOUT = Layout.of("waiting_line");

@@ -164,6 +164,26 @@ public final class HostTables {
         replace(addresses, wanted);
     }
 
+    /**
+     * Writes the map {@code server_macs}, see {@code bpf/endpoint.h}. For any thread.
+     *
+     * @param macs by VIP, the MAC addresses of its servers on other hosts, six bytes each
+     */
+    public static void writeServerMacs(BpfMap map, Map<IpAddress, List<byte[]>> macs) {
+        Map<ByteBuffer, byte[]> wanted = new HashMap<>();
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment struct = NodeAbi.ServerMac.LAYOUT.allocate(arena);
+            macs.forEach((vip, servers) -> servers.forEach(mac -> {
+                struct.fill((byte) 0);
+                Addresses.write(struct, NodeAbi.ServerMac.VIP, vip);
+                NodeAbi.ServerMac.FAMILY.set(struct, Addresses.number(vip.family()));
+                struct.asSlice(NodeAbi.ServerMac.MAC.offset()).copyFrom(MemorySegment.ofArray(mac));
+                wanted.put(key(struct), PRESENT);
+            }));
+        }
+        replace(map, wanted);
+    }
+
     /** Writes present entries before it deletes old ones, so that no packet misses one. */
     private static void replace(BpfMap map, Map<ByteBuffer, byte[]> wanted) {
         List<ByteBuffer> gone = new ArrayList<>();

@@ -6,6 +6,7 @@ import io.weir.engine.facts.State;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Image.Hook;
 import io.weir.model.Desired;
+import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import java.util.Collection;
 import java.util.EnumSet;
@@ -20,6 +21,8 @@ import java.util.stream.Collectors;
 /** Where the data path should be attached, and why. */
 public final class Hooks {
 
+    private static final String LOOPBACK = "lo";
+
     private Hooks() {}
 
     static Map<String, Hook> wanted(State state, ReplyPaths replies, Image installed) {
@@ -27,8 +30,10 @@ public final class Hooks {
         Settings.XdpMode mode = desired.settings().xdpMode();
         Map<String, Hook> hooks = new HashMap<>();
         for (String name : purposes(state, replies).keySet()) {
+            // The loopback interface has no native XDP, and its replies have partial checksums.
+            boolean needsTc = name.equals(LOOPBACK) && isOnlyFound(state, replies, name);
             link(state, name)
-                    .map(link -> new Hook(link.index(), mode))
+                    .map(link -> new Hook(link.index(), needsTc ? Settings.XdpMode.TC : mode))
                     .or(() -> renamed(state, installed, name))
                     .ifPresent(hook -> hooks.put(name, hook));
         }
@@ -53,7 +58,7 @@ public final class Hooks {
         desired.settings()
                 .replyInterfaces()
                 .<Collection<String>>map(names -> names)
-                .orElse(replies.targets().keySet())
+                .orElseGet(() -> replyInterfaces(desired, replies))
                 .forEach(name -> add(purposes, name, Purpose.REPLY));
         state.overrides().forEach((name, attached) -> {
             if (attached) {
@@ -61,6 +66,19 @@ public final class Hooks {
             }
         });
         return purposes;
+    }
+
+    /**
+     * The replies of a target on this host are translated where they leave it. They pass the loopback interface only when this node
+     * carries a peer's flow whose source address has moved here.
+     */
+    private static Collection<String> replyInterfaces(Desired desired, ReplyPaths replies) {
+        Set<String> names = new HashSet<>(replies.targets().keySet());
+        if (!desired.settings().control().cluster().sharesFlows()
+                || desired.proxies().stream().noneMatch(Proxy::translatesSource)) {
+            names.remove(LOOPBACK);
+        }
+        return names;
     }
 
     /** The numbers of the interfaces by which clients come. */

@@ -276,7 +276,7 @@ final class Model {
                 && !choice.isTargetPort(answer.sourcePort())) {
             throw new Refusal(Reason.ICMP_UNMATCHED);
         }
-        Rewrite flow = quoted(hook, answer);
+        Rewrite flow = quoted(hook, packet, answer);
         if (flow == null) {
             throw new Refusal(Reason.ICMP_UNMATCHED);
         }
@@ -289,11 +289,11 @@ final class Model {
     }
 
     /** What the quoted packet's flow makes of an answer to it; null if there is none. */
-    private Rewrite quoted(Hook hook, Key answer) {
+    private Rewrite quoted(Hook hook, Reading packet, Key answer) {
         for (Set<State> states : List.of(Flow.CONFIRMED, Flow.HALF_OPEN, Flow.SHADOWED)) {
             Flow flow = memory.table.ofTarget(answer, states, memory.now);
             if (flow != null && (states != Flow.SHADOWED || Peers.resolve(flow, choice))) {
-                return Rewrite.of(flow, true);
+                return Output.isLeftToPeer(hook, packet, flow) ? null : Rewrite.of(flow, true);
             }
         }
         for (Set<State> states : List.of(Flow.CONFIRMED, Flow.HALF_OPEN, Flow.SHADOWED)) {

@@ -2,7 +2,9 @@ package io.weir.packet.model;
 
 import io.weir.dataplane.abi.Reason;
 import io.weir.packet.Hook;
+import io.weir.packet.Role;
 import io.weir.packet.Side;
+import io.weir.packet.Tables.State;
 import io.weir.packet.model.Model.Outcome;
 import java.util.Set;
 
@@ -30,6 +32,14 @@ final class Output {
         }
         memory.count(Reason.REPLY_UNPROVEN);
         return false;
+    }
+
+    /** Whether this host's own reply to a peer's flow is on its way to that peer. No history gives this host a VIP. */
+    static boolean isLeftToPeer(Hook hook, Reading packet, Flow flow) {
+        return hook == Hook.EGRESS
+                && flow.state == State.SHADOWED
+                && packet.source.equals(Role.OWN_TARGET.address(packet.family))
+                && Way.hasGateway(packet.destination);
     }
 
     /** Ends the translation for obstacles that drop the packet or pass it on unchanged. */

@@ -76,6 +76,9 @@ final class Unconfirmed {
         if (shadowed == null || !Peers.resolve(shadowed, choice)) {
             return null;
         }
+        if (Output.isLeftToPeer(hook, packet, shadowed)) {
+            throw new Refusal(Reason.NOT_SERVICE);
+        }
         boolean takes = (packet.tcpFlags & SYN) == 0 && output.isFromTarget(hook, side, packet);
         return new Found(shadowed, true, takes && confirm(packet, shadowed, true));
     }

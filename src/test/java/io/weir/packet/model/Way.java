@@ -25,7 +25,7 @@ record Way(Reason obstacle, Side side, Mac next) {
         if (address.isLinkLocal()) {
             return new Way(Reason.LINK_LOCAL, side(address).orElse(Side.LOOPBACK), Mac.NONE);
         }
-        if (isIn(address, "198.51.100.0/24", "2001:db8:f::/64")) {
+        if (hasGateway(address)) {
             return new Way(Reason.NONE, Side.CLIENTS, Role.ROUTER.mac());
         }
         if (isIn(address, "10.9.0.0/24", "2001:db8:9::/64")) {
@@ -41,6 +41,12 @@ record Way(Reason obstacle, Side side, Mac next) {
         return neighbour(address, side.get())
                 .map(neighbour -> new Way(Reason.NONE, side.get(), neighbour.mac()))
                 .orElseGet(() -> new Way(Reason.NO_NEIGHBOUR, side.get(), Mac.NONE));
+    }
+
+    /** Whether an address is behind the router, as far clients and the VIPs are. */
+    static boolean hasGateway(IpAddress address) {
+        return isIn(address, "198.51.100.0/24", "2001:db8:f::/64")
+                || isIn(address, "203.0.113.0/24", "2001:db8:a::/64");
     }
 
     /** Whether packets from an address may arrive on an interface. For tunnels this is unknown, so all are allowed. */

@@ -1,0 +1,250 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.lab.Office.At;
+import io.weir.libbpf.BpfMap;
+import io.weir.testing.LabTest;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * A pair whose nodes are also its only servers, in every mode.
+ *
+ * <pre>
+ *   client ── router ──┬──────┬──────┬──  one switch
+ *                 neighbour  lb1    lb2
+ * </pre>
+ */
+@LabTest
+class ServersOnNodesTest {
+
+    private static final At VIP = new At("192.0.2.80", "2001:db8::80");
+    private static final At DIRECT_VIP = new At("192.0.2.81", "2001:db8::81");
+    private static final At ROUTER = new At("192.0.2.254", "2001:db8::fe");
+
+    private static final Service FULL_NAT = new Service(VIP, 81, 9081, ":mode :full-nat");
+    private static final Service HAIRPIN = new Service(VIP, 82, 9082, ":hairpin true");
+    private static final Service NAT = new Service(VIP, 83, 9083, ":mode :nat");
+    private static final Service DIRECT = new Service(DIRECT_VIP, 84, 84, ":mode :dsr");
+    private static final List<Service> SERVICES = List.of(FULL_NAT, HAIRPIN, NAT, DIRECT);
+
+    /** More than the links' MTU, and less than that of the loopback interface. */
+    private static final String LARGE = "x".repeat(20_000);
+
+    private record Service(At vip, int port, int targetPort, String keys) {}
+
+    private record Node(Host host, At at, Weir weir) {}
+
+    private record Open(String what, Conversation conversation, String server, String question) {}
+
+    private final Lab lab = new Lab();
+    private final Host fabric = lab.host("switch");
+    private final Host router = lab.host("router");
+    private final Host client = lab.host("client");
+    private final Host neighbour = lab.host("neighbour");
+    private final List<Open> open = new ArrayList<>();
+
+    @AfterEach
+    void cleanUp() {
+        lab.close();
+    }
+
+    @Test
+    void the_backup_takes_no_connection_over_and_all_survive_each_move_of_the_vips() throws Exception {
+        buildNetwork();
+        Node first = node(1);
+        Node second = node(2);
+        moveVips(second, first);
+        List<Program> programs = List.of(start(first, second), start(second, first));
+        programs.forEach(program -> program.await(line -> line.contains(" ready: ")));
+        for (Node node : List.of(first, second)) {
+            Await.until("a node knows the other server in both families", () -> serverMacs(node) == 2);
+        }
+
+        connect(client, FULL_NAT);
+        connect(second.host(), FULL_NAT);
+        connect(neighbour, HAIRPIN);
+        connect(client, NAT);
+        connect(client, DIRECT);
+        Await.until("the backup has all connections as shadows", () -> {
+            askAll("at first"); // with direct return, UDP is confirmed a second after its first datagram
+            return shadows(second) == open.size() || connections(second) > 0;
+        });
+        askAll("with shadows");
+        assertThat(connections(second)).as("connections of the backup").isZero();
+
+        moveVips(first, second);
+        askAll("after the move");
+        programs.forEach(Program::kill);
+        moveVips(second, first);
+        askAll("after the move back, without processes");
+    }
+
+    private void buildNetwork() {
+        fabric.run("ip link add fabric type bridge && ip link set fabric up");
+        router.forward();
+        plug(router, ROUTER);
+        plug(neighbour, Office.NEIGHBOUR);
+        lab.link(router, "client", client, "eth0");
+        router.address("client", "198.51.100.1/24", "2001:db8:1::1/64");
+        client.address("eth0", Office.CLIENT.v4() + "/24", Office.CLIENT.v6() + "/64");
+        client.defaultRoute("198.51.100.1", "2001:db8:1::1");
+    }
+
+    private void plug(Host host, At at) {
+        lab.link(fabric, "p-" + host.role(), host, "eth0");
+        fabric.run("ip link set p-" + host.role() + " master fabric");
+        host.address("eth0", at.v4() + "/24", at.v6() + "/64");
+    }
+
+    private Node node(int number) {
+        Host host = lab.host("lb" + number);
+        At at = new At("192.0.2." + number, "2001:db8::" + number);
+        plug(host, at);
+        host.defaultRoute(ROUTER.v4(), ROUTER.v6());
+        addVip(host, DIRECT_VIP, "lo");
+        host.run("for f in -4 -6; do ip $f rule add sport %d table 100; done".formatted(NAT.targetPort()));
+        for (Service service : SERVICES) {
+            for (String address : (service.equals(DIRECT) ? DIRECT_VIP : at).both()) {
+                Backend.start(
+                        host, host.role(), new InetSocketAddress(InetAddress.ofLiteral(address), service.targetPort()));
+            }
+        }
+        return new Node(host, at, new Weir(host, host.role()));
+    }
+
+    /** A deprecated address is not chosen for the host's own connections. */
+    private static void addVip(Host host, At vip, String device) {
+        host.run("ip addr add %s/32 dev %s; ip addr add %s/128 dev %2$s nodad preferred_lft 0"
+                .formatted(vip.v4(), device, vip.v6()));
+    }
+
+    private Program start(Node node, Node peer) throws IOException {
+        Path keyring = lab.write("keyring-" + node.host().role(), "0123456789abcdef".repeat(4) + "\n");
+        Files.setPosixFilePermissions(keyring, PosixFilePermissions.fromString("rw-------"));
+        StringBuilder proxies = new StringBuilder();
+        for (Service service : SERVICES) {
+            for (int family : List.of(4, 6)) {
+                proxies.append("""
+                        {:name "p%d-%d" :listen {:interfaces ["eth0"] :address "%s" :port %1$d} %s
+                         :algorithm :round-robin :default-target [{:ip "%s" :port %d} {:ip "%s" :port %6$d}]}
+                        """.formatted(
+                                service.port(),
+                                family,
+                                service.vip().of(family),
+                                service.keys(),
+                                node.at().of(family),
+                                service.targetPort(),
+                                peer.at().of(family)));
+            }
+        }
+        return node.weir().begin("""
+                {:proxies [%s]
+                 :settings {:pin-path "%s" :max-connections 2000 :admin-api {:enabled true}
+                            :cluster {:enabled true :node-id "%s" :bind-address "%s" :seeds ["%s:7946"]
+                                      :keyring-file "%s"}}}
+                """.formatted(
+                        proxies,
+                        node.weir().pins(),
+                        node.host().role(),
+                        node.at().v4(),
+                        peer.at().v4(),
+                        keyring));
+    }
+
+    /** Does what VRRP would. The server of the NAT proxy on the backup answers through the master. */
+    private void moveVips(Node from, Node to) {
+        from.host().run("ip addr flush dev eth0 to %s; ip addr flush dev eth0 to %s".formatted(VIP.v4(), VIP.v6()));
+        addVip(to.host(), VIP, "eth0");
+        for (int family : List.of(4, 6)) {
+            from.host()
+                    .run("ip -%d route replace default via %s table 100"
+                            .formatted(family, to.at().of(family)));
+            to.host().run("ip -%d route replace default via %s table 100".formatted(family, ROUTER.of(family)));
+        }
+        String mac = to.host()
+                .run("ip -o link show dev eth0 | sed 's/.*ether \\([^ ]*\\).*/\\1/'")
+                .strip();
+        for (Host host : List.of(router, neighbour, from.host())) {
+            host.run("for a in %s %s %s %s; do ip neigh replace $a lladdr %s dev eth0; done"
+                    .formatted(VIP.v4(), VIP.v6(), DIRECT_VIP.v4(), DIRECT_VIP.v6(), mac));
+        }
+    }
+
+    /** Opens a TCP connection and a UDP socket to each server, in each family. */
+    private void connect(Host from, Service service) throws IOException {
+        for (String vip : service.vip().both()) {
+            for (boolean tcp : List.of(true, false)) {
+                String what = "%s from %s to %s, %s".formatted(tcp ? "TCP" : "UDP", from.role(), vip, service.keys());
+                List<String> servers = new ArrayList<>();
+                for (int i = 0; i < 2; i++) {
+                    Conversation conversation = lab.closes(
+                            tcp
+                                    ? Conversation.tcp(from, vip, service.port())
+                                    : Conversation.udp(from, vip, service.port()));
+                    servers.add(conversation.seen().server());
+                    open.add(new Open(what, conversation, servers.getLast(), tcp ? LARGE : "small"));
+                }
+                assertThat(servers).as(what).containsExactlyInAnyOrder("lb1", "lb2");
+            }
+        }
+    }
+
+    private void askAll(String when) {
+        for (Open one : open) {
+            String what = one.what() + ", server " + one.server() + ", " + when;
+            try {
+                assertThat(one.conversation().seen(one.question() + when).server())
+                        .as(what)
+                        .isEqualTo(one.server());
+            } catch (IOException failed) {
+                throw new AssertionError(what, failed);
+            }
+        }
+    }
+
+    private static int shadows(Node node) {
+        return api(node, "cluster/nodes").at("/lb1/shadows").asInt();
+    }
+
+    private static int connections(Node node) {
+        return api(node, "connections/count").required("count").asInt();
+    }
+
+    private static JsonNode api(Node node, String path) {
+        try {
+            return new ObjectMapper().readTree(node.host().run("curl -s http://127.0.0.1:8081/api/v1/" + path));
+        } catch (IOException malformed) {
+            throw new UncheckedIOException(malformed);
+        }
+    }
+
+    private static int serverMacs(Node node) {
+        AtomicInteger count = new AtomicInteger();
+        try (Stream<Path> pins = Files.walk(node.weir().pins());
+                BpfMap map = BpfMap.open(pins.filter(pin -> pin.endsWith(MapShape.SERVER_MACS))
+                        .findFirst()
+                        .orElseThrow())) {
+            map.forEach((_, _) -> count.incrementAndGet());
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+        return count.get();
+    }
+}
