@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Upgrades a node under traffic: upgrade.sh REVISION runs that revision of this repository, kills it, and starts this one over its
-# pins. Fails if a connection is lost. Needs root, git and python3; takes three minutes, most of them to build the revision.
+# pins. Fails if a connection is lost or miscounted. Needs root, git and python3; takes three minutes, most of them to build the revision.
 set -euo pipefail
 
 revision=${1:?"say which revision to upgrade from, such as a tag"}
@@ -43,6 +43,22 @@ await() {
 	exit 1
 }
 
+# Waits until the proxy has this many open connections.
+await_open() {
+	local open
+	for ((i = 0; i < 10; i++)); do
+		open=$("${lb[@]}" "$new/weir" status --json |
+			python3 -c 'import json, sys; print(json.load(sys.stdin)["targets"][0]["volume"]["active"])')
+		if ((open == $1)); then
+			echo "open connections: $open"
+			return
+		fi
+		sleep 0.2
+	done
+	echo "upgrade: the status counts $open open connections, but there are $1" >&2
+	exit 1
+}
+
 if [[ ! -d $old ]]; then
 	git clone --quiet "$new" "$old"
 	git -C "$old" checkout --quiet "$revision"
@@ -50,7 +66,7 @@ fi
 cat >"$work/web.edn" <<EDN
 {:proxies [{:name "web" :listen {:interfaces ["front"] :address "192.0.2.80" :port 80}
             :default-target {:ip "10.77.2.2" :port 8080}}]
- :settings {:pin-path "$pins"}}
+ :settings {:pin-path "$pins" :admin-api {:enabled true}}}
 EDN
 "$old/weir" check "$work/web.edn" >/dev/null
 "$new/weir" check "$work/web.edn" >/dev/null
@@ -87,8 +103,10 @@ wait "$former" 2>/dev/null || true
 processes+=($!)
 await "ready:" "$work/new.log"
 grep -o "adopted .*" "$work/new.log"
+await_open 20 # those that talk.py holds
 kill -USR1 "$talk" || true # if it has failed, its log says why
 status=0
 wait "$talk" || status=$?
 cat "$work/talk.log"
+await_open 0
 exit "$status"

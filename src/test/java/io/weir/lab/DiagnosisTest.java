@@ -198,7 +198,8 @@ class DiagnosisTest {
                         .path("targets")
                         .valueStream()
                         .anyMatch(row -> row.path("proxy-name").asText().equals("counted")
-                                && row.at("/volume/active").asInt() == 2
+                                && row.path("opened").asInt() == 2
+                                && row.at("/volume/active").asInt() == 1
                                 && row.at("/volume/open").asInt() == 1));
     }
 
