@@ -38,6 +38,7 @@ struct abi {
 	struct fragment_key fragment_key;
 	struct fragment fragment;
 	struct link link;
+	struct retiring_link retiring_link;
 	struct own_address own_address;
 	struct server_mac server_mac;
 	struct settings settings;

@@ -214,6 +214,14 @@ struct {
 	__type(value, struct link);
 } links SEC(".maps");
 
+struct {
+	__uint(type, BPF_MAP_TYPE_HASH);
+	__uint(map_flags, BPF_F_NO_PREALLOC);
+	__uint(max_entries, 65536);
+	__type(key, struct retiring_link);
+	__type(value, __u32);
+} retiring_links SEC(".maps");
+
 /* :allow and :deny of all proxies. While a list is replaced, it is here twice. */
 struct {
 	__uint(type, BPF_MAP_TYPE_LPM_TRIE);

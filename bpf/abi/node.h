@@ -25,6 +25,13 @@ struct link {
 };
 WEIR_ASSERT_SIZE(struct link, 8);
 
+/* An interface that has lost its listeners, and stays attached only for their connections. */
+struct retiring_link {
+	__u32 interface;
+	__u32 proxy; /* 0 in the entry that every such interface has; the others are for the next process, and name proxies that have moved away */
+};
+WEIR_ASSERT_SIZE(struct retiring_link, 8);
+
 /*
  * A local MAC is a destination address that an interface accepts. Its key is the first six bytes of a frame, followed by the low 16
  * bits of the interface's index. An interface may have several, for example the virtual MACs of VRRP.
@@ -61,6 +68,7 @@ enum settings_flag {
 	SETTINGS_KEYED = 64, /* select targets with hash_key */
 	SETTINGS_PROTECT = 128, /* drop clients' packets that go straight to targets, see output/guard.h */
 	SETTINGS_LIMIT_CONNECTIONS = 256, /* some target has :max-connections */
+	SETTINGS_RETIRING = 512, /* the map retiring_links has entries */
 };
 
 /* The only element of its map. The node writes it while packets pass. Times are in jiffies. */

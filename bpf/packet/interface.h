@@ -37,6 +37,14 @@ static __always_inline __u32 bond_of(__u32 interface)
 	return link && link->master ? link->master : interface;
 }
 
+/* Whether an interface is attached only for the connections that it has, and takes no new ones. */
+__noinline bool is_retiring(__u32 interface)
+{
+	struct retiring_link key = { .interface = bond_of(interface) };
+
+	return bpf_map_lookup_elem(&retiring_links, &key) != NULL;
+}
+
 static __always_inline bool is_own_address(__u8 family, const __be32 *address)
 {
 	struct own_address key = { .family = family };

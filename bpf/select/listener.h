@@ -63,6 +63,13 @@ static __always_inline bool may_be_in_range(__be16 port)
 	return settings && settings->ranges >> (bpf_ntohs(port) >> 10) & 1;
 }
 
+static __always_inline bool has_retiring_links(void)
+{
+	const struct settings *settings = settings_find();
+
+	return settings && settings->flags & SETTINGS_RETIRING;
+}
+
 /* One of a listener's :source-addresses of a family, wrapping around; SOURCE_NONE if it has none. */
 static __always_inline __u8 nth_source(const struct service *service, __u8 family, __u32 n)
 {
@@ -95,7 +102,8 @@ __noinline bool is_for_own_address(struct packet *packet)
 
 /*
  * Looks for a listener by VIP, and then by interface. The latter is skipped for a packet with a VLAN tag, which belongs to another
- * interface than the one where it arrived. A listener for a single port wins over one for a range.
+ * interface than the one where it arrived. A listener for a single port wins over one for a range. A VIP is served on
+ * every attached interface but a retiring one.
  */
 static __always_inline struct service *listener_find(const struct packet *packet)
 {
@@ -112,6 +120,8 @@ static __always_inline struct service *listener_find(const struct packet *packet
 	service = bpf_map_lookup_elem(&services, &key.listener);
 	if (!service && ranged)
 		service = bpf_map_lookup_elem(&ranges, &key);
+	if (service && has_retiring_links() && is_retiring(packet->interface))
+		return NULL;
 	if (service || packet->flags & PACKET_VLAN)
 		return service;
 	__builtin_memset(key.listener.address, 0, sizeof(key.listener.address));

@@ -50,10 +50,12 @@ import io.weir.model.IpAddress;
 import io.weir.model.Settings;
 import io.weir.persistence.PersistenceTable;
 import io.weir.stats.Cursor;
+import io.weir.stats.DataPathCounts.Place;
 import io.weir.stats.EventSource;
 import io.weir.stats.IndexLookup;
 import io.weir.stats.TargetLoads;
 import io.weir.stats.TrackedFlows;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -303,6 +305,19 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
     @Override
     public long flowsOn(int proxy, int target) {
         return KernelErrors.translate(() -> halfOpen.on(proxy, target) + counters.open(proxy, target));
+    }
+
+    @Override
+    public Map<Integer, Duration> oldestFlows() {
+        return KernelErrors.translate(() -> flowTable().oldestFlows());
+    }
+
+    @Override
+    public int highestProxy() {
+        return KernelErrors.translate(() -> counters.connections().keySet().stream()
+                .mapToInt(Place::proxy)
+                .max()
+                .orElse(0));
     }
 
     @Override

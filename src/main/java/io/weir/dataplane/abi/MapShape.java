@@ -37,6 +37,7 @@ public final class MapShape {
     public static final String OWN_ADDRESSES = "own_addresses";
     public static final String SERVER_MACS = "server_macs";
     public static final String TARGET_HOSTS = "target_hosts";
+    public static final String RETIRING_LINKS = "retiring_links";
     public static final String CLIENT_LINKS = "client_links";
     public static final String INVITATIONS = "invitations";
     public static final String SETTINGS = "settings";

@@ -12,6 +12,7 @@ public final class NodeAbi {
     public static final int SETTINGS_KEYED = 64;
     public static final int SETTINGS_PROTECT = 128;
     public static final int SETTINGS_LIMIT_CONNECTIONS = 256;
+    public static final int SETTINGS_RETIRING = 512;
 
     public static final int LINK_REDIRECT = 1;
     public static final int LINK_SCATTERED = 2;
@@ -51,6 +52,15 @@ public final class NodeAbi {
         public static final Field MASTER = LAYOUT.field("master");
 
         private Link() {}
+    }
+
+    /** An interface that is attached only for the connections of former listeners. */
+    public static final class RetiringLink {
+        public static final Layout LAYOUT = Layout.of("retiring_link");
+        public static final Field INTERFACE = LAYOUT.field("interface");
+        public static final Field PROXY = LAYOUT.field("proxy");
+
+        private RetiringLink() {}
     }
 
     /** An address of this host. */

@@ -17,8 +17,11 @@ import io.weir.stats.Cursor;
 import io.weir.stats.TrackedFlows.TrackedFlow;
 import java.lang.foreign.Arena;
 import java.lang.foreign.ValueLayout;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -86,6 +89,24 @@ public final class FlowTable {
                 });
             }
         }
+    }
+
+    /** See {@link io.weir.engine.image.ActiveFlows#oldestFlows}. A closing flow counts, because its last packets need translating. */
+    public Map<Integer, Duration> oldestFlows() {
+        long now = Counters.jiffies(maps.apply(MapShape.EXPIRY));
+        Map<Integer, Duration> oldest = new HashMap<>();
+        walkRecords(maps.apply(MapShape.FLOWS), stored -> {
+            FlowState state = stored.state();
+            if (stored.isOpen() || (state != FlowState.SILENT && state != FlowState.REPLACED)) {
+                Duration age = jiffies.since(stored.get(FlowAbi.Flow.CREATED), now);
+                Duration known = oldest.get(stored.proxy());
+                if (known == null || age.compareTo(known) > 0) {
+                    oldest.put(stored.proxy(), age);
+                }
+            }
+            return true;
+        });
+        return oldest;
     }
 
     /** A walk over the buckets that can pause. */

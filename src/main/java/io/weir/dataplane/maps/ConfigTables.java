@@ -28,6 +28,7 @@ public final class ConfigTables implements AutoCloseable {
     private final PortTable ports;
     private final SettingsTable settings;
     private final GuardTables guards;
+    private final RetiringTable retiring;
     private final ConnectionTable connections;
     private final AccessLists access;
     private final ProxyTable proxies;
@@ -62,6 +63,7 @@ public final class ConfigTables implements AutoCloseable {
         this.ports = new PortTable(maps.apply(MapShape.PORTS));
         this.settings = new SettingsTable(maps.apply(MapShape.SETTINGS));
         this.guards = new GuardTables(maps.apply(MapShape.TARGET_HOSTS), maps.apply(MapShape.CLIENT_LINKS));
+        this.retiring = new RetiringTable(maps.apply(MapShape.RETIRING_LINKS));
         this.access = new AccessLists(maps.apply(MapShape.ACCESS_LISTS));
         this.proxies = new ProxyTable(maps.apply(MapShape.PROXY_OPTIONS), settings);
         this.loads = new LoadTable(maps.apply(MapShape.LOADS));
@@ -151,7 +153,7 @@ public final class ConfigTables implements AutoCloseable {
                 routes,
                 ports.read(),
                 hooks,
-                settings.parameters(jiffies).with(guards.links(), loads.limits()));
+                settings.parameters(jiffies).with(guards.links(), loads.limits(), retiring.read()));
     }
 
     /** Carries out a write to a map. Ignores {@link Write.Attach} and {@link Write.Detach}. */
@@ -189,6 +191,7 @@ public final class ConfigTables implements AutoCloseable {
             case Write.PutPort put -> ports.put(put.port(), put.bits());
             case Write.PutParameters put -> {
                 guards.putLinks(put.parameters().guarded());
+                retiring.put(put.parameters().retiring());
                 loads.putLimits(put.parameters().maxConnections());
                 settings.write(put.parameters(), jiffies);
             }

@@ -130,11 +130,12 @@ public final class SettingsTable implements AutoCloseable {
                         | (isProven(limits.perTarget()) ? NodeAbi.SETTINGS_PROVEN_TARGETS : 0)
                         | (parameters.hashKey().equals(HashKey.NONE) ? 0 : NodeAbi.SETTINGS_KEYED)
                         | (parameters.guarded().isEmpty() ? 0 : NodeAbi.SETTINGS_PROTECT)
+                        | (parameters.retiring().isEmpty() ? 0 : NodeAbi.SETTINGS_RETIRING)
                         | (parameters.maxConnections().isEmpty() ? 0 : NodeAbi.SETTINGS_LIMIT_CONNECTIONS));
         write(NodeAbi.Settings.SEED, parameters.seed());
     }
 
-    /** Without the guarded interfaces and the limits of targets, which are in maps of their own. */
+    /** Without the guarded and retiring interfaces and the limits of targets, which are in maps of their own. */
     public Image.Parameters parameters(Jiffies jiffies) {
         long flags = read(NodeAbi.Settings.FLAGS);
         return new Image.Parameters(
@@ -162,6 +163,7 @@ public final class SettingsTable implements AutoCloseable {
                 memory.readLong(0, NodeAbi.Settings.RANGES.offset()),
                 new HashKey(memory.readLong(0, hashKey(0)), memory.readLong(0, hashKey(1))),
                 Set.of(),
+                Map.of(),
                 Map.of());
     }
 

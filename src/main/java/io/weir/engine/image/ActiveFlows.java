@@ -1,6 +1,8 @@
 package io.weir.engine.image;
 
 import io.weir.engine.DataplaneException;
+import java.time.Duration;
+import java.util.Map;
 
 /**
  * Port: the number of active flows of each target. The engine asks it before it reuses the index of a removed target, and during
@@ -24,5 +26,19 @@ public interface ActiveFlows {
      */
     default long flowsOn(int proxy, int target) {
         return flowsOn(target);
+    }
+
+    /**
+     * The age of each proxy's oldest flow that has not ended, by the proxy's number. Those of peers count. It walks the flow table.
+     *
+     * @throws DataplaneException if the table cannot be read
+     */
+    default Map<Integer, Duration> oldestFlows() {
+        return Map.of();
+    }
+
+    /** The highest number of a proxy that may still have connections, also of a removed one; 0 if there is none. */
+    default int highestProxy() {
+        return 0;
     }
 }

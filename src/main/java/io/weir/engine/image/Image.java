@@ -155,6 +155,8 @@ public record Image(
      * @param hashKey the secret for the choice of a target
      * @param guarded interfaces by which clients reach targets only through listeners
      * @param maxConnections of the targets that have a limit, by their indices
+     * @param retiring the interfaces that are attached only for the connections of former listeners, by index. Each has the numbers of
+     *     the proxies that have listened there and still exist
      */
     public record Parameters(
             Settings.Timeouts timeouts,
@@ -165,20 +167,24 @@ public record Image(
             long ranges,
             HashKey hashKey,
             Set<Integer> guarded,
-            Map<Integer, Integer> maxConnections) {
+            Map<Integer, Integer> maxConnections,
+            Map<Integer, Set<Integer>> retiring) {
         public Parameters {
+            retiring = Map.copyOf(retiring);
             maxConnections = Map.copyOf(maxConnections);
             guarded = Set.copyOf(guarded);
         }
 
         /** Without listeners that have several ports, and without guards. */
         public Parameters(Settings.Timeouts timeouts, boolean events, boolean totals, int seed, RateLimits limits) {
-            this(timeouts, events, totals, seed, limits, 0, HashKey.NONE, Set.of(), Map.of());
+            this(timeouts, events, totals, seed, limits, 0, HashKey.NONE, Set.of(), Map.of(), Map.of());
         }
 
         /** With what other maps than the settings hold. */
-        public Parameters with(Set<Integer> interfaces, Map<Integer, Integer> connections) {
-            return new Parameters(timeouts, events, totals, seed, limits, ranges, hashKey, interfaces, connections);
+        public Parameters with(
+                Set<Integer> interfaces, Map<Integer, Integer> connections, Map<Integer, Set<Integer>> retiring) {
+            return new Parameters(
+                    timeouts, events, totals, seed, limits, ranges, hashKey, interfaces, connections, retiring);
         }
 
         /** Without limits of new connections. */

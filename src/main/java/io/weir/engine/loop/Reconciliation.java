@@ -46,6 +46,7 @@ final class Reconciliation {
     private final Installer installer;
     private final ActiveFlows activeFlows;
     private final PeriodicCounts counts;
+    private final RetirementChecks retirementChecks;
     private final Outlet outlet;
     private final PeerMail mail;
 
@@ -66,6 +67,7 @@ final class Reconciliation {
         this.installer = new Installer(dataplane);
         this.activeFlows = activeFlows;
         this.counts = new PeriodicCounts(tallies, activeFlows);
+        this.retirementChecks = new RetirementChecks(activeFlows);
         this.outlet = outlet;
         this.mail = mail;
     }
@@ -207,7 +209,11 @@ final class Reconciliation {
     private void turn(List<Letter> letters, boolean factsChanged, long now) {
         Set<Integer> idle = idleTargets(now);
         boolean due = (backoff.failures() > 0 && backoff.allows(now)) || installer.retryAt() <= now;
-        if (isReady() && (factsChanged || due || !letters.isEmpty() || !idle.isEmpty())) {
+        boolean retires = retirementChecks.isDue(now)
+                && derivation
+                        .filter(plan -> !plan.retirements().since().isEmpty())
+                        .isPresent();
+        if (isReady() && (factsChanged || due || retires || !letters.isEmpty() || !idle.isEmpty())) {
             Set<Integer> first = idle; // a target that is idle now may not be idle after the first batch
             for (List<Letter> batch : Mailbox.batches(letters)) {
                 reconcile(batch, first, now);
@@ -220,7 +226,7 @@ final class Reconciliation {
         State before = state;
         List<Letter> accepted = List.of();
         try {
-            Installed installed = new Installed(installer.installed(), idle);
+            Installed installed = installed(idle, now);
             lastError = Optional.empty();
             accepted = accept(letters, installed, now);
             Map<String, String> hookErrors = install(now);
@@ -251,6 +257,11 @@ final class Reconciliation {
         }
     }
 
+    private Installed installed(Set<Integer> idle, long now) {
+        return new Installed(
+                installer.installed(), idle, () -> retirementChecks.oldestFlows(now), retirementChecks.isDue(now));
+    }
+
     /** @return new failures of hooks by interface */
     private Map<String, String> install(long now) {
         Map<String, String> hookErrors =
@@ -269,7 +280,7 @@ final class Reconciliation {
     private void takeBack(State before, long now) {
         state = before;
         try {
-            derive(before, new Installed(installer.installed(), Set.of()), now);
+            derive(before, installed(Set.of(), now), now);
             lastError = Optional.empty();
             install(now).values().forEach(message -> LOG.warn("{}", message));
         } catch (RuntimeException refused) {
@@ -320,7 +331,8 @@ final class Reconciliation {
     private void derive(State wanted, Installed installed, long now) {
         State next = wanted.at(now);
         if (next.isComplete()) {
-            Derivation before = derivation.orElseGet(() -> Derivation.recovered(installed.image(), now));
+            Derivation before = derivation.orElseGet(
+                    () -> Derivation.recovered(installed.image(), activeFlows.highestProxy(), now));
             Derivation planned = Derive.derive(next, before, installed, now);
             State settled = Failovers.settled(next, planned.statuses(), now);
             if (settled != next) {

@@ -17,12 +17,20 @@ import java.util.stream.Stream;
  * @param basis the state it was derived from
  * @param parts of each proxy, in the order of the config
  * @param replies the interfaces by which replies of targets arrive
+ * @param retirements the interfaces that stay attached for the connections of former listeners
  */
-public record Derivation(Image image, Ids ids, State basis, List<ProxyPart> parts, ReplyPaths replies) {
+public record Derivation(
+        Image image, Ids ids, State basis, List<ProxyPart> parts, ReplyPaths replies, Retirements retirements) {
 
     /** The starting point after a start, from the maps that were read back. */
-    public static Derivation recovered(Image image, long now) {
-        return new Derivation(image, Ids.recovered(image, now), State.UNKNOWN, List.of(), ReplyPaths.UNKNOWN);
+    public static Derivation recovered(Image image, int highestProxy, long now) {
+        return new Derivation(
+                image,
+                Ids.recovered(image, highestProxy, now),
+                State.UNKNOWN,
+                List.of(),
+                ReplyPaths.UNKNOWN,
+                Retirements.recovered(image, now));
     }
 
     /** The proxies with their planned weights. */

@@ -197,7 +197,11 @@ public final class Derive {
     }
 
     private Derivation derivation(Ids ids, Set<GroupKey> goneSlices, BitSet changedPorts) {
-        Parameters parameters = parameters(ListenerPorts.ranges(ids.listenerPorts()));
+        ReplyPaths replies = ReplyPaths.of(state, previous, ids, targets.changed());
+        Map<String, Image.Hook> hooks = Hooks.wanted(state, replies, installed.image());
+        Retirements retirements = previous.retirements().next(state, ids.proxies(), hooks, installed, now);
+        hooks.putAll(retirements.hooks(state));
+        Parameters parameters = parameters(ListenerPorts.ranges(ids.listenerPorts()), retirements);
         Image base = previous.isRecovered() ? Image.empty(parameters) : previous.image();
         Set<Integer> changedTargets = new LinkedHashSet<>(targets.changed());
         if (previous.isRecovered() || !difference.links().isEmpty()) {
@@ -213,7 +217,6 @@ public final class Derive {
             ids.targets().ports().keySet().forEach(allPorts::set);
             ids.listenerPorts().keySet().forEach(range -> allPorts.set(range.first(), range.last() + 1));
         }
-        ReplyPaths replies = ReplyPaths.of(state, previous, ids, targets.changed());
         ImageEdit edit = new ImageEdit(base, ids, groups, proxyParts);
         Image image = new Image(
                 edit.endpoints(state, changedTargets),
@@ -222,12 +225,12 @@ public final class Derive {
                 edit.services(desired.settings()),
                 edit.routes(parts),
                 edit.ports(allPorts),
-                Ids.frozen(Hooks.wanted(state, replies, installed.image())),
+                Ids.frozen(hooks),
                 parameters);
-        return new Derivation(image, ids, state, List.copyOf(parts), replies);
+        return new Derivation(image, ids, state, List.copyOf(parts), replies, retirements);
     }
 
-    private Parameters parameters(long ranges) {
+    private Parameters parameters(long ranges, Retirements retirements) {
         Settings settings = desired.settings();
         Map<Integer, Integer> limits = new HashMap<>();
         parts.forEach(part -> part.limits().forEach((index, limit) -> limits.merge(index, limit, Math::min)));
@@ -240,6 +243,7 @@ public final class Derive {
                 ranges,
                 settings.guards().hashSeed().map(HashSeed::key).orElse(HashKey.NONE),
                 settings.guards().protectTargets() ? Hooks.listening(state) : Set.of(),
-                limits);
+                limits,
+                retirements.retiring());
     }
 }

@@ -116,15 +116,20 @@ public final class Hooks {
     /** Keeps the hooks that an earlier process attached for replies until the routing table is known. */
     private static void keepInstalled(State state, Image installed, Map<String, Hook> hooks) {
         installed.hooks().forEach((name, hook) -> {
-            if (link(state, name)
-                    .filter(link -> link.index() == hook.interfaceIndex())
-                    .isPresent()) {
+            if (exists(state, name, hook) && !installed.parameters().retiring().containsKey(hook.interfaceIndex())) {
                 hooks.putIfAbsent(name, hook);
             }
         });
     }
 
-    private static Optional<Event.Link> link(State state, String name) {
+    /** Whether the interface of an installed hook still exists under this name. */
+    static boolean exists(State state, String name, Hook hook) {
+        return link(state, name)
+                .filter(link -> link.index() == hook.interfaceIndex())
+                .isPresent();
+    }
+
+    static Optional<Event.Link> link(State state, String name) {
         return state.links().map(links -> links.get(name));
     }
 }

@@ -139,9 +139,11 @@ public record Ids(
     /**
      * The numbers that an earlier process left in the maps. Targets are found by endpoint, tables by content, groups by their
      * slices, proxies by their service keys.
+     *
+     * @param highestProxy of those with connections, which a new proxy must not inherit from a removed one
      */
-    static Ids recovered(Image image, long now) {
-        int nextProxy = FIRST;
+    static Ids recovered(Image image, int highestProxy, long now) {
+        int nextProxy = highestProxy + FIRST;
         for (Image.Service service : image.services().values()) {
             nextProxy = Math.max(nextProxy, service.proxy() + 1);
         }

@@ -26,6 +26,8 @@ import java.util.function.ToIntFunction;
 /** Makes snapshots of the state. */
 public final class Publication {
 
+    private static final String RETIRING = "no listener is left; it is detached when its connections have ended";
+
     private Publication() {}
 
     /** The results of the hooks. */
@@ -101,11 +103,12 @@ public final class Publication {
         Map<String, Set<Purpose>> purposes = Hooks.purposes(state, derivation.replies());
         derivation.image().hooks().keySet().forEach(name -> purposes.putIfAbsent(name, Set.of()));
         List<HookStatus> hooks = new ArrayList<>();
-        purposes.forEach((name, why) -> hooks.add(hook(name, why, state, outcome)));
+        purposes.forEach((name, why) -> hooks.add(hook(name, why, state, outcome, derivation.retirements())));
         return List.copyOf(hooks);
     }
 
-    private static HookStatus hook(String name, Set<Purpose> purposes, State state, HookOutcome outcome) {
+    private static HookStatus hook(
+            String name, Set<Purpose> purposes, State state, HookOutcome outcome, Retirements retirements) {
         int index = state.links()
                 .flatMap(links -> Optional.ofNullable(links.get(name)))
                 .map(Event.Link::index)
@@ -132,6 +135,11 @@ public final class Publication {
         Dataplane.Attachment attachment = outcome.attached().get(name);
         return attachment == null
                 ? new HookStatus(name, purposes, index, Optional.empty(), "not attached yet")
-                : new HookStatus(name, purposes, index, Optional.of(attachment.mode()), attachment.why());
+                : new HookStatus(
+                        name,
+                        purposes,
+                        index,
+                        Optional.of(attachment.mode()),
+                        retirements.since().containsKey(index) ? RETIRING : attachment.why());
     }
 }

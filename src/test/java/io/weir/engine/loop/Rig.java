@@ -29,6 +29,10 @@ final class Rig {
     final MemoryDataplane dataplane = MemoryDataplane.strict();
     final Map<Integer, Long> flows = new HashMap<>();
     final Map<String, Long> flowsByProxy = new HashMap<>();
+
+    /** When the oldest flow of each proxy began, by the proxy's number. */
+    final Map<Integer, Long> flowsSince = new HashMap<>();
+
     final Map<Integer, Tally> tallies = new HashMap<>();
     final List<Decision> decisions = new ArrayList<>();
     final Map<ProxyTarget, Optional<Boolean>> forced = new HashMap<>();
@@ -67,6 +71,18 @@ final class Rig {
         @Override
         public long flowsOn(int proxy, int target) {
             return flowsByProxy.getOrDefault(proxy + " to " + target, flowsOn(target));
+        }
+
+        @Override
+        public Map<Integer, Duration> oldestFlows() {
+            Map<Integer, Duration> ages = new HashMap<>();
+            flowsSince.forEach((proxy, since) -> ages.put(proxy, Duration.ofMillis(now - since)));
+            return ages;
+        }
+
+        @Override
+        public int highestProxy() {
+            return flowsSince.keySet().stream().reduce(0, Math::max);
         }
     }
 

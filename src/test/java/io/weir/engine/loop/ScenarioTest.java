@@ -116,6 +116,8 @@ class ScenarioTest {
                     String[] words = rest.split(" ");
                     rig.flowsByProxy.put(words[0] + " to " + words[1], Long.valueOf(words[2]));
                 }
+                case "oldest-flow-begins" -> rig.flowsSince.put(Integer.valueOf(rest), rig.now);
+                case "flows-end" -> rig.flowsSince.remove(Integer.valueOf(rest));
                 case "flows" -> rig.flows.put(Integer.valueOf(first(rest)), Long.valueOf(after(rest)));
                 case "refuse" ->
                     rig.dataplane.refuses = write -> WriteText.of(write).startsWith(rest) && !rest.isBlank();

@@ -46,7 +46,10 @@ final class WriteText {
                         + (put.parameters().totals() ? " TOTALS" : "")
                         + limit(", of each source ", put.parameters().limits().perSource())
                         + limit(", of each target ", put.parameters().limits().perTarget())
-                        + ranges(put.parameters().ranges());
+                        + ranges(put.parameters().ranges())
+                        + (put.parameters().retiring().isEmpty()
+                                ? ""
+                                : ", retiring " + new TreeMap<>(put.parameters().retiring()));
             case Write.Attach attach ->
                 "attach " + attach.interfaceName() + " index " + attach.hook().interfaceIndex() + " "
                         + attach.hook().mode();

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.dataplane.maps;
+
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+
+import io.weir.dataplane.abi.NodeAbi.RetiringLink;
+import io.weir.libbpf.BpfMap;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+
+/** The map {@code retiring_links}, which holds {@link io.weir.engine.image.Image.Parameters#retiring}. */
+final class RetiringTable {
+
+    /** In place of a proxy, in the entry that the data path looks up. */
+    private static final int NO_PROXY = 0;
+
+    private final BpfMap map;
+
+    private record Key(int interfaceIndex, int proxy) {
+
+        MemorySegment in(Arena arena) {
+            MemorySegment key = RetiringLink.LAYOUT.allocate(arena);
+            RetiringLink.INTERFACE.set(key, interfaceIndex);
+            RetiringLink.PROXY.set(key, proxy);
+            return key;
+        }
+    }
+
+    RetiringTable(BpfMap map) {
+        this.map = map;
+    }
+
+    Map<Integer, Set<Integer>> read() {
+        Map<Integer, Set<Integer>> retiring = new HashMap<>();
+        for (Key key : keys()) {
+            Set<Integer> proxies = retiring.computeIfAbsent(key.interfaceIndex(), _ -> new HashSet<>());
+            if (key.proxy() != NO_PROXY) {
+                proxies.add(key.proxy());
+            }
+        }
+        return retiring;
+    }
+
+    void put(Map<Integer, Set<Integer>> retiring) {
+        Set<Key> wanted = new HashSet<>();
+        retiring.forEach((index, proxies) -> {
+            wanted.add(new Key(index, NO_PROXY));
+            proxies.forEach(proxy -> wanted.add(new Key(index, proxy)));
+        });
+        Set<Key> gone = keys();
+        gone.removeAll(wanted);
+        try (Arena arena = Arena.ofConfined()) {
+            wanted.forEach(key -> map.update(key.in(arena), arena.allocateFrom(JAVA_INT, 1)));
+            gone.forEach(key -> map.delete(key.in(arena)));
+        }
+    }
+
+    private Set<Key> keys() {
+        Set<Key> keys = new HashSet<>();
+        map.forEach((key, _) -> keys.add(new Key(RetiringLink.INTERFACE.getInt(key), RetiringLink.PROXY.getInt(key))));
+        return keys;
+    }
+}

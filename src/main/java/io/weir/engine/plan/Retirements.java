@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.engine.plan;
+
+import io.weir.engine.facts.State;
+import io.weir.engine.image.Image;
+import io.weir.engine.image.Image.Hook;
+import io.weir.model.Proxy;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * An interface that has lost its last listener is <em>retiring</em>: it stays attached until its connections have ended, and takes no
+ * new ones. A flow's record does not name its interface. So the interface waits for all flows that began before it retired, and whose
+ * proxy has listened there or has been removed.
+ *
+ * @param listeners the existing proxies that listen or have listened on each attached interface, by its index
+ * @param since when each retiring interface lost its last purpose, by its index
+ * @param inherited the interfaces that an earlier process attached for an unknown purpose
+ */
+public record Retirements(Map<Integer, Set<Integer>> listeners, Map<Integer, Long> since, Set<Integer> inherited) {
+
+    /** The data path takes new connections until the plan is written, and ages are whole seconds. */
+    private static final long MARGIN_MS = 2_000;
+
+    /** The maps do not say when an interface retired, so flows up to this start count. */
+    static Retirements recovered(Image image, long now) {
+        Map<Integer, Set<Integer>> retiring = image.parameters().retiring();
+        Map<Integer, Long> since = new HashMap<>();
+        retiring.keySet().forEach(index -> since.put(index, now));
+        Set<Integer> inherited = new HashSet<>();
+        image.hooks().values().forEach(hook -> inherited.add(hook.interfaceIndex()));
+        inherited.removeAll(retiring.keySet());
+        return new Retirements(retiring, since, inherited);
+    }
+
+    /**
+     * @param proxies the numbers of all proxies, by name
+     * @param wanted the hooks that have a purpose
+     */
+    Retirements next(
+            State state, Map<String, Integer> proxies, Map<String, Hook> wanted, Installed installed, long now) {
+        Set<Integer> existing = new HashSet<>(proxies.values());
+        Map<Integer, Set<Integer>> nextListeners = listening(state, proxies);
+        Map<Integer, Long> nextSince = new HashMap<>();
+        Set<Integer> stillInherited = new HashSet<>(inherited);
+        stillInherited.removeAll(nextListeners.keySet());
+        installed.image().hooks().forEach((name, hook) -> {
+            int index = hook.interfaceIndex();
+            boolean isUnwanted = !wanted.containsKey(name);
+            boolean mayHaveListened = listeners.containsKey(index) || (isUnwanted && inherited.contains(index));
+            if (!mayHaveListened || !Hooks.exists(state, name, hook)) {
+                return;
+            }
+            Set<Integer> former = nextListeners.computeIfAbsent(index, _ -> new HashSet<>());
+            listeners.getOrDefault(index, existing).stream()
+                    .filter(existing::contains)
+                    .forEach(former::add);
+            boolean isDetachedByOperator =
+                    Boolean.FALSE.equals(state.overrides().get(name));
+            long retired = since.getOrDefault(index, now);
+            if (isUnwanted
+                    && !isDetachedByOperator
+                    && ((since.containsKey(index) && !installed.checksRetiring())
+                            || hasFlows(installed.oldestFlows().get(), former, existing, now - retired))) {
+                nextSince.put(index, retired);
+            }
+        });
+        return new Retirements(nextListeners, nextSince, stillInherited);
+    }
+
+    private static Map<Integer, Set<Integer>> listening(State state, Map<String, Integer> proxies) {
+        Map<Integer, Set<Integer>> listening = new HashMap<>();
+        for (Proxy proxy : state.desired().orElseThrow().proxies()) {
+            for (String name : state.observed().interfaces(proxy.listen())) {
+                Hooks.link(state, name)
+                        .ifPresent(link -> listening
+                                .computeIfAbsent(link.index(), _ -> new HashSet<>())
+                                .add(proxies.getOrDefault(proxy.name(), 0)));
+            }
+        }
+        return listening;
+    }
+
+    private static boolean hasFlows(
+            Map<Integer, Duration> oldest, Set<Integer> former, Set<Integer> existing, long retiredForMs) {
+        return oldest.entrySet().stream()
+                .filter(flow -> former.contains(flow.getKey()) || !existing.contains(flow.getKey()))
+                .anyMatch(flow -> flow.getValue().toMillis() + MARGIN_MS >= retiredForMs);
+    }
+
+    /** The hooks of the retiring interfaces, by name. */
+    Map<String, Hook> hooks(State state) {
+        Map<String, Hook> hooks = new HashMap<>();
+        state.links().orElse(Map.of()).forEach((name, link) -> {
+            if (since.containsKey(link.index())) {
+                hooks.put(
+                        name,
+                        new Hook(
+                                link.index(),
+                                state.desired().orElseThrow().settings().xdpMode()));
+            }
+        });
+        return hooks;
+    }
+
+    /** See {@link Image.Parameters#retiring}. */
+    public Map<Integer, Set<Integer>> retiring() {
+        Map<Integer, Set<Integer>> retiring = new HashMap<>(listeners);
+        retiring.keySet().retainAll(since.keySet());
+        return retiring;
+    }
+}

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.testing.LabTest;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The connections of an interface that loses its last listener. */
+@LabTest
+class RemovedListenerTest {
+
+    @ParameterizedTest
+    @ValueSource(strings = {"removed", "moved"})
+    void connections_continue_through_a_restart_and_then_the_interface_is_detached(String change) throws Exception {
+        try (ControlSite control = ControlSite.with(1)) {
+            Weir weir = control.weir();
+            String before = control.config(control.targets(100), "", "");
+            String after = change.equals("moved")
+                    ? before.replace("\"front\"", "\"back1\"")
+                    : before.replaceFirst("(?s):proxies .*:settings", ":proxies [] :settings");
+            Program node = weir.begin(before);
+            node.await(line -> line.contains(" ready: "));
+            try (Conversation open = control.open()) {
+                assertThat(open.ask()).isEqualTo("web1");
+
+                weir.write(after);
+                control.console().post("reload", "");
+                assertThat(open.ask()).isEqualTo("web1");
+                assertThat(control.ask()).isEqualTo(ControlSite.NOBODY);
+
+                node.kill();
+                weir.begin(after).await(line -> line.contains(" ready: "));
+                assertThat(open.ask()).isEqualTo("web1");
+                assertThat(control.ask()).isEqualTo(ControlSite.NOBODY);
+                assertThat(front(control))
+                        .singleElement()
+                        .extracting(hook -> hook.path("why").asText())
+                        .isEqualTo("no listener is left; it is detached when its connections have ended");
+            }
+            Await.until("the interface is detached", () -> front(control).isEmpty());
+            assertThat(weir.attachedAs("front")).isEmpty();
+        }
+    }
+
+    private static List<JsonNode> front(ControlSite control) {
+        return control.console()
+                .get("interfaces")
+                .valueStream()
+                .filter(hook -> hook.path("name").asText().equals("front"))
+                .toList();
+    }
+}
