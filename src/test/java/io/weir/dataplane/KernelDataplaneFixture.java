@@ -37,7 +37,8 @@ abstract class KernelDataplaneFixture {
             1L << 40,
             new HashSeed("a seed that nobody knows").key(),
             Set.of(2, 7),
-            Map.of());
+            Map.of(),
+            Map.of(7, Set.of(3, 4), 8, Set.of()));
 
     static final Endpoint V4 = Endpoint.of("10.0.2.2", 8080);
     static final Endpoint V6 = Endpoint.of("2001:db8::2", 8080);
