@@ -4,7 +4,6 @@ package io.weir.system;
 import static io.weir.system.Feature.BGP;
 import static io.weir.system.Feature.CLIENTS_BEHIND_NAT;
 import static io.weir.system.Feature.CLIENTS_ON_NODES;
-import static io.weir.system.Feature.DSR;
 import static io.weir.system.Feature.DUAL_STACK;
 import static io.weir.system.Feature.GATEWAY;
 import static io.weir.system.Feature.HAIRPIN;
@@ -242,7 +241,7 @@ record Configuration(Scenario scenario, Version version) {
         }
         // One server has room for all of a service's connections, but not for closed ones that are still counted.
         if (service.has(MAX_CONNECTIONS)) {
-            keys.add(":max-connections " + (service.has(DSR) ? 80 : 45));
+            keys.add(":max-connections 40");
         }
         return "{" + String.join(" ", keys) + "}";
     }

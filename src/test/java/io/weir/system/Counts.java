@@ -23,9 +23,11 @@ final class Counts {
             List<JsonNode> rows = site.nodes.stream()
                     .flatMap(node -> node.get("traffic").path("targets").valueStream())
                     .toList();
-            return rows.stream()
-                    .flatMap(row -> mismatch(site, row, rows).stream())
-                    .findFirst();
+            return site.history.connections()
+                    .filter(one -> one.isOpenAtServer() && rows.stream().noneMatch(row -> belongsTo(one, row)))
+                    .map(one -> one + "; no node reports its target")
+                    .findFirst()
+                    .or(() -> rows.stream().flatMap(row -> mismatch(site, row, rows).stream()).findFirst());
         });
     }
 
@@ -63,13 +65,10 @@ final class Counts {
                         .equals(row.path("target-id").asText());
     }
 
-    /** Whether an open connection must be counted. In direct return, Weir has only the client's packets to go by. */
+    /** Whether an open connection must be counted. In direct return, it counts only until the client's FIN. */
     static boolean isCertain(History history, Connection connection) {
-        Service service = connection.plan.service();
-        Kind kind = connection.plan.kind();
         return !history.mayBeLost(connection)
-                && !(service.has(Feature.DSR) && kind == Kind.HALF_CLOSED)
-                && !(service.has(Feature.DSR) && kind == Kind.IDLE && service.has(Feature.SHORT_TIMEOUTS));
+                && !(connection.plan.service().has(Feature.DSR) && connection.plan.kind() == Kind.HALF_CLOSED);
     }
 
     private static int mostCounted(Site site, Connection connection) {
