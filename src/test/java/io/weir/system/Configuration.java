@@ -16,6 +16,7 @@ import static io.weir.system.Feature.ONE_SWITCH;
 import static io.weir.system.Feature.PERSISTENCE_PREFIX;
 import static io.weir.system.Feature.PORT_RANGE;
 import static io.weir.system.Feature.REVISION;
+import static io.weir.system.Feature.SERVER_RESETS;
 import static io.weir.system.Feature.SMALL_BACKLOG;
 import static io.weir.system.Feature.TARGET_CHECK;
 import static io.weir.system.Feature.TARGET_NAMES;
@@ -160,10 +161,10 @@ record Configuration(Scenario scenario, Version version) {
                 ":session-persistence {:timeout-sec 300 :group \"%s\" %s}"
                         .formatted(
                                 service.name(), service.has(PERSISTENCE_PREFIX) ? ":prefix-v4 24" : ":prefix-v6 128");
-            // A burst against a small backlog makes many retries, which count as errors of all targets.
+            // Retries in a burst and the servers' RSTs count as errors, and would open circuits of healthy servers.
             case CIRCUIT_BREAKER ->
                 ":circuit-breaker {:enabled true :reset-timeout-ms 2000 :min-requests 2 :error-threshold %d}"
-                        .formatted(service.has(SMALL_BACKLOG) ? 200 : 2);
+                        .formatted(service.has(SMALL_BACKLOG) || service.has(SERVER_RESETS) ? 200 : 2);
             case REJECT_NO_TARGET -> ":when-no-target :reject";
             case HAIRPIN -> ":hairpin true";
             case SOURCE_ADDRESSES ->

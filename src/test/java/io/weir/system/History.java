@@ -18,6 +18,9 @@ final class History {
      */
     private static final double LEAD_SECONDS = 2;
 
+    /** After a move, neighbours must hear the announcement, and a listener on {@code :local} must notice the address. */
+    private static final double TRAIL_SECONDS = 1;
+
     enum Rule {
         /** New connections may fail. */
         MAY_BE_REFUSED,
@@ -46,7 +49,7 @@ final class History {
         }
 
         void end() {
-            to = Math.min(to, now());
+            to = now() + (rule == Rule.MOVING ? TRAIL_SECONDS : 0);
         }
 
         boolean coversOpening(Connection connection) {

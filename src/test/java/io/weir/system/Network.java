@@ -59,8 +59,11 @@ final class Network {
         clients = lab.host("clients");
         connectClients();
         nets().forEach(net -> plug(router, "router", "eth" + net, Address.router(net)));
+        // Hash addresses, protocol and ports. Policy 1 would use the sending socket's hash, which a veth passes on and
+        // which changes with each retransmission.
         router.run("sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1"
-                + " net.ipv4.fib_multipath_hash_policy=1 net.ipv6.fib_multipath_hash_policy=1");
+                + " net.ipv4.fib_multipath_hash_policy=3 net.ipv4.fib_multipath_hash_fields=0x37"
+                + " net.ipv6.fib_multipath_hash_policy=3 net.ipv6.fib_multipath_hash_fields=0x37");
         scenario.services().forEach(this::filter);
         Service.SERVERS.forEach(index -> servers.add(makeServer(index)));
         neighbour = lab.host("neighbour");

@@ -57,7 +57,10 @@ record ServerEvents(Site site, History history, int server) {
     }
 
     private static boolean isRetried(Connection connection) {
-        return connection.plan.service().has(RETRIES) && connection.plan.kind() != Connection.Kind.UDP;
+        Service service = connection.plan.service();
+        // A retry does not go to a backup that is not serving yet.
+        boolean hasOtherServer = !service.isBackup(1);
+        return service.has(RETRIES) && hasOtherServer && connection.plan.kind() != Connection.Kind.UDP;
     }
 
     void forceUnhealthy() {
