@@ -29,7 +29,7 @@ __noinline bool find_deleted(hook_context *context, struct scratch *scratch)
 	entry = &scratch->entry;
 	id = flow_find(entry, entry->direction, REPLACED);
 	flow = id < 0 ? NULL : flow_at(id);
-	if (!flow || !was_deleted(flow_word(flow)))
+	if (!flow || !was_deleted(flow, flow_word(flow)))
 		return false;
 	if (entry->direction == DIRECTION_REPLY &&
 	    (is_syn(&scratch->packet) || elapsed(flow->seen, jiffies()) > DELETED_REPLY_SECONDS * settings->hz ||

@@ -155,7 +155,7 @@ __noinline int flow_examine(__u32 id)
 		    (flow->mode & MODE_DSR && state_of(word) == FLOW_SYN_SENT && idle > settings->syn_timeout))
 			half_open_expire(id, flow, word, seen);
 	} else if (state_of(word) == FLOW_REPLACED) {
-		if (!was_deleted(word) || protocol != IPPROTO_TCP || is_under_pressure(expiry, flow, settings) ||
+		if (!was_deleted(flow, word) || protocol != IPPROTO_TCP || is_under_pressure(expiry, flow, settings) ||
 		    idle > settings->tcp_retention)
 			flow_expire(id, flow, word, expiry);
 	} else if (is_in(CONFIRMED, state_of(word))) {
@@ -185,7 +185,7 @@ __noinline bool flow_probe(__u32 id, bool mark, bool may_send)
 
 	if (!settings || !flow || flow->protocol != IPPROTO_TCP || !is_in(CONFIRMED | REPLACED, flow->state))
 		return false;
-	if (!is_open(flow, flow_word(flow)) && !was_deleted(flow_word(flow))) {
+	if (!is_open(flow, flow_word(flow)) && !was_deleted(flow, flow_word(flow))) {
 		probe_cancel(flow);
 		return false;
 	}

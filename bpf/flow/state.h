@@ -241,11 +241,15 @@ __noinline enum flow_state flow_change(__u32 id, __u64 word, enum flow_event eve
 	return before;
 }
 
-/* Whether an operator has ended this TCP flow while it was still open. The record stays, so that the next packet is not picked up. */
-static __always_inline bool was_deleted(__u64 word)
+/*
+ * Whether an operator has ended this TCP flow while one end could still send. The record stays, so that the next packet is not picked
+ * up.
+ */
+static __always_inline bool was_deleted(const struct flow *flow, __u64 word)
 {
 	return state_of(word) == FLOW_REPLACED &&
-	       (flags_of(word) & (FLOW_DELETED | BOTH_FINS | FLOW_RESET | FLOW_CLOSED_BY_TARGET)) == FLOW_DELETED;
+	       (flags_of(word) & (FLOW_DELETED | FLOW_RESET | FLOW_CLOSED_BY_TARGET)) == FLOW_DELETED &&
+	       ((flags_of(word) & BOTH_FINS) != BOTH_FINS || is_closed_unseen(flow, word));
 }
 
 /* The idle timeout of a confirmed flow, in jiffies. While the table has room, a flow may be kept longer, as FLOW_SILENT. */

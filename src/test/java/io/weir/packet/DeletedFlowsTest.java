@@ -39,6 +39,31 @@ class DeletedFlowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
+    void a_half_closed_connection_is_reset(Family family) {
+        tell(family, story -> {
+            story.handshake();
+            story.asks(story.tcp(CLIENT, VIP, FIN | ACK));
+            delete(story);
+            Packet ack = story.tcp(CLIENT, VIP, ACK);
+            story.client(ack).answered(Reason.ENDED, Translated.reset(ack));
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource(Family.class)
+    void in_direct_return_a_download_after_the_clients_fin_is_reset(Family family) {
+        tell(family, story -> {
+            DirectReturnRows.Direct direct = DirectReturnRows.Direct.of(story, DirectWay.ALL.getFirst());
+            direct.connects(CLIENT, TARGET);
+            direct.reaches(TARGET, story.tcp(CLIENT, VIP, FIN | ACK));
+            delete(story);
+            Packet ack = story.tcp(CLIENT, VIP, ACK);
+            story.client(ack).answered(Reason.ENDED, Translated.reset(ack));
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource(Family.class)
     void in_full_nat_the_target_is_reset_by_its_own_segment_and_its_rst_reaches_the_client(Family family) {
         tell(family, story -> {
             story.forwardBy(FullNatRows.FULL_NAT);

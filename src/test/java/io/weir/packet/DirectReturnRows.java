@@ -28,7 +28,7 @@ final class DirectReturnRows {
     private DirectReturnRows() {}
 
     /** The packets of a story in this mode. */
-    private record Direct(Story story, DirectWay way) {
+    record Direct(Story story, DirectWay way) {
 
         static Direct of(Story story, DirectWay way) {
             Direct direct = new Direct(story, way);
