@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
 /** Where the data path should be attached, and why. */
 public final class Hooks {
 
-    private static final String LOOPBACK = "lo";
+    static final String LOOPBACK = "lo";
 
     private Hooks() {}
 

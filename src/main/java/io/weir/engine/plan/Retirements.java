@@ -5,6 +5,7 @@ import io.weir.engine.facts.State;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Image.Hook;
 import io.weir.model.Proxy;
+import io.weir.model.Settings.XdpMode;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -96,11 +97,11 @@ public record Retirements(Map<Integer, Set<Integer>> listeners, Map<Integer, Lon
         Map<String, Hook> hooks = new HashMap<>();
         state.links().orElse(Map.of()).forEach((name, link) -> {
             if (since.containsKey(link.index())) {
-                hooks.put(
-                        name,
-                        new Hook(
-                                link.index(),
-                                state.desired().orElseThrow().settings().xdpMode()));
+                // The loopback interface has no native XDP.
+                XdpMode mode = name.equals(Hooks.LOOPBACK)
+                        ? XdpMode.TC
+                        : state.desired().orElseThrow().settings().xdpMode();
+                hooks.put(name, new Hook(link.index(), mode));
             }
         });
         return hooks;
