@@ -23,11 +23,14 @@ final class Counts {
             List<JsonNode> rows = site.nodes.stream()
                     .flatMap(node -> node.get("traffic").path("targets").valueStream())
                     .toList();
-            return site.history.connections()
+            return site.history
+                    .connections()
                     .filter(one -> one.isOpenAtServer() && rows.stream().noneMatch(row -> belongsTo(one, row)))
                     .map(one -> one + "; no node reports its target")
                     .findFirst()
-                    .or(() -> rows.stream().flatMap(row -> mismatch(site, row, rows).stream()).findFirst());
+                    .or(() -> rows.stream()
+                            .flatMap(row -> mismatch(site, row, rows).stream())
+                            .findFirst());
         });
     }
 
@@ -75,8 +78,9 @@ final class Counts {
         if (!connection.isOpenAtServer()) {
             return endedUnseen(connection) ? 1 : 0;
         }
-        // "A connection whose two directions pass different nodes counts twice."
-        return site.steering.usesAllNodes() && connection.plan.service().has(Feature.FULL_NAT) ? 2 : 1;
+        // The manual lets two nodes count a connection whose packets pass both.
+        Service service = connection.plan.service();
+        return service.has(Feature.BGP) && service.has(Feature.FULL_NAT) || service.isOnNode(connection.server) ? 2 : 1;
     }
 
     /** In direct return, Weir does not see a server's RST. */

@@ -154,7 +154,8 @@ enum Feature {
             // If a server drops the handshake's last ACK after a SYN cookie, both ends wait, also without Weir.
             case SMALL_BACKLOG -> List.of(SERVER_SPEAKS_FIRST);
             case STORED_PERSISTENCE -> List.of(SNI, HASHED_PERSISTENCE);
-            case XDP_GENERIC -> List.of(XDP_NATIVE);
+            // A listener on lo cannot have native XDP.
+            case XDP_NATIVE -> List.of(XDP_GENERIC, CLIENTS_ON_NODES);
             case RELOAD -> List.of(REVISION);
             case NO_ADDRESS -> List.of(LOCAL_ADDRESS);
             case PROXY_V1 -> List.of(PROXY_V2);

@@ -7,7 +7,6 @@ import static io.weir.system.Feature.HAIRPIN;
 import static io.weir.system.Feature.HASHED_PERSISTENCE;
 import static io.weir.system.Feature.PERSISTENCE_PREFIX;
 import static io.weir.system.Feature.STORED_PERSISTENCE;
-import static io.weir.system.Feature.UDP;
 import static io.weir.system.Violation.Invariant.BOTH_ENDS_LEARN;
 import static io.weir.system.Violation.Invariant.CLIENT_ADDRESS_IS_CORRECT;
 import static io.weir.system.Violation.Invariant.CONNECTIONS_SURVIVE;

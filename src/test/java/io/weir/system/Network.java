@@ -7,8 +7,6 @@ import static io.weir.system.Feature.DSR;
 import static io.weir.system.Feature.GATEWAY;
 import static io.weir.system.Feature.GUE;
 import static io.weir.system.Feature.IPIP;
-import static io.weir.system.Feature.NAT;
-import static io.weir.system.Feature.ONE_SWITCH;
 import static io.weir.system.Feature.STATEFUL_FIREWALL;
 import static io.weir.system.Feature.SYN_COOKIES;
 import static io.weir.system.Feature.XDP_GENERIC;

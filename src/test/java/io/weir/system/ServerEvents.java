@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** What happens to servers. An event hits the same server of all services, and ends when it is back in use. */
 record ServerEvents(Site site, History history, int server) {
@@ -48,7 +49,7 @@ record ServerEvents(Site site, History history, int server) {
         });
         services().stream().filter(service -> service.has(HEALTH_CHECK)).forEach(this::awaitOut);
         undetected.end();
-        awaitEnd(open, ends);
+        awaitEnd(open.stream().filter(one -> crashes || isResetWhenUnhealthy(one)));
         Trial.letTrafficRun();
         history.log("server " + server + " returns");
         services().forEach(service -> site.startServer(service, server));
@@ -101,7 +102,7 @@ record ServerEvents(Site site, History history, int server) {
             services().forEach(this::awaitOut);
         });
         Period unused = history.begin(Rule.FORBIDDEN, one -> one.server == server);
-        awaitEnd(open, ends);
+        awaitEnd(open.stream().filter(this::isResetWhenUnhealthy));
         Trial.letTrafficRun();
         unused.end();
         history.log("server " + server + " is taken in again");
@@ -119,7 +120,7 @@ record ServerEvents(Site site, History history, int server) {
                 () -> forEachTarget((proxy, target) -> site.nodes.forEach(
                         node -> node.call("DELETE", "connections?proxy=" + proxy + "&target=" + target, Map.of()))));
         ending.end();
-        awaitEnd(open, _ -> true);
+        awaitEnd(open.stream());
     }
 
     void drain() {
@@ -193,11 +194,16 @@ record ServerEvents(Site site, History history, int server) {
                 .toList();
     }
 
-    private void awaitEnd(List<Connection> connections, Predicate<Service> ends) {
+    private boolean isResetWhenUnhealthy(Connection connection) {
+        return connection.plan.service().has(RESET_UNHEALTHY) && Counts.isCertain(history, connection);
+    }
+
+    private void awaitEnd(Stream<Connection> ending) {
+        List<Connection> connections = ending.toList();
         BOTH_ENDS_LEARN.await(
                 NOTICE,
                 () -> connections.stream()
-                        .filter(one -> ends.test(one.plan.service()) && one.isOpen())
+                        .filter(Connection::isOpen)
                         .map(one -> one + "; it is still open at the " + (one.isOpenAtClient() ? "client" : "server"))
                         .findFirst());
     }

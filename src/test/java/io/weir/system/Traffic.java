@@ -9,7 +9,6 @@ import static io.weir.system.Feature.REJECT_NO_NAME;
 import static io.weir.system.Feature.SERVER_SPEAKS_FIRST;
 import static io.weir.system.Feature.SNI;
 import static io.weir.system.Feature.SOURCE_ROUTE;
-import static io.weir.system.Feature.UDP;
 
 import io.weir.lab.Host;
 import io.weir.system.Connection.Kind;
