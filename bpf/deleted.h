@@ -16,6 +16,20 @@
 /* Long enough for the answers to all probes. Later packets of the target may belong to a direct connection that is not known here. */
 #define DELETED_REPLY_SECONDS 20
 
+/*
+ * Whether a packet with the reply key of a deleted flow is left alone. Egress cannot answer, and on a node that is only the server, the
+ * packet may belong to the port's next connection, whose handshake a peer carries.
+ */
+static __always_inline bool is_unrelated_reply(hook_context *context, struct packet *packet, const struct flow *flow,
+					       const struct settings *settings)
+{
+	if (is_syn(packet) || elapsed(flow->seen, jiffies()) > DELETED_REPLY_SECONDS * settings->hz)
+		return true;
+	if (hook_is_egress(packet) && (mode_translates_source(flow) || !(packet->tcp_flags & TCP_RST)))
+		return true;
+	return !mode_translates_source(flow) && is_direct_reply(context, packet);
+}
+
 /* Whether the packet belongs to a deleted flow. If so, scratch->entry has the record afterwards, and otherwise still the key. */
 __noinline bool find_deleted(hook_context *context, struct scratch *scratch)
 {
@@ -31,9 +45,7 @@ __noinline bool find_deleted(hook_context *context, struct scratch *scratch)
 	flow = id < 0 ? NULL : flow_at(id);
 	if (!flow || !was_deleted(flow, flow_word(flow)))
 		return false;
-	if (entry->direction == DIRECTION_REPLY &&
-	    (is_syn(&scratch->packet) || elapsed(flow->seen, jiffies()) > DELETED_REPLY_SECONDS * settings->hz ||
-	     (!mode_translates_source(flow) && is_direct_reply(context, &scratch->packet))))
+	if (entry->direction == DIRECTION_REPLY && is_unrelated_reply(context, &scratch->packet, flow, settings))
 		return false;
 	if (!(scratch->packet.tcp_flags & TCP_RST))
 		probe_cancel(flow);

@@ -210,7 +210,8 @@ static __always_inline enum order_result order_end(const struct flow_entry *entr
 	if (!flow || !flow_change(id, flow_word(&entry->flow), ON_END, FLOW_DELETED))
 		return ORDER_ABSENT;
 	flow->seen = jiffies();
-	probe_deleted(id, flow);
+	if (was_deleted(flow, flow_word(flow)))
+		probe_deleted(id, flow);
 	return ORDER_DONE;
 }
 

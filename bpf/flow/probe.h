@@ -30,7 +30,7 @@ static __always_inline void probe_again_if_inherited(struct flow *flow)
 /* Asks for the first probe of a deleted flow at once, because its endpoints are reset only when one of them sends a segment. */
 static __always_inline void probe_deleted(__u32 id, struct flow *flow)
 {
-	if (flow->protocol != IPPROTO_TCP || flow->flags & FLOW_RESET || (flow->flags & BOTH_FINS) == BOTH_FINS)
+	if (flow->protocol != IPPROTO_TCP)
 		return;
 	flow->probes = PROBE_TRIES - 1;
 	report_flow(id, EVENT_PROBE_DUE, 0, 0);

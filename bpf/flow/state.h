@@ -69,6 +69,8 @@ struct closing {
 	__u32 flags;
 };
 
+#define BOTH_FINS (FLOW_FIN_CLIENT | FLOW_FIN_TARGET)
+
 static __always_inline __u64 transition(__u64 word, __u32 from, __u8 to, __u8 flags)
 {
 	return is_in(from, state_of(word)) ? word_with(word, to, flags) : word;

@@ -21,8 +21,6 @@ _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "records are compared 
 #define REPLACED STATE(FLOW_REPLACED)
 #define ANY_STATE 0xffff
 
-#define BOTH_FINS (FLOW_FIN_CLIENT | FLOW_FIN_TARGET)
-
 static __always_inline bool is_in(__u32 states, __u8 state)
 {
 	return states >> (state & 31) & 1;

@@ -106,7 +106,7 @@ static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const
 		return false;
 	if (flow->answered)
 		return elapsed(flow->seen, jiffies()) <= settings->hz / PROBE_TIMEOUT_DIVISOR;
-	flow->answered = ANSWERED_HEADER;
+	flow->answered = 1; /* the lowest GUARD_FIN_AGE, because may_be_closed() reads this too */
 	flow->seen = jiffies();
 	record_write(entry, SHADOWED);
 	return true;

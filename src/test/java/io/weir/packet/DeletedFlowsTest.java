@@ -101,6 +101,17 @@ class DeletedFlowsTest extends SurroundedTest {
         });
     }
 
+    @ParameterizedTest
+    @EnumSource(Family.class)
+    void a_syn_ack_leaves_this_host_because_a_peer_may_carry_the_next_connection_of_the_port(Family family) {
+        tell(family, story -> {
+            story.handshake();
+            delete(story);
+            story.at(Hook.EGRESS, Side.SERVERS, story.synAck(TARGET, CLIENT).frame())
+                    .passed(Reason.NOT_SERVICE);
+        });
+    }
+
     private static void delete(Story story) {
         story.path().tables().end(story.key(CLIENT, VIP, TCP));
         story.path().rereadCounters();

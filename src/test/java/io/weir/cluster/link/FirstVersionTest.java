@@ -71,7 +71,7 @@ class FirstVersionTest {
         assertThat(present.bytes())
                 .startsWith(first.bytes())
                 .hasSize(first.bytes().length + 1)
-                .endsWith(0b100_1101);
+                .endsWith((byte) 0b1100_1101);
         assertThat(Identity.of(present.bytes()).holdsPersistence()).isTrue();
         assertThat(Identity.of(first.bytes()).holdsPersistence()).isFalse();
         assertThat(Identity.of(present.bytes()).readsCloseFlags()).isTrue();
