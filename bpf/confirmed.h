@@ -239,8 +239,8 @@ static __always_inline bool end_udp_if_target_gone(struct scratch *scratch, stru
 }
 
 /*
- * Whether a peer has balanced this request of direct server return to this host. The flow here is left from the time when this node had
- * the VIP. It goes to the peer once it is idle, and a SYN ends it.
+ * Whether a peer has balanced this request of direct server return to this host. The local flow dates from the time when this node
+ * had the VIP. The peer takes it over once it is idle, and a SYN ends it.
  */
 static __always_inline bool yields_to_own_server(hook_context *context, struct scratch *scratch)
 {
@@ -264,7 +264,7 @@ __noinline enum step track_confirmed_request(hook_context *context, struct scrat
 		return STEP_DEFER;
 	packet = &scratch->packet;
 	if (packet->tcp_flags & TCP_RST &&
-	    mode_accepts_proof(context, &scratch->packet)) /* it is for the port's next connection */
+	    mode_accepts_proof(context, &scratch->packet)) /* it answers a SYN challenge, and is not for this flow */
 		return refuse(scratch, REASON_SYN_CHALLENGED);
 	if (yields_to_own_server(context, scratch))
 		return refuse(scratch, REASON_LOCAL_TARGET);
@@ -323,7 +323,7 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 
 /*
  * Applies mode/proxy_guard.h to a reply. A SYN-ACK shows that the target has forgotten the connection, unless it is a late copy. So it
- * counts like a client's RST, which the target can disprove. Its own RST is final.
+ * is treated like a client's RST, which a later packet of the target can undo. An RST of the target cannot be undone.
  */
 __noinline enum step guard_reply(hook_context *context, struct scratch *scratch)
 {
@@ -373,7 +373,8 @@ __noinline enum step track_confirmed_reply(hook_context *context, struct scratch
 		if (state_of(scratch->word) != FLOW_ESTABLISHED && !(flow->flags & FLOW_CLOSED_BY_TARGET) &&
 		    mode_acknowledges_fin(context, packet, flow) && is_from_target(context, packet, flow->target))
 			confirmed_change(scratch, ON_FLAGS, FLOW_CLOSED_BY_TARGET);
-		if (!flow->flags && elapsed(flow->seen, jiffies()) >= settings->hz) /* as the answer to a probe is */
+		if (!flow->flags &&
+		    elapsed(flow->seen, jiffies()) >= settings->hz) /* may be the answer to an endpoint probe */
 			probe_cancel(flow);
 		track_data(scratch, flow, settings);
 	} else if (!(packet->tcp_flags & (TCP_FIN | TCP_RST))) {

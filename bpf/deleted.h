@@ -2,9 +2,9 @@
 /*
  * The steps of balance() for TCP connections that were ended by an operator or by :on-unhealthy :reset.
  *
- * An RST needs exact sequence numbers, which no record has. But any segment of either endpoint has those of both, and the node sends
- * probes that make the endpoints answer. So a segment of a deleted flow is refused, and output/reject.h turns it into two RSTs: one goes
- * back to the sender, and the other comes here again to be forwarded.
+ * An RST needs exact sequence numbers, which the flow record does not store. But any segment carries the numbers of both directions, and
+ * the node sends endpoint probes (flow/probe.h) to get one. So a segment of a deleted flow is refused, and output/reject.h turns it into
+ * two RSTs: one goes back to the sender, and the other enters balance() again and is forwarded.
  */
 #ifndef WEIR_DELETED_H
 #define WEIR_DELETED_H
@@ -13,7 +13,7 @@
 #include "mode/mode.h"
 #include "output/next_hop.h"
 
-/* Long enough for the answers to all probes. Later packets of the target may belong to a direct connection that is not known here. */
+/* Long enough for the answers to all endpoint probes. Later packets of the target may belong to a direct connection that is not known here. */
 #define DELETED_REPLY_SECONDS 20
 
 /*
@@ -74,8 +74,8 @@ __noinline enum step track_deleted(hook_context *context, struct scratch *scratc
 	mode_rewrite_entry(scratch, scratch->entry.direction);
 	if (hook_is_egress(&scratch->packet))
 		return STEP_TRANSLATE;
-	hop_lookup(context,
-		   scratch); /* not the target's cached hop, because its index may be another target's by now */
+	/* The target's cached hop is not used, because its index may belong to another target by now. */
+	hop_lookup(context, scratch);
 	hop_leave_room(&scratch->rewrite);
 	return must_defer_to_tc(&scratch->packet, &scratch->rewrite.hop) ? STEP_DEFER : STEP_TRANSLATE;
 }

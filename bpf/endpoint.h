@@ -21,7 +21,7 @@ __noinline bool is_from_own_address(struct packet *packet)
 }
 
 /*
- * Whether a reply at egress, whose rewrite is in the scratch memory, comes from this host and has a source address as its destination.
+ * Whether a reply at egress, whose rewrite is in the scratch memory, comes from this host and goes to a source address of full NAT.
  * It is translated where it arrives: at the peer that has this address, or at the loopback interface.
  */
 static __always_inline bool is_own_full_nat_reply(struct scratch *scratch)
@@ -46,7 +46,7 @@ __noinline bool leaves_by_gateway(hook_context *context, struct packet *packet)
 	       !same_address(fib.ipv6_dst, packet->key.destination);
 }
 
-/* Whether the listener of a flow lets its servers answer by any route. */
+/* Whether the listener of a flow is in full NAT, so that its servers need no route through the node with the VIP. */
 __noinline bool has_full_nat_listener(struct flow_entry *entry)
 {
 	const struct service *service = entry ? listener_at(entry->addresses.vip, entry->flow.vip_port,
@@ -73,8 +73,8 @@ static __always_inline bool is_translated_elsewhere(hook_context *context, struc
 
 /*
  * Whether a request of direct server return is for this host's own server, and must not be balanced. That is so if another server of
- * the VIP has sent the frame: a host that has the VIP sends packets for it only as a balancer. And no other server could answer a
- * client on this host whose address is the VIP.
+ * the VIP has sent the frame: a host that has the VIP sends packets to it only as a balancer. It is also so if a local client uses the
+ * VIP as its source address, because the reply of any other server could not reach that client.
  */
 __noinline bool is_for_own_server(hook_context *context, struct packet *packet)
 {
@@ -91,7 +91,7 @@ __noinline bool is_for_own_server(hook_context *context, struct packet *packet)
 	return bpf_map_lookup_elem(&server_macs, &key);
 }
 
-/* The same for a packet without a flow, and its listener if it has one. */
+/* is_for_own_server() for a packet without a flow. service is its listener, or NULL. */
 static __always_inline bool bypasses_listener(hook_context *context, struct packet *packet,
 					      const struct service *service)
 {

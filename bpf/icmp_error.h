@@ -121,7 +121,7 @@ static __always_inline void report_unreachable(hook_context *context, struct scr
 				   REASON_NONE);
 }
 
-/* Whether the error reports an MTU that its receiver must not learn. IPv4 has the MTU in the low 16 bits (RFC 1191 section 4). */
+/* Whether the error reports an MTU below SHARED_MTU_MIN to a target in full NAT. IPv4 has the MTU in the low 16 bits (RFC 1191 section 4). */
 static __always_inline bool reports_harmful_mtu(hook_context *context, const struct scratch *scratch)
 {
 	const struct icmp_header *icmp = packet_at(context, scratch->packet.transport, sizeof(*icmp));

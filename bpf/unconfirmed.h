@@ -242,9 +242,9 @@ __noinline enum step track_unconfirmed_reply(hook_context *context, struct scrat
 	route_to_client(context, scratch, &entry->flow, flow_word(&entry->flow), settings);
 	if (must_defer_to_tc(packet, &scratch->rewrite.hop))
 		return STEP_DEFER;
+	/* With this SYN-ACK, the client could complete a second handshake, which would have no PROXY header. */
 	if (packet->tcp_flags & TCP_SYN && mode_is_guarded(&entry->flow))
-		return refuse(scratch,
-			      REASON_HEADER_PENDING); /* the client could complete that handshake by this flow */
+		return refuse(scratch, REASON_HEADER_PENDING);
 	if (entry->flow.state == FLOW_SHADOWED) /* a SYN-ACK answers a SYN that went through another node */
 		return !(packet->tcp_flags & TCP_SYN) && is_from_target(context, packet, entry->flow.target) ?
 			       STEP_CONFIRM :

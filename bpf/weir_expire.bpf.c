@@ -175,8 +175,8 @@ __noinline int flow_examine(__u32 id)
 #define MAX_AGE 0x70000000u /* jiffies; a greater age would soon wrap around and look like a time in the future */
 
 /*
- * Asks for a probe of a flow if one is due, and returns whether it did. With mark, an idle flow gets new tries first. A deleted flow is
- * probed if its endpoints have not answered the node's first probes.
+ * Requests an endpoint probe if one is due, and returns whether it did. If mark is set, an idle flow is first marked for probes. A
+ * deleted flow is probed again if its endpoints have not answered yet.
  */
 __noinline bool flow_probe(__u32 id, bool mark, bool may_send)
 {
@@ -194,7 +194,7 @@ __noinline bool flow_probe(__u32 id, bool mark, bool may_send)
 	return may_send && probe_if_due(id, flow, settings);
 }
 
-/* Marks and probes the flows of a bucket. One probe for each visit spreads those of a large table over several rounds. */
+/* Marks and probes the flows of a bucket. At most one is probed per visit, which spreads the probes of a full table over several rounds. */
 __noinline int bucket_probe(__u32 index, bool mark)
 {
 	const struct flow_bucket *bucket = bucket_find(index);

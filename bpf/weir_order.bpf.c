@@ -61,7 +61,7 @@ static __always_inline bool is_same_connection(__u32 id, const struct flow_entry
 
 /*
  * Whether the peer's FINs and RSTs are valid for this node's flow between the same ends. They are not if the peer's connection is an
- * earlier one of the client's port. The ages of one connection differ by the delay of its first report.
+ * earlier one of the client's port. Half a second is allowed for the delay of the peer's report.
  */
 static __always_inline bool is_peer_current(const struct flow_order *order, const struct flow *flow, __u32 now,
 					    const struct settings *settings)
@@ -134,7 +134,7 @@ static __always_inline enum order_result order_put(struct flow_order *order, str
 			entry->flow.flags |= known->flow.flags & FLOW_REOPENING;
 			if (record_write(entry, SHADOWED))
 				return ORDER_DONE;
-			resolve_ownership(order, entry, false); /* for the peer's FINs */
+			resolve_ownership(order, entry, false); /* merges the peer's close flags */
 			return ORDER_KEPT;
 		}
 		if (is_outdated(order, &known->flow, entry->flow.seen))
@@ -230,7 +230,7 @@ static __always_inline bool delete_shadow(struct flow_entry *shadow, const struc
 	return true;
 }
 
-/* Ends a TCP connection that a peer has deleted. This node may have the VIP, and then gets the answers to the peer's probes. */
+/* Ends a TCP connection that a peer has deleted. This node may have the VIP, and then gets the answers to the peer's endpoint probes. */
 __noinline enum order_result order_delete(struct flow_order *order, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();

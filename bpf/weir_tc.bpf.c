@@ -126,7 +126,7 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 		step = check_translate(context, scratch);
 	if (step != STEP_REFUSE)
 		return TC_ACT_UNSPEC;
-	/* A client can also lower the MTU of this host's route to it, by an error about any packet of the host. */
+	/* A client can also lower the MTU of this host's route to it, with an ICMP error that quotes any packet of this host. */
 	if (scratch->reason == REASON_TOO_BIG &&
 	    !mode_may_report_mtu(&scratch->rewrite, scratch->rewrite.direction == DIRECTION_REPLY,
 				 scratch->rewrite.hop.mtu))

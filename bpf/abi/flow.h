@@ -106,7 +106,7 @@ struct flow {
 	__u8 proxy[3];	  /* low byte first */
 	union {
 		__u8 owner;  /* FLOW_SHADOWED: the number of the peer that carries the flow */
-		__u8 probes; /* confirmed or deleted: the PROBE bits below, see flow/probe.h; half open: 0 */
+		__u8 probes; /* confirmed or deleted: the bits below for endpoint probes, see flow/probe.h; half open: 0 */
 	};
 	union {
 		__u64 client_hop;     /* names the next hop to the client in client_hops, see output/next_hop.h */
@@ -132,10 +132,10 @@ WEIR_ASSERT_SIZE(struct flow, 64);
 #define ANSWERED_RESET 4    /* the client has reset an earlier connection of the source port, see mode/full_nat.h */
 #define ANSWERED_HEADER 8   /* the handshake is complete, and the PROXY header was sent */
 #define ANSWERED_REFUSED 16 /* the target has refused the SYN, whose next copy goes to another one */
-#define ANSWERED_DELIVERED 32 /* the target has acknowledged the PROXY header of a spliced flow, which owes it more bytes */
+#define ANSWERED_DELIVERED 32 /* the target has acknowledged the PROXY header of a spliced flow, but not yet the buffered bytes */
 
 /* Bits of flow.probes. */
-#define PROBES_LEFT 3	    /* the number of probes that may still be sent */
+#define PROBES_LEFT 3	    /* mask: the number of endpoint probes that may still be sent */
 #define PROBE_INHERITED 128 /* a peer carried the flow before */
 
 /* The cache line behind the record of a flow that has an IPv6 address. */

@@ -345,7 +345,7 @@ struct {
 	__type(value, struct connection_counts);
 } connections SEC(".maps");
 
-/* The value of a new element of that map, which is too large for the stack. Nobody writes it. */
+/* All zeros: the initial value for the map connections, which is too large for the stack. It is never written. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, 1);

@@ -28,7 +28,7 @@ WEIR_ASSERT_SIZE(struct link, 8);
 /* An interface that has lost its listeners, and stays attached only for their connections. */
 struct retiring_link {
 	__u32 interface;
-	__u32 proxy; /* 0 in the entry that every such interface has; the others are for the next process, and name proxies that have moved away */
+	__u32 proxy; /* 0 in the entry that the data path looks up. Other entries name the proxies that listened here, for use after a restart */
 };
 WEIR_ASSERT_SIZE(struct retiring_link, 8);
 
@@ -113,7 +113,7 @@ WEIR_ASSERT_SIZE(struct settings, 296);
 /* The veth pair in which fragments wait for the first one of their datagram, see output/fragment_queue.h. */
 struct waiting_line {
 	__u32 interface; /* the end that they are sent to; 0: there is no queue */
-	__u32 fragments; /* how many packets are waiting, segments before a PROXY header included; the node resets it when it creates the pair */
+	__u32 fragments; /* how many packets are waiting, including segments that wait for a PROXY header; the node resets it when it creates the pair */
 	__u32 seen;	 /* when a fragment was last queued */
 };
 WEIR_ASSERT_SIZE(struct waiting_line, 12);
@@ -122,7 +122,7 @@ enum event_type {
 	EVENT_OPENED = 1,
 	EVENT_CLOSED = 2,
 	EVENT_CLOSE_FLAGS = 3, /* a FIN or an RST has passed, or an RST was undone */
-	EVENT_PROBE_DUE = 4,   /* see flow/probe.h; it is written even without SETTINGS_EVENTS */
+	EVENT_PROBE_DUE = 4,   /* requests an endpoint probe, see flow/probe.h; written even without SETTINGS_EVENTS */
 };
 
 /* Reports a change of a flow. The addresses are those that the client sees, and the target is given by its index. */
@@ -164,7 +164,7 @@ struct expiry {
 	__u32 counting;	 /* the same for the current round, so far */
 	__u32 cursor;	 /* the next bucket */
 	__u32 jiffies;	 /* when the last slice ran; user space cannot read jiffies itself */
-	__s64 unmarked;	 /* buckets whose idle TCP flows are still to be marked for probes, after ORDER_PROBE_ALL */
+	__s64 unmarked;	 /* after ORDER_PROBE_ALL: the number of buckets whose idle TCP flows are not yet marked for endpoint probes */
 };
 WEIR_ASSERT_SIZE(struct expiry, 80);
 

@@ -34,7 +34,7 @@ enum order_work {
 	ORDER_TURN = 4,    /* transfers a shadow to another peer that carries the flow too */
 	ORDER_END = 5,	   /* ends one of this node's flows for an operator */
 	ORDER_ADOPT = 6,   /* inserts a flow that an earlier data path carried */
-	ORDER_PROBE_ALL = 7, /* names no flow: has all idle TCP flows of this node probed, see flow/probe.h */
+	ORDER_PROBE_ALL = 7, /* names no flow: requests endpoint probes for all idle TCP flows of this node, see flow/probe.h */
 };
 
 enum order_result {

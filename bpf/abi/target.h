@@ -57,7 +57,7 @@ WEIR_ASSERT_SIZE(struct target_key, 20);
 #define PROXY_SLOTS 2
 
 /*
- * Per CPU. What each packet touches comes first. The sums over all CPUs are exact, but active and half_open may be
+ * Per CPU. The fields that each packet touches come first. The sums over all CPUs are exact, but active and half_open may be
  * negative on a single one.
  */
 struct target_counters {
@@ -66,8 +66,8 @@ struct target_counters {
 	struct hop hop;	  /* to the target; its flows share it, and it is looked up once a second */
 	__u32 hop_checked; /* when it was looked up */
 	__u32 hop_arrival; /* the interface by which the packet arrived for which it was looked up */
-	__u32 proxies[PROXY_SLOTS]; /* the first proxies that had packets here, see count_traffic(); 0: a free slot */
-	struct flow_totals proxy_traffic[PROXY_SLOTS]; /* their parts of packets and bytes */
+	__u32 proxies[PROXY_SLOTS]; /* the first proxies with traffic to this target, see count_traffic(); 0: a free slot */
+	struct flow_totals proxy_traffic[PROXY_SLOTS]; /* the packets and bytes of each of these proxies */
 	__u64 connections;	  /* confirmed flows */
 	__s64 active;		  /* established and closing flows; struct load has the open connections */
 	__s64 half_open;	  /* not confirmed, or guests */
@@ -98,7 +98,7 @@ struct connection_counts {
 	__s64 active; /* established and closing flows */
 	__s64 open;   /* open connections, see is_open() in flow/state.h */
 	__s64 ports;  /* established flows with a source port of this host, which no new flow can take */
-	struct flow_totals traffic; /* what found no slot in target_counters.proxy_traffic */
+	struct flow_totals traffic; /* used only if the proxy has no slot in target_counters.proxy_traffic */
 };
 WEIR_ASSERT_SIZE(struct connection_counts, 64);
 

@@ -84,7 +84,7 @@ __noinline int count_traffic_without_slot(__u32 proxy, __u32 target, enum direct
 
 /*
  * Counts a packet for its target and its proxy. Most targets serve one or two proxies, which get a slot in the target's own counters,
- * so that their packets pay for no lookup in a hash map. A slot stays taken as long as the target has its index.
+ * so that their packets need no hash map lookup. A slot stays taken as long as the target has its index.
  */
 static __always_inline void count_traffic(struct target_counters *counters, __u32 proxy, __u32 target,
 					  enum direction direction, __u32 bytes)

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Finds TCP flows whose FIN or RST has passed another node without being reported, as happens in the last moment before that node dies,
- * or while the cluster is split. Such a flow would count against its target for hours.
+ * Endpoint probes find TCP flows whose FIN or RST has passed another node without being reported. That happens just before that node
+ * dies, or while the cluster is split. Such a flow would count against its target for hours.
  *
- * A flow in doubt is marked in flow.probes. Once it is idle, expiry asks the node to send an empty segment to both endpoints, because a
- * timer cannot send packets. An endpoint without a socket answers with an RST, which closes the flow like any other RST.
+ * A flow that may be affected is marked in flow.probes. Once it is idle, expiry asks the node to send an empty segment to both endpoints, because a
+ * timer cannot send packets. An endpoint without a socket answers with an RST, which closes the flow like any other RST. deleted.h uses
+ * the same probes. The guard probes of mode/proxy_guard.h are unrelated: they replace a client's packet, and keep no state here.
  */
 #ifndef WEIR_FLOW_PROBE_H
 #define WEIR_FLOW_PROBE_H
@@ -43,8 +44,8 @@ static __always_inline void probe_cancel(struct flow *flow)
 }
 
 /*
- * Asks the node for a probe if one is due, and returns whether it did. The tries need one, two and three seconds of silence, which
- * keeps them apart in a small table that expiry walks many times a second.
+ * Asks the node for a probe if one is due, and returns whether it did. The three probes are due after one, two and three seconds of
+ * idle time. That spaces them out in a small table, which expiry walks many times a second.
  */
 static __always_inline bool probe_if_due(__u32 id, struct flow *flow, const struct settings *settings)
 {

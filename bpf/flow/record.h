@@ -262,7 +262,7 @@ __noinline bool vacancy_find(struct flow_entry *entry, struct vacancy *vacancy)
 }
 
 /*
- * The states in which the flow of a packet that opens one may exist already. Another CPU may have confirmed a datagram's flow since the
+ * The states to search for a duplicate before this flow is inserted. Another CPU may have confirmed a datagram's flow since the
  * first lookup, and a second flow could get another target or source port. A SYN may open a second flow beside a confirmed one.
  */
 static __always_inline __u32 existing_states(const struct flow *flow)

@@ -164,15 +164,15 @@ static __always_inline bool flags_mean_closing(const struct flow *flow, __u8 fla
 	       (flags & FLOW_FIN_TARGET && flags & (flow->mode & MODE_DSR ? FLOW_RESET : FLOW_RESET | FLOW_FIN_CLIENT));
 }
 
-/* How many source ports a flow in this state keeps from new flows: 0 or 1. */
+/* How many source ports a flow in this state makes unavailable to new flows: 0 or 1. */
 static __always_inline int ports_held(const struct flow *flow, __u8 state)
 {
 	return flow->source_port && state == FLOW_ESTABLISHED;
 }
 
 /*
- * Counts and reports a change of a confirmed flow's state, or of is_open() by open_delta. Nothing marks the end of a UDP flow, so it is
- * reported as closed when it falls silent, and as a new one if it goes on.
+ * Counts and reports a change of a confirmed flow. open_delta is the change of is_open(): -1, 0 or 1. Nothing marks the end of a UDP
+ * flow, so it is reported as closed when it falls silent, and as a new one if it continues.
  */
 static __always_inline void account_change(__u32 id, struct flow *flow, __u8 from, __u8 to, int open_delta,
 					   bool is_reported)

@@ -49,7 +49,7 @@ static __always_inline bool hook_make_room(hook_context *context, struct tunnel 
 /* Handles a packet of a flow that owes the PROXY header. proxy/handshake.h defines it for TC. */
 static __always_inline enum step hook_track_header(hook_context *context, struct scratch *scratch, bool egress);
 
-/* Replaces a client's packet with a probe, see mode/proxy_guard.h. proxy/segment.h defines it for TC. */
+/* Replaces a client's packet with a guard probe, see mode/proxy_guard.h. proxy/segment.h defines it for TC. */
 static __always_inline enum step hook_probe_target(hook_context *context, struct scratch *scratch);
 
 /* Counts the packet and applies scratch->rewrite to it. STEP_SEND if it can leave. */

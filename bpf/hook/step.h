@@ -19,7 +19,7 @@ enum step {
 	STEP_TRACK_UNCONFIRMED_REPLY,
 	STEP_TRACK_DELETED,
 	STEP_TRACK_HEADER, /* the target has not acknowledged the PROXY header yet */
-	STEP_PROBE, /* the packet could open a connection without the PROXY header, so a probe takes its place */
+	STEP_PROBE, /* the packet could open a connection without the PROXY header, so a guard probe replaces it */
 	STEP_CONFIRM,
 	STEP_TRANSLATE,
 	STEP_SEND,

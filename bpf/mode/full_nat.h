@@ -9,7 +9,7 @@
 #include "mode/nat.h"
 #include "mode/source_port.h"
 
-/* A target keeps one path MTU for each source address (RFC 1191 section 6.2), so what one client reports applies to all of them. */
+/* A target keeps one path MTU for each source address (RFC 1191 section 6.2), so one client's small MTU would apply to all clients. */
 #define SHARED_MTU_MIN 1280
 
 static __always_inline bool is_full_nat(const struct flow *flow)

@@ -217,7 +217,7 @@ static __always_inline bool mode_is_guarded(const struct flow *flow)
 	return flow->mode & MODE_PROXY && !owes_header(flow);
 }
 
-/* Whether a probe must take the place of a client's packet of this confirmed flow. */
+/* Whether a guard probe must replace a client's packet of this confirmed flow. */
 static __always_inline bool mode_probes_confirmed(hook_context *context, struct packet *packet, struct flow *flow)
 {
 	return mode_is_guarded(flow) && may_open_connection(context, packet, flow);
@@ -455,7 +455,7 @@ static __always_inline void mode_rewrite_quoted(struct scratch *scratch, enum di
 		scratch->rewrite.header_shift = header_length(&scratch->entry);
 }
 
-/* Whether an end of a flow may be told this path MTU. */
+/* Whether this path MTU may be reported to the flow's target, or else to its client. */
 static __always_inline bool mode_may_report_mtu(const struct rewrite *rewrite, bool to_target, __u32 mtu)
 {
 	return !to_target || !(rewrite->mode & MODE_FULL_NAT) || mtu >= SHARED_MTU_MIN;

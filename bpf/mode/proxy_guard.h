@@ -4,17 +4,20 @@
  * the client's own bytes.
  *
  * A target with SYN cookies opens a connection for any ACK with a valid cookie, unless it has a socket for these ports. Linux accepts
- * a cookie for two minutes, and with any sequence number if the acknowledgment number is shifted alike. So a check of sequence numbers
+ * a cookie for two minutes, and with any sequence number if the acknowledgment number has the same offset. So a check of sequence numbers
  * would not help. Instead, a client's packet passes only while the target must still have its socket:
  *
  *   after                            the socket may be gone          what is held back
  *   an RST                           at once                         all but RSTs, until the target sends again a second later
  *   both FINs, the client's first    at once (LAST-ACK)              data
  *   the target's FIN                 in a minute (FIN-WAIT-2)        all but RSTs and empty FINs, until the cookie has expired
- *   the time with a peer             at any time                     all but RSTs, until the target has had time to answer
+ *   a takeover from a peer           at any time                     all but RSTs, until the target has had time to answer
  *
- * Such a packet is replaced by a probe (proxy/segment.h). So a connection outlives a forged RST, and a client whose target has closed
- * gets the RST that it is due. No rule can stop a packet that has passed already when the target aborts the connection.
+ * A packet that is held back is replaced with a guard probe: an empty SYN-ACK, which the target answers with an ACK or an RST
+ * (proxy/segment.h). So a connection survives a forged RST, and a client whose target has closed still gets its RST. No rule can stop a
+ * packet that was forwarded just before the target aborts the connection.
+ *
+ * Guard probes are unrelated to the endpoint probes of flow/probe.h, which the node's process sends for idle flows.
  */
 #ifndef WEIR_MODE_PROXY_GUARD_H
 #define WEIR_MODE_PROXY_GUARD_H
@@ -24,7 +27,8 @@
 
 #define TARGET_COOKIE_SECONDS 125 /* Linux: two periods of 60 s */
 #define FIN_WAIT_SECONDS 55 /* less than Linux's TIME-WAIT, and than its default of net.ipv4.tcp_fin_timeout */
-#define PROBE_TIMEOUT_DIVISOR 10 /* the answer may go to another node, so a shadow waits only 1/10 of a second for it */
+#define PROBE_TIMEOUT_DIVISOR \
+	10 /* the answer to a guard probe may go to another node, so a shadow waits only 1/10 of a second for it */
 
 /* The bits of flow.answered, once a flow with a header is confirmed. */
 #define GUARD_FIN_AGE 0x7f /* one more than the flow's age in seconds at the target's FIN; 0: not known */
@@ -38,7 +42,7 @@ static __always_inline __u32 age_seconds(const struct flow *flow, const struct s
 /* Whether the target of a flow may have no socket for a client's packet, because of the FINs that have passed. */
 static __always_inline bool may_be_closed(const struct flow *flow, bool has_data, bool has_fin, __u32 age)
 {
-	if (flow->state == FLOW_GUEST_CLOSING) /* it has no room for the bits above */
+	if (flow->state == FLOW_GUEST_CLOSING) /* a guest uses flow.answered for other bits */
 		return has_data && (flow->flags & FLOW_FIN_CLIENT || age >= FIN_WAIT_SECONDS);
 	if (!(flow->flags & FLOW_FIN_TARGET))
 		return false;
@@ -97,7 +101,7 @@ __noinline int guard_note_fin(hook_context *context, struct packet *packet, stru
 	return 0;
 }
 
-/* A shadow does not know what its peer has seen last. Its first probe sets flow.answered and flow.seen. */
+/* The peer's last reports may be missing, so a shadow waits for the answer to a guard probe. The first probe sets flow.answered and flow.seen. */
 static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const struct settings *settings)
 {
 	struct flow *flow = &entry->flow;

@@ -18,7 +18,8 @@
 #define QUEUE_MAX_FRAGMENTS 512 /* any further ones are passed to the kernel */
 #define QUEUE_MAX_SEGMENTS 256 /* leaves room for fragments, and keeps a round below 13 ms */
 #define FRAGMENT_TIMEOUT_DIVISOR 20 /* a fragment waits for at most 1/20 of a second */
-#define SEGMENT_TIMEOUT_DIVISOR 10 /* soon after that, the client retransmits the segment anyway */
+#define SEGMENT_TIMEOUT_DIVISOR \
+	10 /* a segment waits for at most 1/10 of a second; soon after that, the client retransmits it anyway */
 
 static __always_inline struct waiting_line *fragment_queue_find(void)
 {
@@ -33,8 +34,8 @@ enum waiting {
 	WAITING_SINCE = 3,
 };
 
-/* Redirects the packet to the queue. Returns false if there is none, or if this many packets are waiting already. */
-__noinline bool queue_enter(hook_context *context, __s32 most)
+/* Redirects the packet to the queue. Returns false if there is no queue, or if max_waiting packets are in it already. */
+__noinline bool queue_enter(hook_context *context, __s32 max_waiting)
 {
 	const struct settings *settings = settings_find();
 	struct waiting_line *queue = fragment_queue_find();
@@ -48,7 +49,7 @@ __noinline bool queue_enter(hook_context *context, __s32 most)
 	if (!queue->fragments) /* before it is counted, or another CPU would consider it lost */
 		queue->seen = now;
 	/* The count is negative if a packet that was considered lost has returned. */
-	if ((__s32)__sync_fetch_and_add(&queue->fragments, 1) >= most) {
+	if ((__s32)__sync_fetch_and_add(&queue->fragments, 1) >= max_waiting) {
 		__sync_fetch_and_add(&queue->fragments, -1);
 		return false;
 	}

@@ -264,7 +264,7 @@ __noinline int answer_send(hook_context *context, __u32 length)
 	return bpf_redirect(context->ifindex, 0);
 }
 
-/* Turns a deleted flow's segment into an RST, and lets a copy arrive again, which deleted.h forwards to the other endpoint. */
+/* Turns a deleted flow's segment into an RST, and injects a copy at ingress, which deleted.h forwards to the other endpoint. */
 __noinline int reset_other_endpoint(hook_context *context, struct packet *packet)
 {
 	struct tcphdr *tcp = packet ? tcp_header(context, packet) : NULL;

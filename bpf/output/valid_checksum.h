@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Sums a TCP segment at TC, for bytes that are copied to another segment. It overwrites the per-CPU buffer for answers. */
+/* Verifies a TCP checksum at TC, before the payload is copied to another segment. It overwrites the per-CPU buffer for answers. */
 #ifndef WEIR_OUTPUT_VALID_CHECKSUM_H
 #define WEIR_OUTPUT_VALID_CHECKSUM_H
 
@@ -31,8 +31,8 @@ __noinline int bytes_sum(hook_context *context, __u32 from, __u32 length)
 }
 
 /*
- * Copied bytes leave with a new checksum, so the target could not notice damage. The checksum of a fragment cannot be checked. One that
- * a card has checked, or that a card was to finish, need not be.
+ * Copied bytes leave with a new checksum, so the target could not notice damage. A fragment's checksum cannot be verified. The check
+ * is also skipped if the NIC has verified the checksum, or if it is partial because of checksum offload.
  */
 __noinline bool has_valid_checksum(hook_context *context, struct packet *packet)
 {

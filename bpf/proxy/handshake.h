@@ -6,7 +6,7 @@
  * The client's first packet after the SYN-ACK becomes the header, so a target that speaks first does not wait. No timer is needed to
  * repeat the header: without it, the target repeats its SYN-ACK or the client its data, and each makes the client send a packet.
  *
- * No data passes alone until the target has acknowledged the header. A busy target may have dropped the header, and if it uses SYN
+ * Until the target has acknowledged the header, no data passes without it. A busy target may have dropped the header, and if it uses SYN
  * cookies, it resets a connection that begins with any other segment. So the client's first bytes travel with a copy of the header
  * if they fit. Other segments wait in output/fragment_queue.h, which saves the client a retransmission timeout.
  *
@@ -35,7 +35,7 @@ static __always_inline bool completes_handshake(const struct tcphdr *tcp, const 
 	       (is_spliced(flow) || bpf_ntohl(tcp->ack_seq) == flow->acknowledgment);
 }
 
-/* Notes that the header is sent now. Returns the reason if a limit keeps the connection out. */
+/* Notes that the header is sent now. Returns the reason if a limit refuses the connection. */
 static __always_inline enum reason note_header_sent(struct flow_entry *entry)
 {
 	struct flow *flow = &entry->flow;
@@ -69,7 +69,7 @@ static __always_inline enum step send_header_or_wait(hook_context *context, stru
 	}
 	if (!sends)
 		return has_data ? STEP_HOLD_SEGMENT : refuse(scratch, REASON_HEADER_PENDING);
-	/* The copy arrives again, and waits. */
+	/* The data does not fit behind the header. So a copy of the packet is injected at ingress, and then waits in the queue. */
 	if (has_data && !bytes && bpf_clone_redirect(context, context->ifindex, BPF_F_INGRESS))
 		count_reason(REASON_REWRITE_FAILED);
 	return segment_substitute(context, scratch, header_segment_build(context, scratch, bytes));
@@ -147,7 +147,7 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 	return STEP_TRANSLATE;
 }
 
-/* A client's later fragment could complete a first one that has passed by an earlier flow. */
+/* A client's later fragments are dropped, because they could complete a first fragment that an earlier flow has forwarded. */
 static __always_inline enum step hook_track_header(hook_context *context, struct scratch *scratch, bool egress)
 {
 	const bool is_later_fragment = scratch->packet.flags & PACKET_LATER_FRAGMENT;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Replaces a client's packet with a segment that this host sends in the client's name: the PROXY header, or a probe. */
+/* Replaces a client's packet with a segment that this host sends in the client's name: the PROXY header, or a guard probe. */
 #ifndef WEIR_PROXY_SEGMENT_H
 #define WEIR_PROXY_SEGMENT_H
 
@@ -87,8 +87,9 @@ __noinline int header_segment_build(hook_context *context, struct scratch *scrat
 }
 
 /*
- * Builds an empty SYN-ACK with the numbers of the client's packet. A target answers it with an ACK if it has the connection, and with
- * an RST if not (RFC 5961 section 4.2). It has no options, because a bad one would let the client keep the target from answering.
+ * Builds a guard probe (mode/proxy_guard.h): an empty SYN-ACK with the sequence numbers of the client's packet. A target answers it with
+ * an ACK if it has the connection, and with an RST if not (RFC 5961 section 4.2). The client's TCP options are not copied, because an
+ * invalid one could make the target ignore the probe.
  */
 __noinline int probe_segment_build(hook_context *context, struct packet *packet)
 {

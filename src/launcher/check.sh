@@ -165,7 +165,7 @@ run_system_test() {
         -Dweir.root="$ROOT" -cp "$(test_class_path)" io.weir.system.SystemTestCommand "${arguments[@]}"
 }
 
-# Builds a revision of this repository where the upgrade tests do.
+# Builds a revision of this repository, in the same directory as the upgrade tests do.
 build_revision() {
     local tree=$TARGET/upgrade/$1 commit
     commit=$(git -C "$ROOT" rev-parse --quiet --verify "$1^{commit}") ||

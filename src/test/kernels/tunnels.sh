@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Direct server return to a real Linux server: a Debian kernel in qemu unpacks the tunnels, prepared by what "weir backend" prints.
-# The router before it takes packets of 1,400 bytes, less than the MSS assumes, so clients need its ICMP errors.
+# The router in front of it takes packets of 1,400 bytes, less than the MSS assumes, so clients need its ICMP errors.
 # Fails unless the server's checks pass and every byte comes back: by IPIP and GUE, with each family inside either.
 #
 #   tunnels.sh [MEGABYTES [KERNEL]]      20 through each of the eight tunnels; a kernel as for cards.sh

@@ -13,7 +13,7 @@ import java.util.Set;
  *
  * @param endedAt empty while it goes on
  * @param timeout after which the drain ends even if connections are left
- * @param current connections of the target when last counted, over all proxies
+ * @param current the proxy's open connections and half-open flows to the target, when last counted
  * @param initial connections at the start
  * @param uncounted nodes that have not reported their connections yet
  */

@@ -68,8 +68,8 @@ public interface Stats {
     TargetTraffic traffic();
 
     /**
-     * Each proxy's part of a target's open connections and traffic; absent if it has had none. The default is for programs that
-     * implemented this interface before it had the method.
+     * Open connections and traffic by proxy and target. A pair that has had no traffic is absent. The default implementation keeps
+     * older implementations of this interface compiling.
      */
     default Map<ProxyTarget, Traffic> trafficByProxy() {
         return Map.of();

@@ -42,7 +42,7 @@ public final class Bird {
 
     private static final Pattern BFD_PROTOCOL = Pattern.compile("(?m)^(\\S+) +BFD +\\S+ +up ");
 
-    /** The address, the interface and the state. */
+    /** A row of {@code show bfd sessions}: address, interface and state. */
     private static final Pattern BFD_SESSION = Pattern.compile("(?m)^([0-9a-f.:]+) +\\S+ +(\\S+) ");
 
     private Bird() {}

@@ -69,7 +69,7 @@ public record StatusView(
     public record TargetView(String targetId, long opened, VolumeView volume) {}
 
     /**
-     * @param active present connections
+     * @param active open connections
      * @param bytesToTarget forwarded to the target
      * @param bytesToClient forwarded to clients
      */

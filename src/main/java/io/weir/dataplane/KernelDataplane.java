@@ -293,7 +293,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
     @Override
     public long flowsOn(int target) {
         return KernelErrors.translate(() -> {
-            // Closing flows are only in the first of the two counts, and idle connections only in the second.
+            // active() includes closing flows but not silent connections, and open() the reverse.
             long own = halfOpen.on(target)
                     + Math.max(counters.active(target), counters.target(target).open());
             return own > 0 || !shadowTargets.has(target)

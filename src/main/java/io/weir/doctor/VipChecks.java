@@ -127,8 +127,8 @@ public final class VipChecks {
                 ? good(subject)
                 : warning(subject + ", so if this host dies, the router sends it traffic until BGP's hold time ends: "
                         + (state.equals("off")
-                                ? "write 'protocol bfd' and 'bfd on' in BIRD's file, as 'weir setup --bgp' does"
-                                : "switch BFD on at the router, and let UDP port 3784 through"));
+                                ? "add 'protocol bfd' and 'bfd on' to BIRD's configuration, as 'weir setup --bgp' does"
+                                : "enable BFD on the router, and allow UDP port 3784"));
     }
 
     /** The VIPs of a running node that no host has. Before its start, that is as it should be. */

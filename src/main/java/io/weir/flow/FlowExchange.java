@@ -95,7 +95,7 @@ final class FlowExchange {
         }
     }
 
-    /** The event of one processor can follow the flow's end on another, and must not bring the flow back. */
+    /** This event can arrive after another CPU has reported the flow's end. It must not recreate the flow on the peers. */
     void closeFlagsChanged(FlowRecord flow, long at, long now) {
         if (carried.flows().containsAsIs(carried.flows().of(flow))) {
             for (OutgoingStream peer : outgoing.values()) {
@@ -225,8 +225,8 @@ final class FlowExchange {
     }
 
     /**
-     * While a link was down, the peer may have carried some of this node's connections to their end, and its reports of that are lost. The
-     * probes wait until the peer has the flows, because it gets the answers if it has the VIP.
+     * While a link was down, some of this node's connections may have closed through the peer, whose reports were lost. The endpoint
+     * probes wait until the peer has all flows, because the answers go to the peer if it has the VIP.
      */
     private void probeAfterReconnect() {
         if (reconnecting.removeIf(peer -> unheld(peer).isPresent())) {

@@ -12,7 +12,7 @@ public interface OwnFlows {
     /** The present flow with the same protocol, client and VIP, whatever its target. */
     Optional<FlowRecord> find(FlowRecord flow);
 
-    /** Has the endpoints of all idle TCP flows probed, which closes the flows whose connections have ended elsewhere. Does not wait. */
+    /** Requests endpoint probes for all idle TCP flows, to close those that have ended through another node. Does not wait. */
     void probeIdle();
 
     /** Number of flows. */

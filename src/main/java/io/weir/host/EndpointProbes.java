@@ -16,7 +16,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Makes both endpoints of a TCP connection send a segment, by sending each an empty one with a wrong sequence number. An endpoint that has
  * the connection answers with an ACK that has the right numbers (RFC 9293, section 3.10.7.4), and any other with an RST. The data path
- * acts on the answers: see {@code bpf/flow/probe.h} and {@code bpf/deleted.h}.
+ * acts on the answers: see {@code bpf/flow/probe.h} and {@code bpf/deleted.h}. These probes are unrelated to health checks, and to the
+ * guard probes of {@code bpf/mode/proxy_guard.h}.
  *
  * <p>Connection tracking in a NAT or a firewall drops an ACK outside the window, but passes what looks like a repeated handshake. So the
  * client gets a SYN-ACK, and the target of a deleted connection a SYN. Any other target gets an ACK, because a SYN could open a connection
@@ -34,7 +35,7 @@ public final class EndpointProbes implements AutoCloseable {
     private final Thread thread;
     private boolean hasWarned;
 
-    /** Must be made before the stream starts, in the node's network namespace. */
+    /** Must be created before the stream starts, in the node's network namespace. */
     public EndpointProbes(FlowStream events) {
         this.requests = events.subscribeToProbes(CAPACITY);
         this.thread = Thread.ofPlatform().name("weir-probes").daemon().start(this::run);
@@ -62,7 +63,7 @@ public final class EndpointProbes implements AutoCloseable {
         send(request.vip(), request.client(), 0, TcpSegment.SYN | TcpSegment.ACK);
     }
 
-    /** Each segment has its own socket. Those that wait for the ARP answer of a dead host would fill the buffer of a shared one. */
+    /** Each segment has its own socket. Segments that wait for the ARP reply of a dead host would fill a shared socket's buffer. */
     private void send(Flow.Peer from, Flow.Peer to, int zone, int flags) {
         try (RawSocket socket = new RawSocket(to.address().bytes(), zone)) {
             socket.send(new TcpSegment(from.address(), from.port(), to.address(), to.port())
@@ -71,7 +72,7 @@ public final class EndpointProbes implements AutoCloseable {
             if (!hasWarned) {
                 hasWarned = true;
                 LOG.warn(
-                        "cannot probe {}: {}. Idle connections may miss a reset, or stay counted after a failover; check that Weir has"
+                        "cannot send an endpoint probe to {}: {}. Idle connections may miss a reset, or stay counted after a failover; check that Weir has"
                                 + " CAP_NET_RAW and a route",
                         to,
                         refused.getMessage());

@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Finds the MAC addresses of the other servers of each VIP that has direct server return without a tunnel, and a server on this
- * host. A frame for the VIP from one of them was balanced there already. {@link NextHopWatch} keeps these neighbours resolved.
+ * Finds the MAC addresses of a VIP's other servers, if the VIP uses direct server return without a tunnel and has a server on this
+ * host. A frame for the VIP from one of these addresses has already been balanced. {@link NextHopWatch} keeps these neighbours resolved.
  */
 public final class ServerMacs {
 
@@ -48,7 +48,7 @@ public final class ServerMacs {
         return servers;
     }
 
-    /** Reads the neighbour table and writes the result. Before the first configuration, that of an earlier process stays. */
+    /** Reads the neighbour table and writes the result. Until there is a configuration, an earlier process's entries stay. */
     public synchronized void update(Snapshot snapshot) {
         if (snapshot.settings().isEmpty()) {
             return;

@@ -149,7 +149,7 @@ final class TrafficMetrics {
         connections.forEach((place, of) ->
                 target(place, snapshot, targets).ifPresent(target -> active.merge(target, of.active(), Long::sum)));
         MetricFamily family = MetricFamily.gauge(
-                "lb_backend_connections", "Open connections of a backend that came by the proxy.", PROXY_TARGET);
+                "lb_backend_connections", "Open connections to a backend through the proxy.", PROXY_TARGET);
         backends.all().forEach((target, backend) -> {
             if (target.endpoint().equals(targets.get(backend.index()))) { // 0 until the first connection
                 family.add(active.getOrDefault(target, 0L), backend.labels());

@@ -23,12 +23,12 @@ record MysqlCheck() implements Check {
     private static final String LOGIN =
             Dialogue.littleEndian(0x88201, 4) + Dialogue.littleEndian(1 << 24, 4) + (char) 33 + "\0".repeat(23);
 
-    /** The request for MariaDB's ed25519 method. An answer of another length than a signature's counts as a broken handshake. */
+    /** The request for MariaDB's ed25519 method. The server counts a reply as a broken handshake unless it is as long as a signature. */
     private static final String ED25519 = (char) 0xfe + "client_ed25519\0";
 
     private static final int SIGNATURE_BYTES = 64;
 
-    /** An account can have several methods, and a method several rounds. */
+    /** The highest packet number of a login. An account can have several authentication methods, each with several rounds. */
     private static final int LAST_LOGIN_PACKET = 15;
 
     /**

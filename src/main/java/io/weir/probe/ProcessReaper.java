@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 
 /**
  * Kills the processes that programs leave behind. Each program leads a session, which its children stay in even if they make a process
- * group of their own, as timeout(1) does. Daemons leave the session too, and are found by a variable that they inherit. They are killed
+ * group of their own, as timeout(1) does. Daemons leave the session too, and are found by an inherited environment variable. They are killed
  * only if the program did not end by itself, because sendmail and ssh start them on purpose.
  */
 public final class ProcessReaper implements AutoCloseable {
@@ -24,7 +24,7 @@ public final class ProcessReaper implements AutoCloseable {
     /** Linux cannot signal a session, so all of /proc is read. One scan serves all programs that have ended within this time. */
     private static final Duration BATCH_TIME = Duration.ofMillis(200);
 
-    /** The position in /proc/PID/stat, counted from the first field after the name. */
+    /** The position of the session ID in /proc/PID/stat, counted from the first field after the name. */
     private static final int SESSION_FIELD = 3;
 
     private final Map<Long, String> running = new HashMap<>();

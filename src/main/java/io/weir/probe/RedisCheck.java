@@ -18,8 +18,7 @@ record RedisCheck() implements Check {
     @Override
     public CheckResult run(Probe probe, CheckConnection connection) throws IOException {
         Optional<CheckOptions.Role> wanted = probe.check().options().role();
-        // ROLE alone is not enough: Redis answers it while it loads its data, and while it refuses other commands as a
-        // stale replica.
+        // ROLE alone is not enough: Redis answers it even while it is loading its data or is a stale replica.
         Dialogue dialogue = connection.dialogue(probe).send("PING\r\n");
         String word = require(dialogue, "+PONG", "-NOAUTH", "-NOPERM");
         if (wanted.isEmpty()) {

@@ -23,7 +23,7 @@ record StreamCheck() implements Check {
                 steps.stream().anyMatch(step -> step.expect().isPresent()) ? "answered as expected" : "connected");
     }
 
-    /** A header completes the handshake, so then only a finished login keeps MySQL from blocking this host. */
+    /** Sending a PROXY header completes the TCP handshake. MySQL would then block this host, unless the check also finishes a login. */
     private static CheckResult connectOnly(Probe probe, CheckConnection connection) throws IOException {
         if (probe.way().header().isEmpty()) {
             connection.halfOpen(probe);

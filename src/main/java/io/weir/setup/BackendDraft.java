@@ -43,7 +43,7 @@ public record BackendDraft(
         return proxy + " is not in :mode :dsr, so its servers need neither the VIP nor a tunnel";
     }
 
-    /** Why the commands cannot be written, if a tunnel has no sender. */
+    /** An error message if no address of the nodes is known for a tunnel, because its rules would then drop all packets. */
     public Optional<String> obstacle() {
         return tunnels.stream()
                 .filter(outer -> path.senders(outer).isEmpty())
@@ -54,8 +54,8 @@ public record BackendDraft(
     }
 
     /**
-     * The rules come before the tunnel, so that it is never open to all. The settings come before the address, so that the server never answers ARP for it. Neighbour discovery needs none: IPv6 answers
-     * only for the addresses of the interface that is asked.
+     * The rules come before the tunnel, so that it is never open to all. The sysctls come before the address, so that the server
+     * never answers ARP for it. Neighbour discovery needs none: IPv6 answers only for the addresses of the interface that is asked.
      */
     public List<String> commands() {
         List<String> rules = tunnels.isEmpty() ? List.of() : TunnelRules.commands(this);
@@ -114,7 +114,7 @@ public record BackendDraft(
         return "weir-backend-" + proxy + ".service";
     }
 
-    /** A unit of systemd that runs the commands at each boot, before any server starts, and again when nftables.service has flushed the rules. */
+    /** A unit of systemd that runs the commands at each boot, before any server starts, and again when nftables.service restarts. */
     public String unit() {
         return """
                 [Unit]

@@ -29,8 +29,8 @@ public record TunnelPath(List<Cidr> senders, int mtu) {
     private static final int ETHERNET_MTU = 1500;
 
     /**
-     * The path as seen from this host. Other nodes are assumed to be in its networks towards the targets, or to be seeds. If the route to
-     * a target is not known, as for a host name, all its networks count.
+     * The path as seen from this host. Other nodes are assumed to be seeds, or in the networks of this host's interfaces towards the
+     * targets. If the route to a target is not known, as for a host name, the networks of all interfaces are used.
      */
     public static TunnelPath fromThisHost(Proxy proxy, Settings settings) {
         List<Cidr> senders = new ArrayList<>();

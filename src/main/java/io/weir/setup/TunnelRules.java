@@ -42,8 +42,8 @@ final class TunnelRules {
         int guePort = draft.directReturn().guePort();
         for (Family outer : draft.tunnels()) {
             for (Family inner : Family.values()) {
-                // One device takes both families in IPv6. In IPv4 each has its own, and the other may serve something
-                // else.
+                // An IPv6 tunnel device accepts both inner families. Over IPv4 each family has its own device,
+                // and the one that this proxy does not use may serve another purpose.
                 if (outer == Family.V6 || draft.vips().stream().anyMatch(vip -> vip.family() == inner)) {
                     int protocol = inner == Family.V4 ? IPV4_IN_IP : IPV6_IN_IP;
                     commands.add(onlyFromSenders(outer, "protocol_" + protocol, "meta l4proto " + protocol));

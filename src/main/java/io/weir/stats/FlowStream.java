@@ -96,7 +96,7 @@ public final class FlowStream implements AutoCloseable {
         return ends.subscribe(capacity);
     }
 
-    /** Subscribes to the data path's requests for probes from now on. */
+    /** Subscribes to the data path's requests for endpoint probes from now on. */
     public Subscription<ProbeRequest> subscribeToProbes(int capacity) {
         return probes.subscribe(capacity);
     }

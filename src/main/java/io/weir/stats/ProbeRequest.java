@@ -9,7 +9,7 @@ import java.util.Optional;
  * The data path's request to probe the endpoints of a TCP connection, see {@code bpf/flow/probe.h}.
  *
  * @param source the address and port that the target sees as the client's
- * @param target empty in direct server return, where the target's own address does not reach the connection, or if it is no longer known
+ * @param target the target's address; empty if it is no longer known, and in direct server return, where its socket has the VIP
  * @param isDeleted whether the connection was ended here, and its endpoints are still to be reset
  */
 public record ProbeRequest(

@@ -58,7 +58,7 @@ class CloseFlagsTest {
     }
 
     @Test
-    void a_change_that_is_reported_after_the_end_does_not_bring_the_flow_back() {
+    void a_change_that_is_reported_after_the_end_does_not_recreate_the_flow() {
         nodes.carry(owner, 1);
         FlowRecord late = owner.tables.find(Flows.numbered(0)).orElseThrow().withCloseFlags(BOTH_FINS);
         owner.close(0);

@@ -12,7 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A pair in full NAT before a server with a connection limit. Connections that have closed must not use that limit up. */
+/** A pair in full NAT in front of a server with a connection limit. Connections that have closed must not use that limit up. */
 @LabTest
 class FailoverCountsTest {
 
@@ -31,8 +31,7 @@ class FailoverCountsTest {
     }
 
     @Test
-    void connections_that_closed_on_the_other_node_are_not_counted_whether_or_not_it_could_report_them()
-            throws IOException {
+    void connections_that_closed_on_the_peer_are_not_counted_even_if_its_reports_were_lost() throws IOException {
         fabric.run("ip link add fabric type bridge && ip link set fabric up");
         client = plug("client", 10);
         server = plug("server", 21);

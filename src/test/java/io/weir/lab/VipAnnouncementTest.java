@@ -15,7 +15,7 @@ class VipAnnouncementTest {
     private static final List<String> VIPS = List.of("192.0.2.81", "2001:db8::81");
 
     @Test
-    void a_neighbour_that_has_heard_another_master_is_corrected_in_both_families() {
+    void repeated_announcements_correct_a_stale_neighbour_entry_in_both_families() {
         try (Lab lab = new Lab()) {
             Host master = lab.host("master");
             Host router = lab.host("router");

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Connections that close or are deleted while another node carries them, and the probes that find unreported ends. */
+/** Connections that close or are deleted while another node carries them, and the endpoint probes that find unreported closes. */
 @KernelTest
 class ClosedElsewhereTest extends SurroundedTest {
 
@@ -135,7 +135,7 @@ class ClosedElsewhereTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_that_a_peer_has_deleted_is_reset_here_also_if_a_packet_has_just_taken_it_over(Family family) {
+    void a_flow_that_a_peer_has_deleted_is_reset_even_if_this_node_has_just_taken_it_over(Family family) {
         for (boolean isPromoted : new boolean[] {false, true}) {
             tell(family, story -> {
                 Packet data = story.tcp(CLIENT, VIP, ACK);
@@ -169,7 +169,7 @@ class ClosedElsewhereTest extends SurroundedTest {
                 .returns(flags, Tables.Flow::flags);
     }
 
-    /** Lets all flows be idle for five seconds, and expiry pass them more often than a flow has tries. */
+    /** Makes all flows five seconds idle, and runs expiry often enough for all endpoint probes. */
     private static int probesAfterSilence(Story story) {
         story.later(5);
         story.path().objects().startExpiry();

@@ -195,7 +195,7 @@ public final class DataPath implements AutoCloseable {
         return new Outcome(passage.verdict(), passage.frame(), after.since(before));
     }
 
-    /** Leaves the counts of an order that was just given out of the next packet's outcome. */
+    /** Reads the counters again, so that the next packet's outcome does not include the effects of an earlier order. */
     void rereadCounters() {
         last = null;
     }

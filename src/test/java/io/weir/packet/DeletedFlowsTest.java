@@ -90,7 +90,7 @@ class DeletedFlowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_late_packet_of_the_target_is_left_alone_because_it_may_be_of_a_direct_connection(Family family) {
+    void a_late_packet_of_the_target_passes_unchanged_because_it_may_belong_to_a_direct_connection(Family family) {
         tell(family, story -> {
             story.handshake();
             delete(story);

@@ -39,7 +39,7 @@ final class EndpointRows {
 
     private static List<Row> fullNat() {
         return List.of(
-                Row.of("the own server's replies and errors to a peer's source address leave untranslated", story -> {
+                Row.of("a local server's replies and errors to a peer's source address leave untranslated", story -> {
                             Translated flow = peerHasFullNatFlow(story);
                             story.target(flow.reply(ACK)).passed(Reason.NOT_SERVICE);
                             Packet request = flow.translated(flow.request(ACK));
@@ -49,7 +49,7 @@ final class EndpointRows {
                         })
                         .at(Hook.EGRESS)
                         .counting(Reason.NOT_SERVICE, Reason.ICMP_UNMATCHED),
-                Row.of("once the source address is here, the own server is served by the loopback interface", story -> {
+                Row.of("once the source address has moved here, a local server is reached through loopback", story -> {
                             Translated flow = peerHasFullNatFlow(story);
                             holdingVip(story, () -> {
                                 Packet request = flow.request(ACK);
@@ -70,7 +70,7 @@ final class EndpointRows {
 
     private static List<Row> nat() {
         return List.of(
-                Row.of("in NAT, the own server's replies to a peer's flow go to their gateway untranslated", story -> {
+                Row.of("in NAT, a local server's replies to a peer's flow go to their gateway untranslated", story -> {
                             story.carriedByPeer(FAR_CLIENT, VIP, OWN_TARGET, TCP);
                             story.carriedByPeer(FAR_CLIENT, VIP, OWN_TARGET, UDP);
                             story.target(story.tcp(OWN_TARGET, FAR_CLIENT, ACK)).passed(Reason.NOT_SERVICE);
@@ -88,7 +88,7 @@ final class EndpointRows {
     }
 
     private static Row promotingRow(String condition, Consumer<Story> steps) {
-        return Row.of("the own server's reply to a peer's NAT flow is translated if " + condition, steps)
+        return Row.of("a local server's reply to a peer's NAT flow is translated if " + condition, steps)
                 .at(Hook.EGRESS)
                 .counting(Reason.PROMOTED);
     }
@@ -119,7 +119,7 @@ final class EndpointRows {
 
     private static List<Row> directReturn() {
         return List.of(
-                Row.of("with direct return, what another server of the VIP has sent is not balanced again", story -> {
+                Row.of("with direct return, a frame from another server of the VIP is not balanced again", story -> {
                             servesWithPeer(story);
                             // This caches the next hop, which the fast path for SYNs needs.
                             opens(story, OTHER_CLIENT);

@@ -156,7 +156,7 @@ class FlowRaceTest {
         }
     }
 
-    /** Opens connections from so many ports. */
+    /** Opens connections from the given number of ports. */
     private static void begin(DataPath path, Family family, int port, int ports, AtomicInteger ready) {
         List<byte[]> syns = IntStream.range(port, port + ports)
                 .mapToObj(from -> packet(family, Role.CLIENT, from, Role.VIP, Role.VIP.port(), SYN)
@@ -165,7 +165,7 @@ class FlowRaceTest {
         sendTogether(path, syns, ready);
     }
 
-    /** Sends each frame at the same moment as another thread, if that has a processor. */
+    /** Sends each frame at the same moment as another thread, provided that both threads get a CPU. */
     private static void sendTogether(DataPath path, List<byte[]> frames, AtomicInteger ready) {
         long patience = System.nanoTime() + PATIENCE.toNanos();
         for (int i = 0; i < frames.size(); i++) {

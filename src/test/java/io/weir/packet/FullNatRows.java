@@ -190,7 +190,7 @@ final class FullNatRows {
                     story.client(error(story, ROUTER, VIP, reply.outOf(VIP).toward(CLIENT)))
                             .sent(error(story, Modes.HOST, TARGET, reply).routed(Side.SERVERS, TARGET));
                 }),
-                Row.of("a target is told no path MTU below 1,280, because it would apply to all clients", story -> {
+                Row.of("no path MTU below 1,280 is reported to a target, because all clients share it", story -> {
                             Translated connection = fullNat(story).connects();
                             Packet quoted = connection.reply(ACK).outOf(VIP).toward(CLIENT);
                             for (int mtu : new int[] {0, 552, 1279}) {
@@ -210,7 +210,7 @@ final class FullNatRows {
                                             .routed(Side.CLIENTS, CLIENT));
                         })
                         .counting(Reason.TOO_BIG),
-                Row.of("with hairpin that holds only for the flows whose source is translated", story -> {
+                Row.of("with hairpin, the minimum MTU applies only to flows with a translated source", story -> {
                             story.forwardBy(Modes.of(ServiceAbi.SERVICE_HAIRPIN));
                             story.handshake();
                             Packet reply = story.tcp(TARGET, CLIENT, ACK);

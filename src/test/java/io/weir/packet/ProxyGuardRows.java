@@ -38,7 +38,7 @@ final class ProxyGuardRows {
 
     private static List<Row> resets() {
         return List.of(
-                row("after a client's RST only probes reach the target, whatever their numbers", story -> {
+                row("after a client's RST only guard probes reach the target, whatever the numbers", story -> {
                     opened(story).asks(request(story, RST, FIRST, NOTHING));
                     probes(story, request(story, ACK, FIRST - 28, DATA));
                     story.later(2);
@@ -90,7 +90,7 @@ final class ProxyGuardRows {
                     story.asks(request(story, ACK, FIRST + 1, NOTHING));
                     probes(story, data(story));
                 }),
-                row("a second FIN with another number does not hide that close", story -> {
+                row("a second FIN with another sequence number does not bypass the guard", story -> {
                     opened(story).asks(request(story, FIN | ACK, FIRST, NOTHING));
                     story.asks(request(story, FIN | ACK, FIRST + 1000, NOTHING));
                     story.answers(reply(story, FIN | ACK, FIRST + 1));
@@ -129,7 +129,7 @@ final class ProxyGuardRows {
                             probes(story, data(story));
                         })
                         .counting(Reason.HEADER_PENDING, Reason.PROMOTED),
-                row("a shadow whose probe is answered to another node is promoted by the retransmission", story -> {
+                row("if another node gets the guard probe's answer, the retransmission promotes the shadow", story -> {
                             probes(shadowed(story), data(story));
                             story.later(0.2);
                             story.client(data(story)).promoting(TARGET).sent(story.forwarded(data(story)));

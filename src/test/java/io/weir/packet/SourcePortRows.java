@@ -85,7 +85,7 @@ final class SourcePortRows {
                                     real.fromPort(7).completes().exchanges();
                                 })
                         .counting(Reason.SYN_CHALLENGED, Reason.CONNECTION_UNKNOWN),
-                Row.of("a listener without an address accepts the proof too", story -> {
+                Row.of("a listener without an address also accepts the answer to a SYN challenge", story -> {
                             story.node(setup -> setup.withListeners(List.of(new Setup.Listener(
                                     Optional.empty(),
                                     Side.CLIENTS,
@@ -100,7 +100,7 @@ final class SourcePortRows {
                             forged.of(OTHER_CLIENT).proves().connects().exchanges();
                         })
                         .counting(Reason.SYN_CHALLENGED),
-                Row.of("an earlier flow of the client's port does not take the proof for its own RST", story -> {
+                Row.of("the RST that answers a SYN challenge does not reset an earlier flow of the port", story -> {
                             Translated real = withPorts(story, 1).connects();
                             story.weights(Role.OTHER_TARGET);
                             real.of(OTHER_CLIENT).to(Role.OTHER_TARGET).begins();

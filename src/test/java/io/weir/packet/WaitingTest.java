@@ -26,7 +26,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Later fragments that come before the first one of their datagram go round until it has come. So do segments before a PROXY header. */
+/** Fragments that overtake the first one of their datagram wait in a queue. So do segments until a PROXY header is acknowledged. */
 @KernelTest
 class WaitingTest extends SurroundedTest {
 

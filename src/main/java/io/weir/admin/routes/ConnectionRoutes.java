@@ -121,7 +121,7 @@ final class ConnectionRoutes {
     /**
      * Traffic is zero without statistics.
      *
-     * @param totalConnections the open ones
+     * @param totalConnections the number of open connections
      */
     record ConnectionStatsView(
             long totalConnections,
@@ -148,7 +148,7 @@ final class ConnectionRoutes {
                         .query("limit", "1 to " + LARGEST_PAGE + ", " + PAGE + " without it", Shape.of(int.class))
                         .answers(Shape.of(FailuresView.class))
                         .by(this::failed),
-                filtered(Route.get("connections/count", "How many connections the list has, with closing ones"))
+                filtered(Route.get("connections/count", "The number of connections, including closing ones"))
                         .answers(Shape.of(CountView.class))
                         .by(request -> Answer.ok(new CountView(totals(request).connections()))),
                 filtered(Route.get("connections/stats", "Connections by state, and their traffic"))

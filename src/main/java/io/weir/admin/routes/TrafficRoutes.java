@@ -30,7 +30,7 @@ final class TrafficRoutes {
      * Counters of a target. A counter that falls has restarted.
      *
      * @param active open connections
-     * @param open the same number
+     * @param open the same as {@code active}; both fields are part of the released API
      */
     record VolumeView(
             long active,

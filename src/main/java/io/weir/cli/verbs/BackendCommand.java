@@ -27,10 +27,10 @@ import picocli.CommandLine.Parameters;
             "Print what a Linux server needs to be a target in direct server return.",
             "",
             "The output is a shell script for root on that server. It sets the VIP, the ARP settings and the tunnel,"
-                    + " and installs a unit of systemd that does the same at each boot. With a tunnel, it lets only the nodes"
-                    + " send to it, and lowers the MSS.",
+                    + " and installs a unit of systemd that does the same at each boot. It restricts a tunnel to packets"
+                    + " from the nodes, and clamps the MSS.",
             "",
-            "Exit codes: 0 printed; 2 the file has no such proxy in this mode, or the tunnel has no sender."
+            "Exit codes: 0 printed; 2 the file has no such proxy in this mode, or the nodes' addresses are unknown (use --from)."
         })
 final class BackendCommand extends PrintingCommand {
 
@@ -113,7 +113,8 @@ final class BackendCommand extends PrintingCommand {
 
     private TunnelPath path(TunnelPath found) {
         if (mtu != null && (mtu < MIN_MTU || mtu > MAX_MTU)) {
-            throw new CommandFailure(ExitCode.USAGE, "--mtu is " + MIN_MTU + " to " + MAX_MTU + ", not " + mtu);
+            throw new CommandFailure(
+                    ExitCode.USAGE, "--mtu must be from " + MIN_MTU + " to " + MAX_MTU + ", not " + mtu);
         }
         try {
             return new TunnelPath(

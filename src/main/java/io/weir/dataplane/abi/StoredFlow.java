@@ -110,7 +110,7 @@ public final class StoredFlow {
         return FlowState.of(getInt(FlowAbi.Flow.STATE));
     }
 
-    /** Whether it is an open connection, as by {@code is_open()} in {@code bpf/flow/state.h}. */
+    /** Whether it is an open connection, as defined by {@code is_open()} in {@code bpf/flow/state.h}. */
     public boolean isOpen() {
         FlowState state = state();
         int flags = getInt(FlowAbi.Flow.FLAGS);

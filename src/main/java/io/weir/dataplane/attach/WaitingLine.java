@@ -29,7 +29,7 @@ public final class WaitingLine {
     public enum Use {
         /**
          * Fragments that wait for the first one, and segments that wait for a PROXY header, see {@code
-         * bpf/output/fragment_queue.h}. More rounds would release them sooner, and cost more of a processor: one takes about 2 µs.
+         * bpf/output/fragment_queue.h}. More rounds would release them sooner, but each costs about 2 µs of CPU time.
          */
         FRAGMENTS(
                 WaitingInterfaces.FRAGMENTS,

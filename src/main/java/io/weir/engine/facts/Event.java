@@ -193,7 +193,10 @@ public sealed interface Event {
         }
     }
 
-    /** The interface by which each target's replies arrive, from the routing table: {@code lo} for a target on this host. Targets without a route are absent. */
+    /**
+     * The interface by which each target's replies arrive, from the routing table: {@code lo} for a target on this host. Targets without
+     * a route are absent.
+     */
     record PathsChanged(Map<Endpoint, String> interfaces) implements Fact {
         public PathsChanged {
             interfaces = Map.copyOf(interfaces);

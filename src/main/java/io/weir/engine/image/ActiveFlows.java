@@ -20,7 +20,8 @@ public interface ActiveFlows {
     long flowsOn(int target);
 
     /**
-     * What a drain waits for: the open connections and half-open flows of one proxy to the target. An implementation that does not distinguish proxies returns all.
+     * What a drain waits for: the open connections and half-open flows of one proxy to the target. An implementation that does not
+     * distinguish proxies counts those of all proxies.
      *
      * @param proxy its number
      */
@@ -29,7 +30,7 @@ public interface ActiveFlows {
     }
 
     /**
-     * The age of each proxy's oldest flow that has not ended, by the proxy's number. Those of peers count. It walks the flow table.
+     * The age of each proxy's oldest flow that has not ended, by the proxy's number. Peers' flows are included. Walks the flow table.
      *
      * @throws DataplaneException if the table cannot be read
      */
@@ -37,7 +38,7 @@ public interface ActiveFlows {
         return Map.of();
     }
 
-    /** The highest number of a proxy that may still have connections, also of a removed one; 0 if there is none. */
+    /** The highest number of a proxy that may still have connections, including removed proxies; 0 if there is none. */
     default int highestProxy() {
         return 0;
     }

@@ -155,8 +155,8 @@ public record Image(
      * @param hashKey the secret for the choice of a target
      * @param guarded interfaces by which clients reach targets only through listeners
      * @param maxConnections of the targets that have a limit, by their indices
-     * @param retiring the interfaces that are attached only for the connections of former listeners, by index. Each has the numbers of
-     *     the proxies that have listened there and still exist
+     * @param retiring the interfaces that are attached only for the connections of former listeners, by index. The values are the
+     *     numbers of the proxies that have listened there and still exist
      */
     public record Parameters(
             Settings.Timeouts timeouts,

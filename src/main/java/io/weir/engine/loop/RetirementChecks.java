@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** Paces the walks over the flow table that find out whether retiring interfaces still have connections. The engine waits for each. */
+/** Limits how often the flow table is searched for connections of retiring interfaces, because each search blocks the engine. */
 final class RetirementChecks {
 
     private static final long INTERVAL_MS = 5_000;

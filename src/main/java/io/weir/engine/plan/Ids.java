@@ -140,7 +140,8 @@ public record Ids(
      * The numbers that an earlier process left in the maps. Targets are found by endpoint, tables by content, groups by their
      * slices, proxies by their service keys.
      *
-     * @param highestProxy of those with connections, which a new proxy must not inherit from a removed one
+     * @param highestProxy the highest number of a proxy with connections. New proxies get higher ones, so that they do not inherit
+     *     the connections of a removed proxy
      */
     static Ids recovered(Image image, int highestProxy, long now) {
         int nextProxy = highestProxy + FIRST;

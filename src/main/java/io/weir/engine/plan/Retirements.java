@@ -18,15 +18,15 @@ import java.util.Set;
  * proxy has listened there or has been removed.
  *
  * @param listeners the existing proxies that listen or have listened on each attached interface, by its index
- * @param since when each retiring interface lost its last purpose, by its index
+ * @param since when each retiring interface began to retire, by its index
  * @param inherited the interfaces that an earlier process attached for an unknown purpose
  */
 public record Retirements(Map<Integer, Set<Integer>> listeners, Map<Integer, Long> since, Set<Integer> inherited) {
 
-    /** The data path takes new connections until the plan is written, and ages are whole seconds. */
+    /** Added to a flow's age, because the data path takes new connections until the plan is written, and ages are whole seconds. */
     private static final long MARGIN_MS = 2_000;
 
-    /** The maps do not say when an interface retired, so flows up to this start count. */
+    /** The maps do not say when an interface retired, so it waits for all flows that began before this process started. */
     static Retirements recovered(Image image, long now) {
         Map<Integer, Set<Integer>> retiring = image.parameters().retiring();
         Map<Integer, Long> since = new HashMap<>();
@@ -39,7 +39,7 @@ public record Retirements(Map<Integer, Set<Integer>> listeners, Map<Integer, Lon
 
     /**
      * @param proxies the numbers of all proxies, by name
-     * @param wanted the hooks that have a purpose
+     * @param wanted the hooks that are needed for listeners or replies, or that an operator has requested
      */
     Retirements next(
             State state, Map<String, Integer> proxies, Map<String, Hook> wanted, Installed installed, long now) {
