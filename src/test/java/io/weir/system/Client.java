@@ -52,16 +52,19 @@ final class Client implements Runnable {
 
     @Override
     public void run() {
-        try (socket) {
+        try {
             open();
             connection.served = history.now();
             converse();
+            socket.close();
         } catch (ProtocolException wrong) {
             connection.corruption = Optional.of(wrong.getMessage());
         } catch (IOException failed) {
             connection.timedOut = failed instanceof SocketTimeoutException;
             connection.failure = Optional.of(failed.toString());
         } finally {
+            // After a timeout, an orderly close would leave a socket in the kernel that retransmits for minutes.
+            Connection.reset(socket);
             connection.clientEnded = history.now();
         }
     }

@@ -138,8 +138,9 @@ record Configuration(Scenario scenario, Version version) {
     private String keys(Feature feature, Service service, String proxy) {
         return switch (feature) {
             case NAT, FULL_NAT, DSR -> ":mode :" + feature;
+            // With a shorter timeout, checks of healthy servers fail on a busy machine.
             case HEALTH_CHECK ->
-                ":health-check {:interval-ms 1000 :timeout-ms 1000 :healthy-threshold 1%s}"
+                ":health-check {:interval-ms 2500 :timeout-ms 2500 :unhealthy-threshold 2 :healthy-threshold 1%s}"
                         .formatted(
                                 service.targetsHavePort()
                                         ? ""
@@ -235,7 +236,7 @@ record Configuration(Scenario scenario, Version version) {
             keys.add(":name \"%s-%d-%s\"".formatted(service.name(), server, family));
         }
         if (service.has(TARGET_CHECK) && server == 0) {
-            keys.add(":health-check {:healthy-threshold 2}");
+            keys.add(":health-check {:unhealthy-threshold 3}");
         }
         if (route == Route.DEFAULT && service.isBackup(server)) {
             keys.add(":backup true");

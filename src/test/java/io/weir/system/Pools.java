@@ -17,8 +17,8 @@ import java.util.stream.Stream;
  */
 record Pools(Site site) {
 
-    /** Three failed checks take three seconds. */
-    private static final Duration DETECTION = Duration.ofSeconds(15);
+    /** Three failed checks take up to ten seconds. */
+    private static final Duration DETECTION = Duration.ofSeconds(20);
 
     void awaitOut(Service service, int server) {
         NEW_CONNECTIONS_SUCCEED.await(

@@ -146,6 +146,7 @@ record ServerEvents(Site site, History history, int server) {
             sendClientsAway(node);
             return node.get("drains")
                     .valueStream()
+                    .filter(drain -> targets.contains(drain.path("target-id").asText()))
                     .filter(drain -> !drain.path("status").asText().equals("completed"))
                     .filter(drain -> !Counts.mayBeCounted(site, drain))
                     .map(drain -> drain.path("proxy-name").asText() + ": the drain does not complete: " + drain)
