@@ -103,7 +103,7 @@ class ReachTest {
             Persistence clear                                  DELETE persistence
             Stats enable                                       PUT statistics
             Stats connections                                  GET connections/stats
-            Stats traffic tables lostEvents                    GET traffic
+            Stats traffic trafficByProxy tables lostEvents     GET traffic
             Stats verdicts hellos                              GET status
             Stats latencies                                    GET latencies
             Stats subscribe subscribeWithSources               GET events

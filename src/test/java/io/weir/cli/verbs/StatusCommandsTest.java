@@ -50,9 +50,10 @@ class StatusCommandsTest extends NodeCommandFixture {
                         "NOT PLAINLY FORWARDED  VERDICT  PACKETS",
                         "no_target              dropped        7");
         assertThat(out.toString())
-                .startsWith("weir 1.2.3 at " + rig.admin.url() + ", up 0 s\nthe configuration is applied\n"
-                        + "warning: the firewall drops something: accept it\n")
-                .containsPattern("10.0.0.3:8080 +web +open +0 s +opened by the operator")
+                .containsPattern(
+                        "\\Aweir 1\\.2\\.3 at \\Q" + rig.admin.url() + "\\E, up \\d+ s\nthe configuration is applied\n"
+                                + "warning: the firewall drops something: accept it\n")
+                .containsPattern("10.0.0.3:8080 +web +open +\\d+ s +opened by the operator")
                 .containsPattern("VRRP INSTANCE +ROLE +SINCE\nclients +master ");
         assertThat(out.toString().lines()).allMatch(line -> line.length() <= Table.WIDTH);
         assertThat(err.toString()).isEmpty();

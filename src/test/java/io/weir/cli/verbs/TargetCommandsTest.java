@@ -127,7 +127,7 @@ class TargetCommandsTest extends NodeCommandFixture {
         assertThat(drains.get(0).path("status").asText()).isEqualTo("draining");
         assertThat(drains.get(0).path("timeout-ms").asInt()).isEqualTo(90_000);
         assertThat(run("status")).isEqualTo(ExitCode.DONE);
-        assertThat(out.toString()).containsPattern("10.0.0.1:8080 +web +draining +1 +1 +0 s +1 min 30 s");
+        assertThat(out.toString()).containsPattern("10.0.0.1:8080 +web +draining +1 +1 +\\d+ s +1 min 30 s");
         assertThat(run("drain", FIRST.toString())).isEqualTo(ExitCode.FAILED);
         assertThat(err.toString()).startsWith("weir: 10.0.0.1:8080 of proxy 'web': ");
     }
