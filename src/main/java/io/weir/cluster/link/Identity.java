@@ -29,7 +29,8 @@ import java.util.regex.Pattern;
  * @param holdsDirect whether it reads frames with flows of direct server return: the fourth bit
  * @param standing at the moment of the handshake
  * @param holdsPersistence whether it reads frames with stored clients: the seventh bit
- * @param readsCloseFlags whether it reads frames with the FINs and RSTs of flows: the eighth bit
+ * @param readsCloseFlags whether it reads frames with the FINs and RSTs of flows: the eighth bit, so the next
+ *     ability needs another byte
  */
 public record Identity(
         NodeId node,
