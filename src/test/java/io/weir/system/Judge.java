@@ -5,6 +5,7 @@ import static io.weir.system.Feature.BACKUP;
 import static io.weir.system.Feature.FULL_NAT;
 import static io.weir.system.Feature.HAIRPIN;
 import static io.weir.system.Feature.HASHED_PERSISTENCE;
+import static io.weir.system.Feature.NO_ADDRESS;
 import static io.weir.system.Feature.PERSISTENCE_PREFIX;
 import static io.weir.system.Feature.STORED_PERSISTENCE;
 import static io.weir.system.Violation.Invariant.BOTH_ENDS_LEARN;
@@ -60,7 +61,7 @@ record Judge(History history) {
         return when(!isUdp || !history.wasOpenIn(Rule.POOL_CHANGES, one), CONNECTIONS_SURVIVE, one, "");
     }
 
-    private static Optional<Violation> address(Connection one) {
+    private Optional<Violation> address(Connection one) {
         if (one.server == Connection.NO_SERVER) {
             return Optional.empty();
         }
@@ -73,9 +74,13 @@ record Judge(History history) {
             return when(true, CLIENT_ADDRESS_IS_CORRECT, one, "; the server read " + one.header.get());
         }
         InetSocketAddress peer = one.peer.orElseThrow();
-        List<InetAddress> sources = service.sourceAddresses().stream()
-                .map(source -> source.inet(plan.family()))
-                .toList();
+        List<Address> allowed = new ArrayList<>(service.sourceAddresses());
+        // While the VIP moves, a node may not know it as its own address, and then uses the host's.
+        if (service.has(NO_ADDRESS) && history.openedIn(Rule.MOVING, one)) {
+            allowed.addAll(List.of(Address.node(service.serverNet(), 0), Address.node(service.serverNet(), 1)));
+        }
+        List<InetAddress> sources =
+                allowed.stream().map(source -> source.inet(plan.family())).toList();
         boolean isTranslated =
                 service.has(FULL_NAT) || service.has(HAIRPIN) && plan.client().net() == service.serverNet();
         boolean isCorrect = isTranslated && sources.contains(peer.getAddress())
