@@ -17,6 +17,9 @@ import io.weir.lab.Lab;
 import io.weir.lab.Link;
 import io.weir.system.Address.Family;
 import io.weir.testing.TunnelEnd;
+import java.io.IOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -219,13 +222,25 @@ final class Network {
                 .collect(Collectors.joining("\n")));
     }
 
-    /** Runs work while the clients' link is slow, so that handshakes overlap as they do over a distance. */
+    /** Runs work while the link to the clients is slow, so that handshakes overlap as they do over a distance. */
     void withSlowLink(Runnable work) {
-        clients.run("tc qdisc add dev eth0 root tbf rate 200kbit burst 1600 limit 1000000");
+        router.run("tc qdisc add dev outside root tbf rate 200kbit burst 1600 limit 1000000");
         try {
+            router.in(Network::fillQueue);
             work.run();
         } finally {
-            clients.run("tc qdisc delete dev eth0 root");
+            router.run("tc qdisc delete dev outside root");
         }
+    }
+
+    /** Queues 0.4 s of data. Otherwise the first handshakes would pass at once, and fill a backlog before the other SYNs arrive. */
+    private static Void fillQueue() throws IOException {
+        try (DatagramSocket socket = new DatagramSocket()) {
+            for (int i = 0; i < 8; i++) {
+                socket.send(new DatagramPacket(
+                        new byte[1400], 1400, Address.CLIENTS.getFirst().inet(Family.V4), 9));
+            }
+        }
+        return null;
     }
 }

@@ -2,20 +2,21 @@
 package io.weir.system;
 
 import static io.weir.system.Feature.BGP;
-import static io.weir.system.Feature.CLIENTS_ON_NODES;
+import static io.weir.system.Feature.CLIENTS_BEHIND_NAT;
 import static io.weir.system.Feature.DRAIN;
 import static io.weir.system.Feature.GATEWAY;
+import static io.weir.system.Feature.HAIRPIN;
 import static io.weir.system.Feature.KILL;
 import static io.weir.system.Feature.MAX_CONNECTIONS;
 import static io.weir.system.Feature.ONE_SWITCH;
-import static io.weir.system.Feature.PLANNED_REBOOT;
 import static io.weir.system.Feature.PROXY_V1;
 import static io.weir.system.Feature.RESET_UNHEALTHY;
-import static io.weir.system.Feature.SERVERS_ON_NODES;
 import static io.weir.system.Feature.SERVER_STOPS_LISTENING;
 import static io.weir.system.Feature.SMALL_BACKLOG;
+import static io.weir.system.Feature.SPLIT;
 import static io.weir.system.Feature.STANDBY;
 import static io.weir.system.Feature.SYN_COOKIES;
+import static io.weir.system.Feature.TWO_MASTERS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.testing.LabTest;
@@ -35,7 +36,7 @@ class SystemTest {
     /** Each seed with the features for which it was chosen. One of its services has them all. */
     private static final Map<Long, Set<Feature>> SEEDS = Map.of(
             4L, Set.of(GATEWAY, PROXY_V1, SMALL_BACKLOG, SYN_COOKIES, DRAIN, STANDBY, MAX_CONNECTIONS),
-            24L, Set.of(ONE_SWITCH, SERVERS_ON_NODES, CLIENTS_ON_NODES, PLANNED_REBOOT),
+            22L, Set.of(ONE_SWITCH, HAIRPIN, CLIENTS_BEHIND_NAT, TWO_MASTERS, SPLIT, MAX_CONNECTIONS),
             16L, Set.of(BGP, KILL, SERVER_STOPS_LISTENING, RESET_UNHEALTHY));
 
     @Test
