@@ -8,6 +8,7 @@ import io.weir.engine.facts.Adjustment;
 import io.weir.engine.facts.State;
 import io.weir.engine.loop.Engine;
 import io.weir.model.Flow;
+import io.weir.model.Mode;
 import io.weir.model.OnUnhealthy;
 import io.weir.model.Plural;
 import io.weir.model.Protocol;
@@ -76,10 +77,14 @@ public final class ConnectionResets implements AutoCloseable {
     private void look(Snapshot snapshot, State state) {
         Map<Place, Boolean> serving = new HashMap<>();
         Set<Integer> resetting = new HashSet<>();
+        Set<Integer> directReturn = new HashSet<>();
         Set<Place> sound = new HashSet<>();
         for (ProxyStatus status : snapshot.proxies()) {
             if (status.proxy().option(ProxyOption.ON_UNHEALTHY) == OnUnhealthy.RESET) {
                 resetting.add(status.number());
+                if (status.proxy().option(ProxyOption.MODE) == Mode.DSR) {
+                    directReturn.add(status.number());
+                }
                 status.allTargets()
                         .forEach(target -> target.endpoint().ifPresent(endpoint -> {
                             Place place = new Place(status.number(), target.index());
@@ -105,7 +110,7 @@ public final class ConnectionResets implements AutoCloseable {
                                 && !serving.getOrDefault(place, false))
                 .collect(Collectors.toSet());
         if (!due.isEmpty()) {
-            reset(due);
+            reset(due, directReturn);
             out.putAll(active(due::contains));
         }
         walked = out;
@@ -124,12 +129,14 @@ public final class ConnectionResets implements AutoCloseable {
         return active;
     }
 
-    private void reset(Set<Place> places) {
+    /** @param directReturn the proxies in {@code :dsr}, whose servers may still be sending after the client's FIN has closed the flow */
+    private void reset(Set<Place> places, Set<Integer> directReturn) {
         List<Flow> ended = new ArrayList<>();
         flows.walk(tracked -> {
             Flow flow = tracked.flow();
             if (flow.protocol() == Protocol.TCP
-                    && flow.state() == Flow.State.ESTABLISHED
+                    && (flow.state() == Flow.State.ESTABLISHED
+                            || directReturn.contains(tracked.proxy()) && !tracked.silent())
                     && places.contains(new Place(tracked.proxy(), tracked.target()))) {
                 ended.add(flow);
             }

@@ -196,7 +196,7 @@ record ServerEvents(Site site, History history, int server) {
     }
 
     private boolean isResetWhenUnhealthy(Connection connection) {
-        return connection.plan.service().has(RESET_UNHEALTHY) && Counts.isCertain(history, connection);
+        return connection.plan.service().has(RESET_UNHEALTHY) && !history.mayBeLost(connection);
     }
 
     private void awaitEnd(Stream<Connection> ending) {
