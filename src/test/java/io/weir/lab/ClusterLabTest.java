@@ -228,7 +228,7 @@ class ClusterLabTest {
 
                 long begun = System.nanoTime();
                 node(1).run("nft delete table inet silence");
-                Await.until("connections agree again", () -> IntStream.of(1, 2).allMatch(ClusterLabTest::agrees));
+                Await.until("connections agree again", ClusterLabTest::haveBothConnections);
                 Await.until("facts agree again", () -> drained(2, target));
                 Duration took = Duration.ofNanos(System.nanoTime() - begun);
                 Proof.say("parted nodes agree %d ms after they can meet", took.toMillis());
@@ -242,11 +242,19 @@ class ClusterLabTest {
         Await.until("both serve again", () -> !drained(1, target) && !drained(2, target));
     }
 
-    /** Whether the node has its peer's connection and is in sync. */
-    private static boolean agrees(int node) {
-        JsonNode sync = get(node, "cluster/sync");
-        return sync.path("in-sync").asBoolean()
-                && sync.at("/peers/lb-" + (3 - node) + "/shadows").asLong() == 1;
+    /**
+     * Whether the nodes are in sync, and each of two connections is replicated to the node that does not carry it. The answers to
+     * endpoint probes can move an idle connection to the node that has the traffic.
+     */
+    private static boolean haveBothConnections() {
+        JsonNode first = get(1, "cluster/sync");
+        JsonNode second = get(2, "cluster/sync");
+        return first.path("in-sync").asBoolean()
+                && second.path("in-sync").asBoolean()
+                && first.at("/peers/lb-2/shadows").asLong() >= 1
+                && first.at("/peers/lb-2/shadows").asLong()
+                                + second.at("/peers/lb-1/shadows").asLong()
+                        == 2;
     }
 
     @Test
@@ -290,6 +298,7 @@ class ClusterLabTest {
             assertThat(explained.path("steps").toString()).contains("lb-1 carries it, and this node holds it ready");
             assertThat(explained.path("target").asText()).isEqualTo(SERVER + ":8080");
 
+            int promoted = get(2, "cluster/status").at("/sync/promoted").asInt();
             die(1);
             take(node(2));
 
@@ -297,7 +306,7 @@ class ClusterLabTest {
             assertThat(conversation.ask()).isEqualTo("web1");
             Await.until(
                     "it is told",
-                    () -> get(2, "cluster/status").at("/sync/promoted").asInt() == 1);
+                    () -> get(2, "cluster/status").at("/sync/promoted").asInt() == promoted + 1);
             Await.until(
                     "the dead node is known to be dead",
                     () -> get(2, "cluster/nodes").at("/lb-1/state").asText().equals("dead"));

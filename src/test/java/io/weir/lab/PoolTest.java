@@ -185,9 +185,15 @@ class PoolTest {
         serve(8009, 1, 2);
         List<Conversation> held = List.of(open(8009), open(8009), open(8009));
         assertThat(held.stream().map(PoolTest::server)).containsExactlyInAnyOrder("web1", "web1", "web2");
-        Await.until(
-                "they are silent",
-                () -> console.get("connections/count?proxy=small").path("count").asInt() == 0);
+        for (Conversation idle : held) {
+            String question = "'explain?client=%s:%d&vip=%s:8009'"
+                    .formatted(Site.CLIENT_V4, idle.local().getPort(), Site.VIP_V4);
+            Await.until(
+                    "it is silent",
+                    () -> console.get(question).path("state").asText().equals("silent"));
+        }
+        assertThat(console.get("connections/count?proxy=small").path("count").asInt())
+                .isEqualTo(3);
         assertThatThrownBy(() -> open(8009)).isInstanceOf(ConnectException.class);
         assertThat(reason("small", 1)).contains("full: 2 of 2 connections");
 

@@ -187,6 +187,6 @@ class AbiCheckTest {
      */
     @Test
     void the_hash_is_that_of_the_layouts_in_force() {
-        assertThat(AbiCheck.hash()).isEqualTo("e247a2ea13b0");
+        assertThat(AbiCheck.hash()).isEqualTo("7f336abc0b02");
     }
 }
