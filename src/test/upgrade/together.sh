@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Lets a node of an earlier revision and one of this share connections: together.sh REVISION. The packets of established connections move
 # from the one to the other and back. Fails if a connection is lost. Needs root, git, openssl and python3.
-# The earlier revision must not know full NAT: it must not be told of such connections, and they must count as unprotected.
+# If the earlier revision does not know full NAT, it must not be told of such connections, and they must count as unprotected.
 set -euo pipefail
 
 revision=${1:?"say which revision the other node has, such as a tag"}
@@ -122,12 +122,18 @@ full=$!
 processes+=("$full")
 # shellcheck disable=SC2317 # await calls it
 unprotected() { in_host new curl -s http://127.0.0.1:9090/metrics | awk '$1 == "lb_unprotected_connections" && $2 >= 20 { found = 1 } END { exit !found }'; }
-await "connections in full NAT count as unprotected" unprotected
+# shellcheck disable=SC2317 # await calls it
+replicated() {
+	held old && in_host new curl -s http://127.0.0.1:9090/metrics | awk '$1 == "lb_unprotected_connections" && $2 == 0 { found = 1 } END { exit !found }'
+}
+expected=unprotected
+[[ ! -e $old/bpf/mode/full_nat.h ]] || expected=replicated
+await "connections in full NAT are $expected" "$expected"
 kill -USR1 "$talk" || true # if it has failed, its log says why
 status=0
 wait "$talk" || status=$?
 cat "$work/talk.log"
-await "they still do, beside the earlier node" unprotected
+await "they still are, beside the earlier node" "$expected"
 await "the nodes are still together" together
 in_host new curl -s http://127.0.0.1:9090/metrics | grep '^lb_unprotected_connections'
 kill -USR1 "$full" || true

@@ -37,7 +37,7 @@ final class RecordedFlows implements EarlierFlows {
 
     private RecordedFlows(Map<String, BpfMap> maps, Layout record) {
         this.maps = maps;
-        this.hasPresentLayout = record.equals(FlowAbi.Flow.LAYOUT);
+        this.hasPresentLayout = isPresentLayout(record);
     }
 
     /** @throws DataplaneException if the records have another form, which is new to this version */
@@ -57,8 +57,17 @@ final class RecordedFlows implements EarlierFlows {
         String fields = record.fields().stream()
                 .map(field -> field.name() + ":" + field.size())
                 .collect(Collectors.joining(" "));
-        return record.equals(FlowAbi.Flow.LAYOUT)
-                || SECOND_RELEASE.matcher(fields).matches();
+        return isPresentLayout(record) || SECOND_RELEASE.matcher(fields).matches();
+    }
+
+    /** The third release lacks only {@code probes}, which is a second name of the byte {@code owner} and is not copied. */
+    private static boolean isPresentLayout(Layout record) {
+        Layout present = FlowAbi.Flow.LAYOUT;
+        return record.equals(present)
+                || record.fields()
+                        .equals(present.fields().stream()
+                                .filter(field -> !field.name().equals("probes"))
+                                .toList());
     }
 
     private BpfMap map(String name) {

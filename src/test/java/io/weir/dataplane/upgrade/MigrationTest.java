@@ -81,6 +81,24 @@ class MigrationTest {
                 .isSubsetOf(FlowAbi.Flow.LAYOUT.fields());
     }
 
+    @Test
+    void records_of_the_third_release_are_known() {
+        Layout released =
+                Layout.of(Btf.ofObject(Clang.object("""
+                #include <linux/types.h>
+                struct flow {
+                    __be32 client; __be16 client_port; __u8 state, flags; __be32 vip; __be16 vip_port; __u8 protocol, family;
+                    __be32 address; __be16 port; __u16 target; __u32 seen, created;
+                    union { __u32 acknowledgment, fin_acknowledgment, sequence_offset, target_checked, udp_timeout, retries; };
+                    __u8 proxy[3], owner;
+                    union { __u64 client_hop; struct tunnel { __u16 port; __u8 family, source; } tunnel; };
+                    union { __u64 recent_totals; __u32 syn_time, handshake; };
+                    __be16 source_port; __u8 source, mode; __u16 hop_checked; __u8 answered, scales;
+                } record;
+                """)).struct("flow").orElseThrow());
+        assertThat(RecordedFlows.isKnown(released)).isTrue();
+    }
+
     private static Layout releasedRecord(String lastByte) {
         return Layout.of(Btf.ofObject(Clang.object("""
                 #include <linux/types.h>
