@@ -93,8 +93,10 @@ for host in old new; do
 	peer=10.77.2.1
 done
 sed -i 's/:bind-address "[^"]*"/:bind-address "10.77.2.2"/' "$work/new.edn"
+expected=unprotected files=("$work/new.edn")
+[[ ! -e $old/bpf/mode/full_nat.h ]] || expected=replicated files+=("$work/old.edn")
 sed -i 's/^{:proxies \[/&{:name "full" :mode :full-nat :source-addresses ["10.77.2.2"] :listen {:interfaces ["front"] :address "192.0.2.81" :port 80}\
-    :default-target {:ip "10.77.2.9" :port 8080}}/' "$work/new.edn"
+    :default-target {:ip "10.77.2.9" :port 8080}}/' "${files[@]}"
 ip -n weirmix-client route add 192.0.2.81 via 192.0.2.2
 
 # Not by in_host: a function in the background is a shell, whose child would outlive the clean-up.
@@ -126,8 +128,6 @@ unprotected() { in_host new curl -s http://127.0.0.1:9090/metrics | awk '$1 == "
 replicated() {
 	held old && in_host new curl -s http://127.0.0.1:9090/metrics | awk '$1 == "lb_unprotected_connections" && $2 == 0 { found = 1 } END { exit !found }'
 }
-expected=unprotected
-[[ ! -e $old/bpf/mode/full_nat.h ]] || expected=replicated
 await "connections in full NAT are $expected" "$expected"
 kill -USR1 "$talk" || true # if it has failed, its log says why
 status=0
