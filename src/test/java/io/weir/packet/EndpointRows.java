@@ -49,6 +49,19 @@ final class EndpointRows {
                         })
                         .at(Hook.EGRESS)
                         .counting(Reason.NOT_SERVICE, Reason.ICMP_UNMATCHED),
+                Row.of("a client with the address of the local server reaches it from the VIP", story -> {
+                            story.weights(OWN_TARGET);
+                            story.forwardBy(FullNatRows.FULL_NAT);
+                            Translated flow = Translated.usual(story)
+                                    .of(OWN_TARGET)
+                                    .to(OWN_TARGET)
+                                    .as(VIP, Modes.FIRST_PORT);
+                            story.at(Hook.INGRESS, Side.LOOPBACK, flow.syn().frame())
+                                    .counting(OWN_TARGET, Count.SYNS)
+                                    .rewritten(Reason.LOCAL_TARGET, flow.translated(flow.syn()));
+                        })
+                        .at(Hook.INGRESS)
+                        .counting(Reason.LOCAL_TARGET),
                 Row.of("once the source address has moved here, a local server is reached through loopback", story -> {
                             Translated flow = peerHasFullNatFlow(story);
                             holdingVip(story, () -> {
