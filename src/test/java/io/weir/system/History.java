@@ -55,8 +55,13 @@ final class History {
         boolean coversOpening(Connection connection) {
             return connection.began <= to
                     && connection.clientEnded >= from - (connection.isOpenAtServer() ? LEAD_SECONDS : 0)
-                    && (connection.began >= from - LEAD_SECONDS
+                    && (connection.began + helloWait(connection) >= from - LEAD_SECONDS
                             || connection.wasServed() && connection.served >= from - LEAD_SECONDS);
+        }
+
+        /** Weir connects a silent client to a server only after the hello timeout, which is at most the default of 3 s here. */
+        private static double helloWait(Connection connection) {
+            return connection.plan.opening() == Connection.Opening.SILENT ? 3 : 0;
         }
 
         boolean overlaps(Connection connection) {
