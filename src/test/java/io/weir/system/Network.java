@@ -218,7 +218,7 @@ final class Network {
     /** Removes a node's cables. */
     void unplug(int node) {
         fabric.run(Stream.of("set %s down", "delete %s")
-                .flatMap(verb -> nets().stream().map(net -> "ip link " + verb.formatted("lb" + node + "-" + net)))
+                .flatMap(step -> nets().stream().map(net -> "ip link " + step.formatted("lb" + node + "-" + net)))
                 .collect(Collectors.joining("\n")));
     }
 
