@@ -31,12 +31,12 @@ final class DataPathArchitectureTest {
             "flow/.*",
             "mode/.*",
             "output/.*",
-            "hook/.*|sni/.*|proxy/.*",
+            "hook/.*|sni/.*|proxy/.*|order/.*",
             "[^/]*");
 
     private static final Set<String> ONLY_AT_XDP = Set.of("hook/xdp.h", "fast_path.h", "fast_handshake.h");
     private static final Pattern MAY_NAME_MODES =
-            Pattern.compile("mode/.*|sni/.*|proxy/.*|weir_(hello|order)\\.bpf\\.c");
+            Pattern.compile("mode/.*|sni/.*|proxy/.*|order/.*|weir_hello\\.bpf\\.c");
     private static final List<String> FIRST_STATES =
             List.of("FLOW_NONE", "FLOW_SYN_SENT", "FLOW_PICKED_UP", "FLOW_UDP_NEW", "FLOW_SHADOWED");
 
@@ -95,7 +95,7 @@ final class DataPathArchitectureTest {
     @Test
     void the_pipeline_reaches_the_modes_only_through_mode_h() {
         List<String> ofModes = SOURCES.keySet().stream()
-                .filter(file -> file.startsWith("mode/") && !file.equals("mode/mode.h"))
+                .filter(file -> file.startsWith("mode/") && !file.startsWith("mode/mode_"))
                 .flatMap(file -> found(FUNCTION, SOURCES.get(file)))
                 .toList();
         assertThat(ofModes).contains("nat_rewrite", "splice_packet");

@@ -1,0 +1,260 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/* The part of mode.h that opens, confirms and closes flows. */
+#ifndef WEIR_MODE_MODE_LIFECYCLE_H
+#define WEIR_MODE_MODE_LIFECYCLE_H
+
+#include "flow/retry.h"
+#include "mode/dsr.h"
+#include "mode/full_nat.h"
+#include "mode/mode_lookup.h"
+#include "mode/nat.h"
+#include "mode/proxy_guard.h"
+#include "mode/proxy_protocol.h"
+#include "mode/splice.h"
+
+/* Whether a flow's handshake is a SYN, a SYN-ACK and an ACK that all pass here, and only get their addresses and ports changed. */
+static __always_inline bool mode_has_plain_handshake(const struct flow *flow)
+{
+	return flow->mode == MODE_NAT;
+}
+
+/* Whether all flows of a listener have such a handshake. */
+static __always_inline bool mode_is_plain_listener(const struct service *service)
+{
+	return !(service->flags & (SERVICE_SNI | SERVICE_DSR | SERVICE_FULL_NAT | SERVICE_HAIRPIN | SERVICE_PROXY_V1 |
+				   SERVICE_PROXY_V2));
+}
+
+/* Whether the SYNs of a listener need no more than a target and a record. */
+static __always_inline bool mode_has_fast_syn(const struct service *service)
+{
+	return mode_is_plain_listener(service) || service->flags & SERVICE_DSR;
+}
+
+/* Whether a listener with these flags can send a packet of this family to a target. */
+static __always_inline bool mode_reaches(__u32 flags, const struct target *target, __u8 family)
+{
+	return target && (target->family == family || (flags & SERVICE_TUNNEL && target->family));
+}
+
+/* Whether a target's packets can reach a client of a listener with these flags. */
+static __always_inline bool mode_can_answer(__u32 flags, const struct target *target, const __be32 *client)
+{
+	return nat_can_answer(target, client) ||
+	       (flags & (SERVICE_FULL_NAT | SERVICE_HAIRPIN) &&
+		(!address_is_loopback(target->family, client) || !is_on_this_host((struct target *)target)));
+}
+
+/* Begins a new flow in MODE_NAT, and applies its first packet to it. */
+static __always_inline void mode_begin(hook_context *context, const struct packet *packet, struct flow_entry *entry)
+{
+	entry->flow.mode = MODE_NAT;
+	entry->flow.scales = 0;
+	entry->flow.source = SOURCE_NONE;
+	entry->flow.source_port = 0;
+	if (hook_made_syn())
+		splice_begin(&entry->flow);
+	nat_note_early_fin(context, packet, entry);
+}
+
+/* mode_choose() for the fast path. */
+static __always_inline void mode_choose_fast(hook_context *context, const struct packet *packet, struct flow *flow,
+					     const struct service *service, const struct target *target)
+{
+	if (service->flags & SERVICE_DSR)
+		dsr_begin(flow, service, target, tcp_header(context, packet));
+}
+
+/* Gives the new flow in scratch->entry the mode of its listener. Returns the reason if it cannot begin in that mode. */
+__noinline enum reason mode_choose(hook_context *context, struct scratch *scratch)
+{
+	const struct settings *settings = settings_find();
+	__u32 index = scratch ? scratch->entry.flow.target : 0, flags;
+	const struct target *target = bpf_map_lookup_elem(&targets, &index);
+	enum reason reason = REASON_NONE;
+	const struct tcphdr *tcp;
+	struct flow *flow;
+
+	if (!scratch || !settings || !target)
+		return REASON_NO_TARGET;
+	flow = &scratch->entry.flow;
+	flags = scratch->service.flags;
+	if (translates_source(flags, target, scratch->entry.addresses.client))
+		reason = full_nat_begin(&scratch->entry, &scratch->service, target);
+	tcp = is_udp(&scratch->packet) ? NULL : tcp_header(context, &scratch->packet);
+	if (flags & SERVICE_DSR) {
+		dsr_begin(flow, &scratch->service, target, tcp);
+		return REASON_NONE;
+	}
+	if (tcp && flags & (SERVICE_PROXY_V1 | SERVICE_PROXY_V2)) {
+		flow->mode |= flags & SERVICE_PROXY_V1 ? MODE_PROXY_V1 : MODE_PROXY_V2;
+		set_first_sequence(flow, bpf_ntohl(tcp->seq) + 1);
+	}
+	/* Nobody can guess the source port of a connection that began elsewhere, or know that its target has the header. */
+	if (is_in(PICKED_UP, flow->state) && (is_full_nat(flow) || flags & (SERVICE_PROXY_V1 | SERVICE_PROXY_V2)))
+		return is_expiry_paused(settings, jiffies()) ? REASON_FLOW_PENDING : REASON_CONNECTION_UNKNOWN;
+	return reason;
+}
+
+/* Whether a client's packet is the RST that answers a challenge of flow/syn_challenge.h. If so, its address is proven from now on. */
+__noinline bool mode_accepts_proof(hook_context *context, struct packet *packet)
+{
+	const struct service *service = packet && packet->tcp_flags & TCP_RST ? listener_find(packet) : NULL;
+	const struct tcphdr *tcp = service ? tcp_header(context, packet) : NULL;
+
+	return tcp && service->flags & (SERVICE_FULL_NAT | SERVICE_HAIRPIN) &&
+	       challenge_accept(&packet->key, bpf_ntohl(tcp->seq));
+}
+
+/* Whether a refusal of this flow's SYN is kept from the client. Delayed binding repeats its own SYN. */
+static __always_inline bool mode_may_repeat_syn(const struct flow *flow)
+{
+	return retries_of(flow) && !is_spliced(flow);
+}
+
+/* Whether a flow has a source address and port of this host. */
+static __always_inline bool mode_translates_source(const struct flow *flow)
+{
+	return is_full_nat(flow);
+}
+
+/* Chooses them for the new flow in scratch->entry. Returns the position for port_publish(), which is negative if there is none. */
+static __always_inline int mode_reserve_source(hook_context *context, struct scratch *scratch,
+					       const struct settings *settings)
+{
+	const struct tcphdr *tcp = is_udp(&scratch->packet) ? NULL : tcp_header(context, &scratch->packet);
+
+	return port_allocate(scratch, tcp ? bpf_ntohl(tcp->seq) : 0, settings);
+}
+
+/* Whether mode_reserve_source() would find what the flow in scratch->entry needs. */
+static __always_inline bool mode_finds_source(struct scratch *scratch)
+{
+	return !is_full_nat(&scratch->entry.flow) || port_is_available(scratch);
+}
+
+/* Whether the packets of a half-open flow belong to hook_track_header(). */
+static __always_inline bool mode_owes_header(const struct flow *flow)
+{
+	return owes_header(flow);
+}
+
+/* Whether a second connection through this flow must be prevented, see mode/proxy_guard.h. */
+static __always_inline bool mode_is_guarded(const struct flow *flow)
+{
+	return flow->mode & MODE_PROXY && !owes_header(flow);
+}
+
+/* Whether a guard probe must replace a client's packet of this confirmed flow. */
+static __always_inline bool mode_probes_confirmed(hook_context *context, struct packet *packet, struct flow *flow)
+{
+	return mode_is_guarded(flow) && may_open_connection(context, packet, flow);
+}
+
+/* The same for the half-open flow or the shadow in scratch->entry. */
+static __always_inline bool mode_probes_unconfirmed(hook_context *context, struct scratch *scratch)
+{
+	return mode_is_guarded(&scratch->entry.flow) && guard_unconfirmed(context, scratch);
+}
+
+/* Notes a FIN before mode_close() applies it to a confirmed flow. */
+static __always_inline void mode_note_fin(hook_context *context, const struct packet *packet, struct flow *flow,
+					  enum direction direction)
+{
+	if (mode_is_guarded(flow) && (packet->tcp_flags & (TCP_FIN | TCP_RST)) == TCP_FIN)
+		guard_note_fin(context, (struct packet *)packet, flow, direction);
+}
+
+/* Whether a client's segments of this half-open flow wait in output/fragment_queue.h. */
+static __always_inline bool mode_holds_segments(const struct flow *flow)
+{
+	return owes_header(flow) && (flow->answered & (ANSWERED_HEADER | ANSWERED_DELIVERED)) == ANSWERED_HEADER;
+}
+
+/* Whether a flow has a source port or a PROXY header. Either belongs to one connection, so the next one needs a flow of its own. */
+static __always_inline bool mode_is_single_use(const struct flow *flow)
+{
+	return flow->mode & (MODE_FULL_NAT | MODE_PROXY);
+}
+
+/* Whether a client's SYN must open a new flow at this listener, although it has the key of a confirmed one. */
+static __always_inline bool mode_reopens(const struct flow *flow, const struct service *service)
+{
+	return mode_proxies_handshake(flow) || mode_is_single_use(flow) ||
+	       (is_dsr(flow) && flow->flags & FLOW_FIN_CLIENT) ||
+	       (service && service->flags & (SERVICE_FULL_NAT | SERVICE_PROXY_V1 | SERVICE_PROXY_V2));
+}
+
+/* Whether the packet that would open a single-use flow only repeats the one that has opened this half-open flow. */
+static __always_inline bool mode_repeats(const struct flow *opened, const struct flow *flow)
+{
+	if (flow->protocol == IPPROTO_UDP)
+		return true;
+	return is_in(IN_HANDSHAKE, opened->state) && !((opened->mode ^ flow->mode) & MODE_PROXY) &&
+	       (!(flow->mode & MODE_PROXY) || first_sequence(opened) == first_sequence(flow));
+}
+
+/* Whether a client's packet must not pass its half-open flow, because it may reach an earlier connection of another client. */
+static __always_inline bool mode_may_reach_earlier(const struct packet *packet, const struct flow *flow)
+{
+	return !mode_proxies_handshake(flow) && full_nat_may_reach_earlier(packet, flow);
+}
+
+/* Whether a client's packet completes the handshake of this half-open flow. */
+static __always_inline bool mode_completes_handshake(hook_context *context, const struct packet *packet,
+						     const struct flow *flow)
+{
+	if (is_dsr(flow))
+		return dsr_follows_syn(context, packet, flow);
+	return flow->state == FLOW_SYN_RECEIVED && acknowledges_syn_ack(context, packet, flow);
+}
+
+/* Applies a client's packet to its half-open flow, and returns whether it confirms the flow. */
+static __always_inline bool mode_request_confirms(hook_context *context, const struct packet *packet,
+						  struct flow_entry *entry, const struct settings *settings)
+{
+	if (is_dsr(&entry->flow) && !is_udp(packet))
+		return dsr_request_confirms(context, packet, entry, settings);
+	return !splice_ignores(packet, &entry->flow, DIRECTION_FORWARD) && !full_nat_outlives_reset(packet, entry) &&
+	       nat_request_confirms(context, packet, entry, settings);
+}
+
+/* Whether a target's packet would change its half-open flow. */
+static __always_inline bool mode_reply_matters(const struct packet *packet, const struct flow *flow,
+					       const struct settings *settings)
+{
+	return nat_reply_matters(packet, flow, settings);
+}
+
+/* Applies a reply that has passed the reverse path check to its half-open flow, and returns whether it confirms the flow. */
+static __always_inline bool mode_reply_confirms(hook_context *context, const struct packet *packet,
+						struct flow_entry *entry, const struct settings *settings)
+{
+	if (entry->flow.state == FLOW_GUEST)
+		full_nat_note_fin(context, packet, &entry->flow, DIRECTION_REPLY, false);
+	return !splice_ignores(packet, &entry->flow, DIRECTION_REPLY) &&
+	       nat_reply_confirms(context, packet, entry, settings);
+}
+
+/* Whether a target's packet acknowledges the client's FIN. A spliced flow need not know: only a proven handshake replaces it. */
+static __always_inline bool mode_acknowledges_fin(hook_context *context, const struct packet *packet,
+						  const struct flow *flow)
+{
+	return !is_spliced(flow) && acknowledges_client_fin(context, packet, flow);
+}
+
+/* Returns the event and the flags that a FIN or an RST applies to its flow. */
+static __always_inline struct closing mode_close(hook_context *context, const struct packet *packet, struct flow *flow,
+						 enum direction direction)
+{
+	bool acknowledges_fin = direction == DIRECTION_REPLY && mode_acknowledges_fin(context, packet, flow);
+
+	if (is_dsr(flow))
+		return dsr_closing(packet->tcp_flags);
+	if (direction == DIRECTION_FORWARD && !is_spliced(flow))
+		note_client_fin(context, packet, flow);
+	full_nat_note_fin(context, packet, flow, direction, acknowledges_fin);
+	return nat_closing(packet->tcp_flags, direction, acknowledges_fin);
+}
+
+#endif

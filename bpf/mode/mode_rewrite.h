@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/* The part of mode.h that rewrites packets, and the ICMP errors that quote them. */
+#ifndef WEIR_MODE_MODE_REWRITE_H
+#define WEIR_MODE_MODE_REWRITE_H
+
+#include "mode/dsr.h"
+#include "mode/full_nat.h"
+#include "mode/nat.h"
+#include "mode/proxy_protocol.h"
+#include "mode/splice.h"
+
+/* A flow's mode without its flags. */
+static __always_inline enum flow_mode base_mode(const struct flow *flow)
+{
+	return flow->mode & (MODE_FULL_NAT | MODE_DSR);
+}
+
+/* Fills all of a rewrite but its hop. The addresses are read only for an IPv6 client or target. The fast path passes base_mode() as a constant. */
+static __always_inline void mode_rewrite(struct rewrite *rewrite, const struct flow *flow,
+					 const struct flow_addresses *addresses, __u8 family, enum direction direction,
+					 enum flow_mode way)
+{
+	*rewrite = (struct rewrite){
+		.direction = direction,
+		.target = flow->target,
+		.proxy = flow_proxy(flow),
+		.mode = flow->mode,
+		.sequence_offset = flow->sequence_offset,
+		.scales = flow->scales,
+	};
+	if (way == MODE_DSR)
+		dsr_rewrite(rewrite, flow, addresses, family);
+	else
+		nat_rewrite(rewrite, flow, addresses, family, direction);
+	if (way == MODE_FULL_NAT)
+		full_nat_rewrite(rewrite, flow, addresses, family, direction);
+}
+
+/* mode_rewrite() for the flow in scratch->entry. */
+__noinline int mode_rewrite_entry(struct scratch *scratch, enum direction direction)
+{
+	const struct flow_entry *entry = scratch ? &scratch->entry : NULL;
+
+	if (entry)
+		mode_rewrite(&scratch->rewrite, &entry->flow, &entry->addresses, entry->flow.family, direction,
+			     base_mode(&entry->flow));
+	return 0;
+}
+
+/* A number that depends on everything that mode_rewrite() has read, for flow_is_unchanged(). */
+static __always_inline __u32 rewrite_dependency(const struct rewrite *rewrite)
+{
+	return rewrite_address_delta(rewrite) + rewrite_port_delta(rewrite) + rewrite->target + rewrite->mode +
+	       rewrite->sequence_offset + rewrite->scales + address_word(rewrite->destination.address) +
+	       rewrite->tunnel.port + rewrite->tunnel.family + rewrite->tunnel.source;
+}
+
+/* Erases the options that a SYN must not have. With Fast Open, a client would put data where the PROXY header belongs. */
+static __always_inline __u32 mode_translate_syn(hook_context *context, const struct packet *packet, __u8 mode)
+{
+	__u32 delta = mode & MODE_NO_TIMESTAMPS ? option_erase(context, packet->transport, OPTION_TIMESTAMPS) : 0;
+
+	if (hook_sends_headers() && mode & MODE_PROXY)
+		delta += option_erase(context, packet->transport, OPTION_FAST_OPEN) +
+			 option_erase(context, packet->transport, OPTION_EXPERIMENT);
+	return delta;
+}
+
+/* Changes what the mode changes in a packet besides addresses and ports, and returns the checksum's delta. */
+__noinline int mode_translate(hook_context *context, struct scratch *scratch)
+{
+	__u32 delta;
+
+	if (!scratch || scratch->rewrite.mode == MODE_NAT)
+		return 0;
+	delta = scratch->rewrite.mode & MODE_SPLICED ? splice_packet(context, &scratch->packet, &scratch->rewrite) : 0;
+	if (is_syn(&scratch->packet))
+		delta += mode_translate_syn(context, &scratch->packet, scratch->rewrite.mode);
+	return hook_sends_headers() ? delta + header_shift_packet(context, &scratch->packet, &scratch->rewrite) : delta;
+}
+
+/* The same for the fast path. Returns false, and has changed nothing, if the packet needs mode_translate(). */
+static __always_inline bool mode_translate_fast(hook_context *context, const struct packet *packet,
+						const struct rewrite *rewrite, __u32 *delta)
+{
+	const bool forward = rewrite->direction == DIRECTION_FORWARD;
+	struct tcphdr *tcp;
+
+	if (!(rewrite->mode & MODE_SPLICED))
+		return true;
+	tcp = tcp_header(context, packet);
+	if (!tcp || (forward && tcp->doff * 4 > sizeof(*tcp))) /* the options may have SACK blocks */
+		return false;
+	*delta = splice_header(tcp, rewrite, forward);
+	return true;
+}
+
+/* Whether the packets of a flow in this mode keep their addresses. */
+static __always_inline bool mode_keeps_addresses(__u8 mode)
+{
+	return mode & MODE_DSR;
+}
+
+/* Makes such a packet ready for a hop. */
+static __always_inline bool mode_forward_fast(hook_context *context, const struct packet *packet,
+					      const struct rewrite *rewrite, const struct hop *hop)
+{
+	return dsr_forward(context, packet, rewrite, hop);
+}
+
+/* The same for the packet in the scratch memory, and its rewrite's hop. */
+__noinline bool mode_forward(hook_context *context, struct scratch *scratch)
+{
+	return scratch && dsr_forward(context, &scratch->packet, &scratch->rewrite, &scratch->rewrite.hop);
+}
+
+/* Applies scratch->rewrite to the packet. If it is routed, it also gets the MACs of the hop. False: it must not leave. */
+static __always_inline bool mode_apply(hook_context *context, struct scratch *scratch, bool routed)
+{
+	if (mode_keeps_addresses(scratch->rewrite.mode))
+		return !routed || mode_forward(context, scratch);
+	return rewrite_packet(context, &scratch->packet, &scratch->rewrite, routed ? &scratch->rewrite.hop : NULL,
+			      mode_translate(context, scratch));
+}
+
+/* ICMP errors. */
+
+/* mode_rewrite_entry() for an error about a flow that is not confirmed. Before the SYN-ACK it can only quote the SYN. */
+static __always_inline void mode_rewrite_quoted(struct scratch *scratch, enum direction direction)
+{
+	mode_rewrite_entry(scratch, direction);
+	if (scratch->entry.flow.state == FLOW_SYN_SENT)
+		scratch->rewrite.header_shift = header_length(&scratch->entry);
+}
+
+/* Whether this path MTU may be reported to the flow's target, or else to its client. */
+static __always_inline bool mode_may_report_mtu(const struct rewrite *rewrite, bool to_target, __u32 mtu)
+{
+	return !to_target || !(rewrite->mode & MODE_FULL_NAT) || mtu >= SHARED_MTU_MIN;
+}
+
+/* Whether an error about a connection without a record can still be sent to its target, because the hash names that. */
+static __always_inline bool mode_needs_no_record(const struct service *service)
+{
+	return service && service->flags & SERVICE_DSR;
+}
+
+/* The same as mode_translate() for the packet that an error quotes. */
+static __always_inline __u32 mode_translate_quote(hook_context *context, const struct quote *quote,
+						  const struct rewrite *rewrite)
+{
+	return (rewrite->mode & MODE_SPLICED ? splice_quote(context, quote, rewrite) : 0) +
+	       header_shift_quote(context, quote, rewrite);
+}
+
+/* Turns the flow's rewrite into that of the error's own IP header. */
+static __always_inline void mode_icmp_rewrite(struct rewrite *rewrite, const struct packet *packet,
+					      const struct quote *quote)
+{
+	if (rewrite->mode & MODE_FULL_NAT)
+		full_nat_icmp_rewrite(rewrite, packet);
+	else
+		nat_icmp_rewrite(rewrite, packet, quote);
+}
+
+#endif

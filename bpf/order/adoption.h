@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/* The order that copies a flow from the table of an earlier data path during an upgrade. */
+#ifndef WEIR_ORDER_ADOPTION_H
+#define WEIR_ORDER_ADOPTION_H
+
+#include "flow/confirm.h"
+#include "mode/proxy_protocol.h"
+#include "mode/source_port.h"
+#include "order/entry.h"
+
+/* Merges a flow of the pre-upgrade table into its copy here. If the flow has ended there, its end is reported already. */
+static __always_inline void merge_earlier(const struct flow_order *order, __u32 id, struct flow *flow,
+					  const struct flow_entry *entry)
+{
+	enum flow_event event = ON_FLAGS;
+	__u32 now = entry->flow.seen;
+
+	if (order->idle < elapsed(flow->seen, now))
+		flow->seen = now - order->idle;
+	if (order->state == FLOW_REPLACED)
+		event = ON_ADOPT_ENDED;
+	else if (order->state == FLOW_CLOSING || ((flow->flags | order->flags) & BOTH_FINS) == BOTH_FINS)
+		event = ON_ADOPT_CLOSING;
+	flow_change(id, flow_word(&entry->flow), event, order->flags);
+}
+
+/* Whether a flow of an earlier data path was copied before and has ended here since. Their ages must agree within 1/16 s. */
+static __always_inline bool has_ended_here(const struct flow_order *order, struct flow_entry *entry,
+					   const struct settings *settings)
+{
+	int id = flow_find(entry, DIRECTION_FORWARD, REPLACED);
+	const struct flow *flow = id < 0 ? NULL : flow_at(id);
+	__u32 apart = flow ? elapsed(flow->created, entry->flow.seen) - order->age : 0;
+
+	return flow && has_same_translation(flow, &entry->flow) && apart + settings->hz / 16 <= settings->hz / 8;
+}
+
+/* Whether this table has the order's flow already, or a later connection of the same port. An earlier connection is ended. */
+__noinline bool is_adopted(struct flow_order *order, struct flow_entry *entry)
+{
+	const struct settings *settings = settings_find();
+	struct flow *flow;
+	__u32 age;
+	int id;
+
+	if (!order || !entry || !settings)
+		return true;
+	id = flow_find(entry, DIRECTION_FORWARD, CONFIRMED);
+	flow = id < 0 ? NULL : flow_at(id);
+	if (!flow)
+		return !is_in(HALF_OPEN, order->state) && has_ended_here(order, entry, settings);
+	age = elapsed(flow->created, entry->flow.seen);
+	if (is_in(HALF_OPEN, order->state) || age + settings->hz < order->age)
+		return true;
+	if (!has_same_translation(flow, &entry->flow)) {
+		/* Of two that began in the same tick, one that has ended is the earlier. */
+		if (age < order->age || (age == order->age && order->state != FLOW_ESTABLISHED))
+			return true;
+	} else if (age <= order->age + settings->hz) {
+		merge_earlier(order, id, flow, entry);
+		return true;
+	}
+	flow_change(id, flow_word(&entry->flow), ON_END, 0);
+	return false;
+}
+
+static __always_inline void count_adopted(const struct flow_order *order, const struct flow_entry *entry)
+{
+	struct flow_totals *known;
+
+	count_flows(expiry_find(), is_forgeable(&entry->flow), 1);
+	count_connections(&entry->flow, 0, order->state == FLOW_ESTABLISHED || order->state == FLOW_CLOSING,
+			  is_open(&entry->flow, flow_word(&entry->flow)), ports_held(&entry->flow, order->state));
+	if (!order->packets[DIRECTION_FORWARD] && !order->packets[DIRECTION_REPLY])
+		return;
+	totals_flush(entry->id, DIRECTION_FORWARD, 0);
+	known = bpf_map_lookup_elem(&totals, &(__u32){ entry->id });
+	for (int direction = 0; direction < 2 && known; direction++) {
+		__sync_fetch_and_add(&known->packets[direction], order->packets[direction]);
+		__sync_fetch_and_add(&known->bytes[direction], order->bytes[direction]);
+	}
+}
+
+/* Adopts a flow of an earlier data path, in whatever state it had. */
+static __always_inline enum order_result order_adopt(struct flow_order *order, struct flow_entry *entry)
+{
+	const struct settings *settings = settings_find();
+	const struct target *target;
+	__u32 index;
+
+	if (!order || !entry || !settings || is_adopted(order, entry))
+		return ORDER_KEPT;
+	index = order->index;
+	entry->flow.state = order->state;
+	entry->flow.flags = order->flags;
+	entry->flow.answered = order->answered;
+	entry->flow.owner = 0;
+	entry->flow.target = index;
+	/* Some versions did not note when the target of a UDP flow was checked. */
+	entry->flow.acknowledgment = order->protocol != IPPROTO_UDP ? order->acknowledgment :
+				     is_in(HALF_OPEN, order->state) ? 0 :
+								      entry->flow.seen;
+	entry->flow.seen -= order->idle;
+	if (is_in(HALF_OPEN, order->state)) {
+		target = bpf_map_lookup_elem(&targets, &index);
+		if (!target || target->family != target_family(&entry->flow))
+			return ORDER_UNKNOWN;
+		entry_assign(entry, order->index, target);
+		set_first_sequence(&entry->flow, order->first_sequence);
+	}
+	if (record_insert(entry) != INSERT_DONE)
+		return ORDER_REFUSED;
+	if (!is_in(HALF_OPEN, order->state))
+		count_adopted(order, entry);
+	if (order->state == FLOW_REPLACED || port_adopt(entry, settings))
+		return ORDER_DONE;
+	remove_obsolete(entry->id, flow_word(&entry->flow));
+	return ORDER_REFUSED;
+}
+
+#endif

@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/* The orders that end a flow which an operator has deleted, on this node or on a peer. */
+#ifndef WEIR_ORDER_DELETION_H
+#define WEIR_ORDER_DELETION_H
+
+#include "order/ownership.h"
+
+/* Ends a flow for an operator. The next segment of either endpoint resets both, see deleted.h. */
+static __always_inline enum order_result order_end(const struct flow_entry *entry, int id)
+{
+	struct flow *flow = id < 0 ? NULL : flow_at(id);
+
+	if (!flow || !flow_change(id, flow_word(&entry->flow), ON_END, FLOW_DELETED))
+		return ORDER_ABSENT;
+	flow->seen = jiffies();
+	if (was_deleted(flow, flow_word(flow)))
+		probe_deleted(id, flow);
+	return ORDER_DONE;
+}
+
+/* Turns a shadow into the record of a deleted flow. False if there is no room for one. */
+static __always_inline bool delete_shadow(struct flow_entry *shadow, const struct settings *settings)
+{
+	if (is_full(expiry_find(), settings) || !shadow_resolve_target(shadow))
+		return false;
+	entry_apply(shadow, ON_CONFIRM, 0);
+	entry_apply(shadow, ON_END, FLOW_DELETED);
+	shadow->flow.probes = 0;
+	shadow->flow.seen = jiffies();
+	if (!record_write(shadow, SHADOWED))
+		return false;
+	count_flows(expiry_find(), is_forgeable(&shadow->flow), 1);
+	return true;
+}
+
+/* Ends a TCP connection that a peer has deleted. This node may have the VIP, and then gets the answers to the peer's endpoint probes. */
+__noinline enum order_result order_delete(struct flow_order *order, struct scratch *scratch)
+{
+	const struct settings *settings = settings_find();
+	const struct flow *flow;
+	int id;
+
+	if (!order || !scratch || !settings)
+		return ORDER_REFUSED;
+	if (read_owned_shadow(order, scratch) && delete_shadow(&scratch->shadow, settings))
+		return ORDER_DONE;
+	id = flow_find(&scratch->entry, DIRECTION_FORWARD, CONFIRMED);
+	flow = id < 0 ? NULL : flow_at(id);
+	if (flow && is_same_connection(id, &scratch->entry) && is_peer_current(order, flow, jiffies(), settings))
+		order_end(&scratch->entry, id);
+	return order_remove(order, scratch);
+}
+
+#endif

@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/* Turns an order into a flow entry, and compares that entry with the records in the table. */
+#ifndef WEIR_ORDER_ENTRY_H
+#define WEIR_ORDER_ENTRY_H
+
+#include "flow/record.h"
+
+/* Makes the entry the order's flow, as a shadow that was reported just now. */
+static __always_inline void entry_from_order(struct flow_entry *entry, const struct flow_order *order,
+					     const struct settings *settings)
+{
+	struct flow *flow = &entry->flow;
+
+	entry_set_client(entry, order->family, order->protocol, order->client, order->client_port);
+	entry_set_vip(entry, order->vip, order->vip_port);
+	entry_set_target(entry, order->target, order->target_port);
+	entry_locate(entry, settings);
+	flow->state = FLOW_SHADOWED;
+	flow->flags = order->flags & FLOW_CLOSE_FLAGS;
+	flow->seen = jiffies();
+	flow->created = flow->seen - order->age;
+	flow->owner = order->owner;
+	flow->mode = order->mode | (order->scales ? MODE_SPLICED : 0);
+	flow->source = order->source;
+	flow->source_port = order->source_port;
+	flow->tunnel = order->tunnel;
+	flow->scales = order->scales;
+	flow->sequence_offset = order->scales ? order->sequence_offset : 0;
+	__builtin_memcpy(flow->proxy, order->proxy, sizeof(order->proxy));
+}
+
+/* Whether two flows have the same splice, source port and tunnel, if any. Otherwise they are different connections. */
+static __always_inline bool has_same_translation(const struct flow *one, const struct flow *other)
+{
+	return one->source_port == other->source_port && !((one->mode ^ other->mode) & MODE_DSR) &&
+	       tunnel_of(one).family == tunnel_of(other).family && tunnel_of(one).port == tunnel_of(other).port &&
+	       one->scales == other->scales && (!one->scales || one->sequence_offset == other->sequence_offset);
+}
+
+/* Whether a record is the entry's connection, and not an earlier or later one of the same client's port. */
+static __always_inline bool is_same_connection(__u32 id, const struct flow_entry *entry)
+{
+	const struct flow_bucket *bucket = bucket_of(id);
+
+	return bucket && has_key(bucket, way_of(id), entry, DIRECTION_REPLY, ANY_STATE) &&
+	       has_same_translation(&bucket->flows[way_of(id)], &entry->flow) &&
+	       (target_family(&entry->flow) == FAMILY_V4 ||
+		same_address(addresses_in(bucket, id)->target, entry->addresses.target));
+}
+
+/*
+ * Whether the peer's FINs and RSTs are valid for this node's flow between the same ends. They are not if the peer's connection is an
+ * earlier one of the client's port. Half a second is allowed for the delay of the peer's report.
+ */
+static __always_inline bool is_peer_current(const struct flow_order *order, const struct flow *flow, __u32 now,
+					    const struct settings *settings)
+{
+	return order->age <= elapsed(flow->created, now) + settings->hz / 2;
+}
+
+#endif
