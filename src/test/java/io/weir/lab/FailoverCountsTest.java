@@ -21,7 +21,7 @@ class FailoverCountsTest {
     private static final int LIMIT = 6;
 
     private final Lab lab = new Lab();
-    private final Host fabric = lab.host("switch");
+    private final Switch lan = new Switch(lab);
     private Host client;
     private Host server;
 
@@ -32,14 +32,12 @@ class FailoverCountsTest {
 
     @Test
     void connections_that_closed_on_the_peer_are_not_counted_even_if_its_reports_were_lost() throws IOException {
-        fabric.run("ip link add fabric type bridge && ip link set fabric up");
-        client = plug("client", 10);
-        server = plug("server", 21);
+        client = lan.addHost("client", 10);
+        server = lan.addHost("server", 21);
         Backend.start(server, "server", PORT);
-        Host first = plug("lb1", 1);
-        Host second = plug("lb2", 2);
-        Files.setPosixFilePermissions(
-                lab.write("keyring", "0123456789abcdef".repeat(4)), PosixFilePermissions.fromString("rw-------"));
+        Host first = lan.addHost("lb1", 1);
+        Host second = lan.addHost("lb2", 2);
+        lab.writeKey("keyring");
         first.address("eth0", VIP + "/32");
         List.of(begin(first, 1), begin(second, 2)).forEach(node -> node.await(line -> line.contains(" ready: ")));
 
@@ -88,7 +86,7 @@ class FailoverCountsTest {
         Await.until(
                 node.role() + " and the server have " + connections + " connections",
                 () -> count(node, "?state=established") == connections
-                        && server.run("ss -Htn state established").lines().count() == connections);
+                        && server.established() == connections);
     }
 
     private static int count(Host node, String query) {
@@ -99,14 +97,6 @@ class FailoverCountsTest {
         from.run("ip address del " + VIP + "/32 dev eth0");
         to.address("eth0", VIP + "/32");
         List.of(client, server).forEach(host -> host.run("ip neighbour flush all"));
-    }
-
-    private Host plug(String role, int number) {
-        Host host = lab.host(role);
-        lab.link(fabric, role, host, "eth0");
-        fabric.run("ip link set " + role + " master fabric");
-        host.address("eth0", "192.0.2." + number + "/24");
-        return host;
     }
 
     private Program begin(Host host, int number) {

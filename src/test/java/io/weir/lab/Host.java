@@ -130,6 +130,11 @@ public final class Host {
         run("ip " + (gateway.contains(":") ? "-6" : "-4") + " route add " + destination + " via " + gateway);
     }
 
+    /** The number of established TCP sockets. */
+    long established() {
+        return run("ss -Htn state established").lines().count();
+    }
+
     /** Switches IP forwarding on. */
     void forward() {
         run("sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1");

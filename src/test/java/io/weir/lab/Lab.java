@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
@@ -14,6 +15,9 @@ import java.util.concurrent.ThreadLocalRandom;
  * lab removes everything; opening one also removes what killed test processes have left.
  */
 public final class Lab implements AutoCloseable {
+
+    /** A key that is valid for a keyring and for the admin API. */
+    static final String KEY = "0123456789abcdef".repeat(4);
 
     private static final String PREFIX = "weirlab";
     private static final Path BPF = Path.of("/sys/fs/bpf");
@@ -64,6 +68,15 @@ public final class Lab implements AutoCloseable {
     public Path write(String fileName, String text) {
         try {
             return Files.writeString(file(fileName), text);
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
+    /** Writes {@link #KEY} to a file that only its owner can read. */
+    Path writeKey(String fileName) {
+        try {
+            return Files.setPosixFilePermissions(write(fileName, KEY), PosixFilePermissions.fromString("rw-------"));
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }

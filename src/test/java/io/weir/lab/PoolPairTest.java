@@ -8,8 +8,6 @@ import io.weir.testing.LabTest;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.channels.SocketChannel;
-import java.nio.file.Files;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -23,7 +21,7 @@ class PoolPairTest {
     private static final int DATABASE = 8002;
 
     private final Lab lab = new Lab();
-    private final Host fabric = lab.host("switch");
+    private final Switch lan = new Switch(lab);
 
     @AfterEach
     void close() {
@@ -32,14 +30,12 @@ class PoolPairTest {
 
     @Test
     void stored_clients_a_takeover_by_a_backup_and_resets_hold_on_both_nodes() throws IOException {
-        fabric.run("ip link add fabric type bridge && ip link set fabric up");
-        Host client = plug("client", 10);
-        List<Host> servers = List.of(plug("web1", 21), plug("web2", 22));
+        Host client = lan.addHost("client", 10);
+        List<Host> servers = List.of(lan.addHost("web1", 21), lan.addHost("web2", 22));
         servers.forEach(
                 server -> List.of(STORED, DATABASE).forEach(port -> Backend.start(server, server.role(), port)));
-        List<Host> hosts = List.of(plug("lb1", 1), plug("lb2", 2));
-        Files.setPosixFilePermissions(
-                lab.write("keyring", "0123456789abcdef".repeat(4)), PosixFilePermissions.fromString("rw-------"));
+        List<Host> hosts = List.of(lan.addHost("lb1", 1), lan.addHost("lb2", 2));
+        lab.writeKey("keyring");
         Console first = new Console(hosts.getFirst());
         Console second = new Console(hosts.getLast());
 
@@ -77,14 +73,6 @@ class PoolPairTest {
                 () -> second.get("health/db").at("/targets/0/status").asText().equals("healthy"));
         assertThat(ask(client, 2, DATABASE)).isEqualTo("web2");
         assertThat(List.of(ask(client, 2, STORED), ask(client, 2, STORED))).containsOnly("web2");
-    }
-
-    private Host plug(String role, int number) {
-        Host host = lab.host(role);
-        lab.link(fabric, role, host, "eth0");
-        fabric.run("ip link set " + role + " master fabric");
-        host.address("eth0", "192.0.2." + number + "/24");
-        return host;
     }
 
     private Program begin(Host host, int number) {

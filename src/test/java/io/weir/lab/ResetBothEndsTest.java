@@ -22,7 +22,7 @@ class ResetBothEndsTest {
             """;
 
     private final Lab lab = new Lab();
-    private final Host fabric = lab.host("switch");
+    private final Switch lan = new Switch(lab);
 
     @AfterEach
     void close() {
@@ -31,13 +31,12 @@ class ResetBothEndsTest {
 
     @Test
     void both_sockets_of_an_idle_connection_are_closed_even_if_the_client_is_gone() throws IOException {
-        fabric.run("ip link add fabric type bridge mcast_snooping 0 && ip link set fabric up");
         Host client = clientBehindMasquerade();
         Host server = server("web", 21);
         Host direct = server("direct", 22);
         server.route("192.0.2.254/32", "192.0.2.1");
         direct.address("lo", "198.51.100.80/32");
-        Host balancer = plug("lb", 1);
+        Host balancer = dualStackHost("lb", 1);
         balancer.address("eth0", "192.0.2.80/32", "2001:db8::80/128");
         Weir weir = new Weir(balancer, "lb");
         weir.begin("{:proxies [%s] :settings {:pin-path \"%s\" :max-connections 2000 :admin-api {:enabled true}}}"
@@ -47,19 +46,19 @@ class ResetBothEndsTest {
 
         connectToTranslatingProxies(client);
         lab.closes(Conversation.tcp(client, "198.51.100.80", 8001)).seen();
-        Await.until("the servers have all", () -> established(server) == 4 && established(direct) == 1);
+        Await.until("the servers have all", () -> server.established() == 4 && direct.established() == 1);
         console.put("health/full/192.0.2.21:8001", "{\"status\":\"unhealthy\"}");
-        Await.until("a failed target's connection is reset", () -> established(server) + established(client) == 3 + 4);
+        Await.until("a failed target's connection is reset", () -> server.established() + client.established() == 3 + 4);
         console.delete("connections?protocol=tcp");
-        Await.until("all are reset", () -> established(client) + established(server) + established(direct) == 0);
+        Await.until("all are reset", () -> client.established() + server.established() + direct.established() == 0);
 
         console.put("health/full/192.0.2.21:8001", "{\"status\":\"healthy\"}");
         connectToTranslatingProxies(client);
-        Await.until("the server has all", () -> established(server) == 4);
+        Await.until("the server has all", () -> server.established() == 4);
         client.run("ip link set eth0 down");
         console.delete("connections?protocol=tcp");
-        Await.until("the server's ends are reset without the client", () -> established(server) == 0);
-        assertThat(established(client)).isEqualTo(4);
+        Await.until("the server's ends are reset without the client", () -> server.established() == 0);
+        assertThat(client.established()).isEqualTo(4);
     }
 
     private void connectToTranslatingProxies(Host client) throws IOException {
@@ -69,12 +68,8 @@ class ResetBothEndsTest {
         }
     }
 
-    private static long established(Host host) {
-        return host.run("ss -Htn state established").lines().count();
-    }
-
     private Host clientBehindMasquerade() {
-        Host router = plug("router", 254);
+        Host router = dualStackHost("router", 254);
         Host client = lab.host("client");
         lab.link(router, "inside", client, "eth0");
         router.address("inside", "10.9.0.1/24", "fd09::1/64");
@@ -88,18 +83,16 @@ class ResetBothEndsTest {
     }
 
     private Host server(String role, int number) {
-        Host host = plug(role, number);
+        Host host = dualStackHost(role, number);
         host.run("nft 'add table inet t; add chain inet t in { type filter hook input priority 0; };"
                 + " add rule inet t in meta l4proto tcp ct state invalid drop'");
         Backend.start(host, role, 8001);
         return host;
     }
 
-    private Host plug(String role, int number) {
+    private Host dualStackHost(String role, int number) {
         Host host = lab.host(role);
-        lab.link(fabric, role, host, "eth0");
-        fabric.run("ip link set " + role + " master fabric");
-        host.address("eth0", "192.0.2." + number + "/24", "2001:db8::" + number + "/64");
+        lan.connect(host, new Office.At("192.0.2." + number, "2001:db8::" + number));
         return host;
     }
 }

@@ -6,9 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.testing.BuiltProgram;
 import io.weir.testing.LabTest;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -34,19 +32,17 @@ class RevisionsTest {
     private static Host client;
 
     @BeforeAll
-    static void start() throws IOException {
+    static void start() {
         lab = new Lab();
-        Host fabric = lab.host("switch");
-        fabric.run("ip link add fabric type bridge && ip link set fabric up");
-        client = plug(fabric, "client", 10);
-        Backend.start(plug(fabric, "web1", 21), "web1", 80);
-        Backend.start(plug(fabric, "web2", 22), "web2", 80);
+        Switch lan = new Switch(lab);
+        client = lan.addHost("client", 10);
+        Backend.start(lan.addHost("web1", 21), "web1", 80);
+        Backend.start(lan.addHost("web2", 22), "web2", 80);
         for (String secret : List.of("keyring", "api-key")) {
-            Files.setPosixFilePermissions(
-                    lab.write(secret, "0123456789abcdef".repeat(4)), PosixFilePermissions.fromString("rw-------"));
+            lab.writeKey(secret);
         }
         for (int node = 1; node <= 2; node++) {
-            HOSTS[node] = plug(fabric, "lb" + node, node);
+            HOSTS[node] = lan.addHost("lb" + node, node);
             begin(node, node == 1 ? PROXIES : "", true);
         }
         NODES[1].await(line -> line.contains(" ready: "));
@@ -168,14 +164,6 @@ class RevisionsTest {
         assertThat(weir(1, "cluster", "diff")).containsPattern("-> lb-2:\n.*mail.*\n.*-> its own file:\n.*mail");
     }
 
-    private static Host plug(Host fabric, String role, int number) {
-        Host host = lab.host(role);
-        lab.link(fabric, role, host, "eth0");
-        fabric.run("ip link set " + role + " master fabric");
-        host.address("eth0", "192.0.2." + number + "/24");
-        return host;
-    }
-
     private static Program begin(int node, String proxies, boolean revisions) {
         Weir weir = new Weir(HOSTS[node], "lb" + node);
         weir.write("""
@@ -224,8 +212,8 @@ class RevisionsTest {
 
     private static String api(int node, String path, String body) {
         return HOSTS[node]
-                .run("curl -sS -H 'X-API-Key: " + "0123456789abcdef".repeat(4) + "' http://127.0.0.1:8081/api/v1/"
-                        + path + (body.isEmpty() ? "" : " -H 'Content-Type: application/json' -d '" + body + "'"))
+                .run("curl -sS -H 'X-API-Key: " + Lab.KEY + "' http://127.0.0.1:8081/api/v1/" + path
+                        + (body.isEmpty() ? "" : " -H 'Content-Type: application/json' -d '" + body + "'"))
                 .strip();
     }
 

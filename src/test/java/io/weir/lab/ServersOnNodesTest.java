@@ -54,7 +54,7 @@ class ServersOnNodesTest {
     private record Open(String what, Conversation conversation, String server, String question) {}
 
     private final Lab lab = new Lab();
-    private final Host fabric = lab.host("switch");
+    private final Switch lan = new Switch(lab);
     private final Host router = lab.host("router");
     private final Host client = lab.host("client");
     private final Host neighbour = lab.host("neighbour");
@@ -97,26 +97,19 @@ class ServersOnNodesTest {
     }
 
     private void buildNetwork() {
-        fabric.run("ip link add fabric type bridge && ip link set fabric up");
         router.forward();
-        plug(router, ROUTER);
-        plug(neighbour, Office.NEIGHBOUR);
+        lan.connect(router, ROUTER);
+        lan.connect(neighbour, Office.NEIGHBOUR);
         lab.link(router, "client", client, "eth0");
         router.address("client", "198.51.100.1/24", "2001:db8:1::1/64");
         client.address("eth0", Office.CLIENT.v4() + "/24", Office.CLIENT.v6() + "/64");
         client.defaultRoute("198.51.100.1", "2001:db8:1::1");
     }
 
-    private void plug(Host host, At at) {
-        lab.link(fabric, "p-" + host.role(), host, "eth0");
-        fabric.run("ip link set p-" + host.role() + " master fabric");
-        host.address("eth0", at.v4() + "/24", at.v6() + "/64");
-    }
-
     private Node node(int number) {
         Host host = lab.host("lb" + number);
         At at = new At("192.0.2." + number, "2001:db8::" + number);
-        plug(host, at);
+        lan.connect(host, at);
         host.defaultRoute(ROUTER.v4(), ROUTER.v6());
         addVip(host, DIRECT_VIP, "lo");
         host.run("for f in -4 -6; do ip $f rule add sport %d table 100; done".formatted(NAT.targetPort()));
@@ -135,9 +128,8 @@ class ServersOnNodesTest {
                 .formatted(vip.v4(), device, vip.v6()));
     }
 
-    private Program start(Node node, Node peer) throws IOException {
-        Path keyring = lab.write("keyring-" + node.host().role(), "0123456789abcdef".repeat(4) + "\n");
-        Files.setPosixFilePermissions(keyring, PosixFilePermissions.fromString("rw-------"));
+    private Program start(Node node, Node peer) {
+        Path keyring = lab.writeKey("keyring-" + node.host().role());
         StringBuilder proxies = new StringBuilder();
         for (Service service : SERVICES) {
             for (int family : List.of(4, 6)) {
@@ -220,19 +212,11 @@ class ServersOnNodesTest {
     }
 
     private static int shadows(Node node) {
-        return api(node, "cluster/nodes").at("/lb1/shadows").asInt();
+        return new Console(node.host()).get("cluster/nodes").at("/lb1/shadows").asInt();
     }
 
     private static int connections(Node node) {
-        return api(node, "connections/count").required("count").asInt();
-    }
-
-    private static JsonNode api(Node node, String path) {
-        try {
-            return new ObjectMapper().readTree(node.host().run("curl -s http://127.0.0.1:8081/api/v1/" + path));
-        } catch (IOException malformed) {
-            throw new UncheckedIOException(malformed);
-        }
+        return new Console(node.host()).get("connections/count").required("count").asInt();
     }
 
     private static int serverMacs(Node node) {

@@ -32,7 +32,7 @@ class AdoptionTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void datagrams_leave_a_target_that_takes_none_although_nothing_tells_when_it_was_asked_for(Family family) {
-        tell(family, story -> {
+        run(family, story -> {
             long meaningless = story.path().tables().now() + 100L * Setup.HZ; // 0 looks like that for weeks
             assertThat(adopt(
                             story,
@@ -51,7 +51,7 @@ class AdoptionTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_flow_that_has_ended_here_meanwhile_does_not_return_and_a_later_one_of_its_port_does(Family family) {
-        tell(family, story -> {
+        run(family, story -> {
             story.handshake();
             story.path().tables().end(story.key(CLIENT, VIP, TCP));
             for (State state : List.of(State.ESTABLISHED, State.REPLACED)) {
@@ -67,7 +67,7 @@ class AdoptionTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_handshake_that_was_under_way_is_completed_and_no_time_is_told_of_it(Family family) {
-        tell(family, story -> {
+        run(family, story -> {
             story.node(Setup::withEvents);
             assertThat(adopt(story, TCP, State.SYN_SENT, order -> {})).isEqualTo(OrderAbi.ORDER_DONE);
             story.answers(story.synAck(TARGET, CLIENT));
@@ -83,7 +83,7 @@ class AdoptionTest extends SurroundedTest {
 
     @Test
     void of_two_spliced_connections_of_one_port_the_later_one_stays_however_close_they_began() {
-        tell(Family.V4, story -> {
+        run(Family.V4, story -> {
             assertThat(adopt(story, TCP, State.ESTABLISHED, spliced(1, Setup.HZ / 4)))
                     .isEqualTo(OrderAbi.ORDER_DONE);
             assertThat(adopt(story, TCP, State.ESTABLISHED, spliced(2, 0))).isEqualTo(OrderAbi.ORDER_DONE);
@@ -94,7 +94,7 @@ class AdoptionTest extends SurroundedTest {
 
     @Test
     void a_spliced_connection_is_not_taken_for_one_that_began_with_it_and_has_ended() {
-        tell(Family.V4, story -> {
+        run(Family.V4, story -> {
             assertThat(adopt(story, TCP, State.REPLACED, spliced(1, 0))).isEqualTo(OrderAbi.ORDER_DONE);
             assertThat(adopt(story, TCP, State.ESTABLISHED, spliced(2, 0))).isEqualTo(OrderAbi.ORDER_DONE);
         });
@@ -120,17 +120,6 @@ class AdoptionTest extends SurroundedTest {
             OrderAbi.FlowOrder.STATE.set(order, state.ordinal());
             OrderAbi.FlowOrder.WORK.set(order, OrderAbi.ORDER_ADOPT);
             more.accept(order);
-        });
-    }
-
-    private static void tell(Family family, Consumer<Story> test) {
-        surroundings.inside(() -> {
-            try (DataPath path = new DataPath(surroundings, Row.ROOMY)) {
-                Story story = new Story(family, Hook.XDP, path);
-                test.accept(story);
-                story.finish();
-            }
-            return null;
         });
     }
 }

@@ -43,7 +43,7 @@ class ClosedElsewhereTest extends SurroundedTest {
 
     @Test
     void each_fin_and_rst_is_reported_once_and_so_is_an_rst_that_was_forged() {
-        tell(Family.V4, story -> {
+        runReplicating(Family.V4, story -> {
             story.handshake();
             story.asks(story.tcp(CLIENT, VIP, RST));
             story.later(2);
@@ -65,7 +65,7 @@ class ClosedElsewhereTest extends SurroundedTest {
                 new Case(CLIENT_FIN | TARGET_FIN, State.CLOSING),
                 new Case(TARGET_FIN | RESET, State.CLOSING),
                 new Case(RESET | CLOSED_BY_TARGET, State.CLOSING))) {
-            tell(Family.V4, story -> {
+            runReplicating(Family.V4, story -> {
                 report(story, peerFlow(story), 0);
                 report(story, peerFlow(story), reported.flags());
                 assertThat(story.path().shadows().claim(PEER, _ -> true)).isEqualTo(1);
@@ -78,13 +78,13 @@ class ClosedElsewhereTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_connection_closes_if_its_two_fins_pass_different_nodes(Family family) {
-        tell(family, story -> {
+        runReplicating(family, story -> {
             report(story, peerFlow(story), TARGET_FIN);
             Packet fin = story.tcp(CLIENT, VIP, FIN | ACK);
             story.path().pass(Hook.XDP, Side.CLIENTS, fin.frame(), 0);
             assertFlow(story, State.CLOSING, CLIENT_FIN | TARGET_FIN);
         });
-        tell(family, story -> {
+        runReplicating(family, story -> {
             story.handshake();
             story.asks(story.tcp(CLIENT, VIP, FIN | ACK));
             report(story, peerFlow(story), TARGET_FIN); // an earlier connection of the client's port
@@ -96,7 +96,7 @@ class ClosedElsewhereTest extends SurroundedTest {
 
     @Test
     void an_inherited_idle_flow_is_probed_three_times_and_again_after_a_fin() {
-        tell(Family.V4, story -> {
+        runReplicating(Family.V4, story -> {
             story.handshake(OTHER_CLIENT, VIP, TARGET);
             report(story, peerFlow(story), 0);
             story.path().shadows().claim(PEER, _ -> true);
@@ -109,7 +109,7 @@ class ClosedElsewhereTest extends SurroundedTest {
 
     @Test
     void an_answer_of_the_target_ends_the_probes_and_a_closed_flow_gets_none() {
-        tell(Family.V4, story -> {
+        runReplicating(Family.V4, story -> {
             report(story, peerFlow(story), 0);
             report(story, PeerFlows.flow(story.family(), OTHER_CLIENT, VIP, TARGET, TCP), RESET);
             story.path().shadows().claim(PEER, _ -> true);
@@ -121,7 +121,7 @@ class ClosedElsewhereTest extends SurroundedTest {
 
     @Test
     void on_request_the_idle_flows_that_began_here_are_probed_too() {
-        tell(Family.V4, story -> {
+        runReplicating(Family.V4, story -> {
             story.handshake();
             assertThat(probesAfterSilence(story)).isZero();
             story.path()
@@ -137,7 +137,7 @@ class ClosedElsewhereTest extends SurroundedTest {
     @EnumSource(Family.class)
     void a_flow_that_a_peer_has_deleted_is_reset_even_if_this_node_has_just_taken_it_over(Family family) {
         for (boolean isPromoted : new boolean[] {false, true}) {
-            tell(family, story -> {
+            runReplicating(family, story -> {
                 Packet data = story.tcp(CLIENT, VIP, ACK);
                 report(story, peerFlow(story), 0);
                 if (isPromoted) {
@@ -198,17 +198,12 @@ class ClosedElsewhereTest extends SurroundedTest {
         return flags;
     }
 
-    private static void tell(Family family, Consumer<Story> test) {
-        surroundings.inside(() -> {
-            try (DataPath path = new DataPath(surroundings, Row.ROOMY)) {
-                Story story = new Story(family, Hook.XDP, path);
-                try (SettingsTable settings = new SettingsTable(path.objects().map(MapShape.SETTINGS))) {
-                    settings.writeReplicates(true);
-                }
-                test.accept(story);
-                story.finish();
+    private static void runReplicating(Family family, Consumer<Story> test) {
+        run(family, story -> {
+            try (SettingsTable settings = new SettingsTable(story.path().objects().map(MapShape.SETTINGS))) {
+                settings.writeReplicates(true);
             }
-            return null;
+            test.accept(story);
         });
     }
 }

@@ -14,7 +14,6 @@ import io.weir.dataplane.abi.Reason;
 import io.weir.model.IpAddress.Family;
 import io.weir.testing.KernelTest;
 import java.util.List;
-import java.util.function.Consumer;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -25,7 +24,7 @@ class DeletedFlowsTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_client_segment_becomes_an_rst_for_the_client_and_one_for_the_target(Family family) {
-        tell(family, story -> {
+        run(family, story -> {
             story.handshake();
             delete(story);
             Packet fin = story.tcp(CLIENT, VIP, FIN | ACK);
@@ -40,7 +39,7 @@ class DeletedFlowsTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_half_closed_connection_is_reset(Family family) {
-        tell(family, story -> {
+        run(family, story -> {
             story.handshake();
             story.asks(story.tcp(CLIENT, VIP, FIN | ACK));
             delete(story);
@@ -52,7 +51,7 @@ class DeletedFlowsTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void in_direct_return_a_download_after_the_clients_fin_is_reset(Family family) {
-        tell(family, story -> {
+        run(family, story -> {
             DirectReturnRows.Direct direct = DirectReturnRows.Direct.of(story, DirectWay.ALL.getFirst());
             direct.connects(CLIENT, TARGET);
             direct.reaches(TARGET, story.tcp(CLIENT, VIP, FIN | ACK));
@@ -65,7 +64,7 @@ class DeletedFlowsTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void in_full_nat_the_target_is_reset_by_its_own_segment_and_its_rst_reaches_the_client(Family family) {
-        tell(family, story -> {
+        run(family, story -> {
             story.forwardBy(FullNatRows.FULL_NAT);
             Translated connection = Translated.usual(story).connects();
             delete(story);
@@ -78,7 +77,7 @@ class DeletedFlowsTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void an_rst_does_not_reach_the_next_connection_of_the_source_port(Family family) {
-        tell(family, story -> {
+        run(family, story -> {
             story.forwardBy(FullNatRows.FULL_NAT);
             Translated first = Translated.usual(story).connects();
             delete(story);
@@ -91,7 +90,7 @@ class DeletedFlowsTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_late_packet_of_the_target_passes_unchanged_because_it_may_belong_to_a_direct_connection(Family family) {
-        tell(family, story -> {
+        run(family, story -> {
             story.handshake();
             delete(story);
             Packet synAck = story.synAck(TARGET, CLIENT);
@@ -104,7 +103,7 @@ class DeletedFlowsTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_syn_ack_leaves_this_host_because_a_peer_may_carry_the_next_connection_of_the_port(Family family) {
-        tell(family, story -> {
+        run(family, story -> {
             story.handshake();
             delete(story);
             story.at(Hook.EGRESS, Side.SERVERS, story.synAck(TARGET, CLIENT).frame())
@@ -116,16 +115,5 @@ class DeletedFlowsTest extends SurroundedTest {
         story.path().tables().end(story.key(CLIENT, VIP, TCP));
         story.path().rereadCounters();
         story.path().forgetSums(true);
-    }
-
-    private static void tell(Family family, Consumer<Story> test) {
-        surroundings.inside(() -> {
-            try (DataPath path = new DataPath(surroundings, Row.ROOMY)) {
-                Story story = new Story(family, Hook.XDP, path);
-                test.accept(story);
-                story.finish();
-            }
-            return null;
-        });
     }
 }

@@ -41,7 +41,7 @@ class ExpiryTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_flow_whose_time_is_up_vanishes_in_both_directions(Family family) {
-        tell(family, story -> {
+        run(family, story -> {
             story.node(Setup::withTotals);
             story.handshake();
             story.answers(story.tcp(TARGET, CLIENT, ACK));
@@ -61,7 +61,7 @@ class ExpiryTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_flow_lives_while_one_side_speaks(Family family) {
-        tell(family, story -> {
+        run(family, story -> {
             story.handshake();
             story.handshake(OTHER_CLIENT, VIP, TARGET);
             story.later(Setup.TCP_MEMORY_SECONDS + 1);
@@ -78,7 +78,7 @@ class ExpiryTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_silent_flow_goes_on_with_an_answer_that_takes_longer(Family family) {
-        tell(family, story -> {
+        run(family, story -> {
             story.handshake();
             story.later(Setup.ESTABLISHED_SECONDS + 1);
             int target = Setup.index(TARGET, family);
@@ -95,7 +95,7 @@ class ExpiryTest extends SurroundedTest {
 
     @Test
     void with_direct_return_a_closed_flow_falls_silent_but_keeps_its_target_for_a_late_answer() {
-        tell(Family.V4, story -> {
+        run(Family.V4, story -> {
             story.forwardBy(Modes.of(ServiceAbi.SERVICE_DSR));
             Stream.of(story.syn(CLIENT, VIP), story.tcp(CLIENT, VIP, ACK), story.tcp(CLIENT, VIP, FIN | ACK))
                     .forEach(packet -> story.path().pass(Hook.XDP, Side.CLIENTS, packet.frame(), 0));
@@ -119,7 +119,7 @@ class ExpiryTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void silent_datagrams_have_ended_and_what_follows_is_a_new_connection_to_the_same_target(Family family) {
-        tell(family, story -> {
+        run(family, story -> {
             story.node(setup -> setup.withTotals().withEvents());
             story.exchange();
             story.later(Setup.UDP_SECONDS + 1);
@@ -141,7 +141,7 @@ class ExpiryTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_silent_flow_that_its_target_resets_ends_like_any_other(Family family) {
-        tell(family, story -> {
+        run(family, story -> {
             story.handshake();
             story.later(Setup.ESTABLISHED_SECONDS + 1);
             int target = Setup.index(TARGET, family);
@@ -158,7 +158,7 @@ class ExpiryTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_flow_that_its_client_has_reset_is_silent_after_the_time_of_a_closing_one(Family family) {
-        tell(family, story -> {
+        run(family, story -> {
             story.handshake();
             story.asks(story.tcp(CLIENT, VIP, RST));
             story.later(Setup.CLOSING_SECONDS + 1);
@@ -173,7 +173,7 @@ class ExpiryTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void silent_flows_make_room_when_the_table_fills(Family family) {
-        tell(family, story -> {
+        run(family, story -> {
             story.handshake();
             story.later(Setup.ESTABLISHED_SECONDS + 1);
             story.path().objects().startExpiry();
@@ -199,7 +199,7 @@ class ExpiryTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void closing_flows_go_early_and_replaced_ones_at_once_without_being_counted_twice(Family family) {
-        tell(family, story -> {
+        run(family, story -> {
             story.handshake(OTHER_CLIENT, VIP, TARGET);
             Packet reset = story.tcp(TARGET, OTHER_CLIENT, RST);
             story.later(2);
@@ -225,7 +225,7 @@ class ExpiryTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_connection_stays_old_however_long_it_lives(Family family) {
-        tell(family, story -> {
+        run(family, story -> {
             story.handshake();
             story.path().objects().startExpiry();
             for (int i = 0; i < 4; i++) {
@@ -243,7 +243,7 @@ class ExpiryTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void an_rst_of_the_client_takes_no_time_from_its_flow(Family family) {
-        tell(family, story -> {
+        run(family, story -> {
             story.handshake();
             story.asks(story.tcp(CLIENT, VIP, RST));
             story.later(Setup.ESTABLISHED_SECONDS - 20);
@@ -261,7 +261,7 @@ class ExpiryTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void expiry_rests_until_it_is_told_to_go_on(Family family) {
-        tell(family, story -> {
+        run(family, story -> {
             story.handshake();
             story.later(Setup.TCP_MEMORY_SECONDS + 1);
             rest(story, NodeAbi.EXPIRY_PAUSE_SECONDS);
@@ -277,7 +277,7 @@ class ExpiryTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void expiry_believes_no_rest_of_more_than_a_minute(Family family) {
-        tell(family, story -> {
+        run(family, story -> {
             story.handshake();
             story.later(Setup.TCP_MEMORY_SECONDS + 1);
             rest(story, NodeAbi.EXPIRY_PAUSE_SECONDS + 10);
@@ -289,7 +289,7 @@ class ExpiryTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void in_a_crowded_table_an_rst_of_the_client_is_believed(Family family) {
-        tell(family, story -> {
+        run(family, story -> {
             story.node(setup -> setup.withHighWatermark(2));
             story.handshake();
             story.asks(story.tcp(CLIENT, VIP, RST));
@@ -304,7 +304,7 @@ class ExpiryTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void datagrams_crowd_no_connection_out(Family family) {
-        tell(family, story -> {
+        run(family, story -> {
             story.node(setup -> setup.withHighWatermark(3));
             story.exchange();
             story.handshake();
@@ -326,7 +326,7 @@ class ExpiryTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void handshakes_that_were_not_completed_count_against_their_target(Family family) {
-        tell(family, story -> {
+        run(family, story -> {
             Packet syn = story.syn(CLIENT, VIP);
             story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
             story.asks(story.udp(OTHER_CLIENT, VIP)); // a datagram without an answer is no failed handshake
@@ -347,7 +347,7 @@ class ExpiryTest extends SurroundedTest {
     @EnumSource(Family.class)
     void a_connection_that_is_half_open_for_want_of_proof_ends_with_the_established_and_failed_no_handshake(
             Family family) {
-        tell(family, story -> {
+        run(family, story -> {
             HandshakeRows.unproven(story);
             story.later(Setup.SYN_SECONDS + 1);
             Packet syn = story.syn(OTHER_CLIENT, VIP);
@@ -367,7 +367,7 @@ class ExpiryTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void flows_of_a_proxy_at_a_target_are_counted_until_they_end(Family family) {
-        tell(family, story -> {
+        run(family, story -> {
             int target = Setup.index(TARGET, family);
             story.node(setup -> setup.with(Setup.vip(OTHER_VIP, family, Setup.OTHER_PROXY, Setup.GROUP)));
             story.handshake();
@@ -393,7 +393,7 @@ class ExpiryTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_flow_that_an_operator_ends_is_counted_once_and_its_client_is_told(Family family) {
-        tell(family, story -> {
+        run(family, story -> {
             story.node(setup -> setup.withTotals().withEvents());
             story.handshake();
             story.answers(story.tcp(TARGET, CLIENT, ACK));
@@ -428,7 +428,7 @@ class ExpiryTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_client_is_told_of_its_end_also_when_its_port_had_an_earlier_connection(Family family) {
-        tell(family, story -> {
+        run(family, story -> {
             story.handshake();
             story.later(2);
             for (int i = 0; i < 3; i++) {
@@ -455,7 +455,7 @@ class ExpiryTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void what_an_operator_has_ended_is_forgotten_when_the_table_fills(Family family) {
-        tell(family, story -> {
+        run(family, story -> {
             story.handshake();
             story.path().tables().end(story.key(CLIENT, VIP, TCP));
             story.path().objects().startExpiry();
@@ -468,17 +468,6 @@ class ExpiryTest extends SurroundedTest {
 
     private static void hand(Story story, Side side, Packet packet) {
         story.path().hand(Hook.XDP, side, packet.frame(), 0);
-    }
-
-    private static void tell(Family family, Consumer<Story> test) {
-        surroundings.inside(() -> {
-            try (DataPath path = new DataPath(surroundings, Row.ROOMY)) {
-                Story story = new Story(family, Hook.XDP, path);
-                test.accept(story);
-                story.finish();
-            }
-            return null;
-        });
     }
 
     /** Up to so many seconds from now. */

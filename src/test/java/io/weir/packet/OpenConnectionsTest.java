@@ -33,7 +33,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -47,7 +46,7 @@ class OpenConnectionsTest extends SurroundedTest {
 
     @Test
     void a_connection_is_open_until_both_ends_have_closed_it() {
-        tell(Hook.XDP, story -> {
+        run(Family.V4, story -> {
             story.handshake();
             assertOpen(story, 1);
             story.asks(story.tcp(CLIENT, VIP, FIN | ACK));
@@ -59,7 +58,7 @@ class OpenConnectionsTest extends SurroundedTest {
 
     @Test
     void a_reset_connection_is_not_open_unless_it_continues() {
-        tell(Hook.XDP, story -> {
+        run(Family.V4, story -> {
             story.handshake();
             story.asks(story.tcp(CLIENT, VIP, RST));
             assertOpen(story, 0);
@@ -73,7 +72,7 @@ class OpenConnectionsTest extends SurroundedTest {
 
     @Test
     void an_idle_tcp_connection_is_open_until_it_is_forgotten() {
-        tell(Hook.XDP, story -> {
+        run(Family.V4, story -> {
             story.handshake();
             awaitSilent(story, TCP, Setup.ESTABLISHED_SECONDS);
             assertOpen(story, 1);
@@ -85,7 +84,7 @@ class OpenConnectionsTest extends SurroundedTest {
 
     @Test
     void a_udp_flow_is_open_until_its_timeout() {
-        tell(Hook.XDP, story -> {
+        run(Family.V4, story -> {
             story.exchange();
             assertOpen(story, 1);
             awaitSilent(story, UDP, Setup.UDP_SECONDS);
@@ -95,7 +94,7 @@ class OpenConnectionsTest extends SurroundedTest {
 
     @Test
     void with_direct_return_a_connection_is_open_until_the_client_closes_it() {
-        tell(Hook.XDP, story -> {
+        run(Family.V4, story -> {
             story.forwardBy(Modes.of(ServiceAbi.SERVICE_DSR));
             pass(story, Side.CLIENTS, story.syn(CLIENT, VIP));
             pass(story, Side.CLIENTS, story.tcp(CLIENT, VIP, ACK));
@@ -111,7 +110,7 @@ class OpenConnectionsTest extends SurroundedTest {
     void proxies_with_the_same_target_have_their_own_connections_and_traffic(Hook hook) {
         List<Role> clients = List.of(CLIENT, OTHER_CLIENT, FAR_CLIENT);
         List<Role> vips = List.of(VIP, OTHER_VIP, ANYWHERE);
-        tell(hook, story -> {
+        run(Family.V4, hook, Row.ROOMY, story -> {
             for (int i = 0; i < vips.size(); i++) {
                 Role client = clients.get(i);
                 Role vip = vips.get(i);
@@ -173,16 +172,5 @@ class OpenConnectionsTest extends SurroundedTest {
 
     private static void pass(Story story, Side side, Packet packet) {
         story.path().pass(story.hook(), side, packet.frame(), 0);
-    }
-
-    private static void tell(Hook hook, Consumer<Story> test) {
-        surroundings.inside(() -> {
-            try (DataPath path = new DataPath(surroundings, Row.ROOMY)) {
-                Story story = new Story(Family.V4, hook, path);
-                test.accept(story);
-                story.finish();
-            }
-            return null;
-        });
     }
 }

@@ -33,6 +33,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -43,7 +44,7 @@ class ShadowsTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void flows_are_found_again_as_they_were_told_and_removed_by_their_owner_alone(Family family) {
-        tell(family, Row.ROOMY, (story, shadows) -> {
+        runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             FlowRecord one = flow(story, CLIENT, VIP, TARGET);
             FlowRecord other = flow(story, OTHER_CLIENT, VIP, OTHER_TARGET);
             assertThat(shadows.put(PEER, List.of(one, other)).stored()).isEqualTo(2);
@@ -70,7 +71,7 @@ class ShadowsTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_flow_told_by_another_owner_is_that_ones_and_with_another_target_goes_there(Family family) {
-        tell(family, Row.ROOMY, (story, shadows) -> {
+        runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             shadows.put(PEER, List.of(flow(story, CLIENT, VIP, TARGET)));
             shadows.put(OTHER_PEER, List.of(flow(story, CLIENT, VIP, TARGET)));
             assertThat(shadows.count(PEER)).isZero();
@@ -88,7 +89,7 @@ class ShadowsTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_flow_is_handed_over_to_another_owner_as_it_stands_or_not_at_all(Family family) {
-        tell(family, Row.ROOMY, (story, shadows) -> {
+        runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             FlowRecord flow = flow(story, CLIENT, VIP, TARGET);
             shadows.put(PEER, List.of(flow));
             story.later(3);
@@ -114,7 +115,7 @@ class ShadowsTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void the_same_ports_and_target_with_another_offset_are_another_connection(Family family) {
-        tell(family, Row.ROOMY, (story, shadows) -> {
+        runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             FlowRecord plain = flow(story, CLIENT, VIP, TARGET);
             FlowRecord first = plain.withSplice(Optional.of(new Flow.Splice(0, 8)));
             FlowRecord second =
@@ -137,7 +138,7 @@ class ShadowsTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_flow_that_had_a_packet_here_since_stays_this_nodes_own(Family family) {
-        tell(family, Row.ROOMY, (story, shadows) -> {
+        runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             story.handshake();
             FlowRecord flow = flow(story, CLIENT, VIP, TARGET);
             story.later(1);
@@ -154,7 +155,7 @@ class ShadowsTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void of_two_connections_of_one_client_port_to_different_targets_the_later_one_is_right(Family family) {
-        tell(family, Row.ROOMY, (story, shadows) -> {
+        runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             story.handshake();
             story.later(5);
             FlowRecord earlier = flow(story, CLIENT, VIP, OTHER_TARGET);
@@ -170,7 +171,7 @@ class ShadowsTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void of_two_connections_of_one_client_port_that_peers_carry_the_later_one_is_right(Family family) {
-        tell(family, Row.ROOMY, (story, shadows) -> {
+        runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             FlowRecord earlier = flow(story, CLIENT, VIP, OTHER_TARGET);
             FlowRecord later = PeerFlows.aged(flow(story, CLIENT, VIP, TARGET), Duration.ofSeconds(2));
             shadows.put(PEER, List.of(later));
@@ -189,7 +190,7 @@ class ShadowsTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_flow_that_was_silent_here_is_given_up_to_a_peer_without_an_end(Family family) {
-        tell(family, Row.ROOMY, (story, shadows) -> {
+        runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             story.handshake();
             story.node(Setup::withEvents);
             story.later(5);
@@ -211,7 +212,7 @@ class ShadowsTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void without_room_for_the_peers_flow_this_nodes_own_is_not_given_up(Family family) {
-        tell(family, Row.ROOMY, (story, shadows) -> {
+        runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             story.node(setup -> setup.withBuckets(1));
             story.handshake();
             story.later(5);
@@ -227,7 +228,7 @@ class ShadowsTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_dead_owners_flows_become_this_nodes_own_with_their_whole_time_before_them(Family family) {
-        tell(family, Row.ROOMY, (story, shadows) -> {
+        runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             story.node(Setup::withEvents);
             shadows.put(
                     PEER,
@@ -256,7 +257,7 @@ class ShadowsTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void what_is_carried_already_or_finds_no_room_is_not_claimed(Family family) {
-        tell(family, Row.ROOMY, (story, shadows) -> {
+        runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             shadows.put(PEER, List.of(flow(story, OTHER_CLIENT, VIP, TARGET)));
             story.node(setup -> setup.withFull(0));
             assertThat(shadows.claim(PEER, flow -> true)).isZero();
@@ -276,7 +277,7 @@ class ShadowsTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void one_client_port_may_speak_to_many_vips(Family family) {
-        tell(family, Row.ROOMY, (story, shadows) -> {
+        runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             List<FlowRecord> five = List.of(
                     flow(story, CLIENT, VIP, TARGET),
                     flow(story, CLIENT, OTHER_VIP, OTHER_TARGET),
@@ -296,7 +297,7 @@ class ShadowsTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_full_table_refuses_and_takes_more_once_flows_have_become_this_nodes_own(Family family) {
-        tell(family, 200, (story, shadows) -> {
+        runWithShadows(family, 200, (story, shadows) -> {
             List<FlowRecord> many = many(story, 200);
             FlowRecord last = flow(story, OTHER_CLIENT, VIP, TARGET);
             assertThat(shadows.put(PEER, many).stored()).isEqualTo(200);
@@ -318,7 +319,7 @@ class ShadowsTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void flows_of_targets_and_proxies_that_are_not_here_are_held_and_named(Family family) {
-        tell(family, Row.ROOMY, (story, shadows) -> {
+        runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             FlowRecord stray = PeerFlows.flow(family, CLIENT, 1, VIP, Role.ROUTER.address(family), 8000, TCP);
             FlowRecord known = flow(story, OTHER_CLIENT, VIP, TARGET);
             FlowRecord strange = new FlowRecord(
@@ -389,18 +390,7 @@ class ShadowsTest extends SurroundedTest {
         assertThat(story.path().tables().count(State.SHADOWED)).isZero();
     }
 
-    private interface Tale {
-        void tell(Story story, ShadowTable shadows);
-    }
-
-    private static void tell(Family family, int room, Tale tale) {
-        surroundings.inside(() -> {
-            try (DataPath path = new DataPath(surroundings, room)) {
-                Story story = new Story(family, Hook.XDP, path);
-                tale.tell(story, path.shadows());
-                story.finish();
-            }
-            return null;
-        });
+    private static void runWithShadows(Family family, int room, BiConsumer<Story, ShadowTable> test) {
+        run(family, Hook.XDP, room, story -> test.accept(story, story.path().shadows()));
     }
 }

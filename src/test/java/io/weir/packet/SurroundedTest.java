@@ -1,5 +1,7 @@
 package io.weir.packet;
 
+import io.weir.model.IpAddress.Family;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 
@@ -16,5 +18,22 @@ abstract class SurroundedTest {
     @AfterAll
     static void leave() {
         surroundings.close();
+    }
+
+    /** Runs a test on a newly loaded data path, whose packets arrive at XDP. */
+    static void run(Family family, Consumer<Story> test) {
+        run(family, Hook.XDP, Row.ROOMY, test);
+    }
+
+    /** @param room the capacity of the flow table */
+    static void run(Family family, Hook hook, int room, Consumer<Story> test) {
+        surroundings.inside(() -> {
+            try (DataPath path = new DataPath(surroundings, room)) {
+                Story story = new Story(family, hook, path);
+                test.accept(story);
+                story.finish();
+            }
+            return null;
+        });
     }
 }

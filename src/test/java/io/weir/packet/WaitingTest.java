@@ -45,7 +45,7 @@ class WaitingTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_piece_that_comes_early_waits_for_the_first_one_and_follows_it(Family family) {
-        tell(family, story -> {
+        runWithQueue(family, story -> {
             List<Packet> pieces = story.udp(CLIENT, VIP, 1400).pieces(PIECE);
             List<Packet> expected = story.udp(CLIENT, VIP, 1400).toward(TARGET).pieces(PIECE);
             TestRun.Result waiting = story.path().hand(Hook.INGRESS, Side.CLIENTS, frame(pieces, 1), 0);
@@ -65,7 +65,7 @@ class WaitingTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_datagram_whose_first_piece_does_not_come_is_not_waited_for_twice(Family family) {
-        tell(family, story -> {
+        runWithQueue(family, story -> {
             List<Packet> pieces = story.udp(CLIENT, VIP, 1400).pieces(PIECE);
             TestRun.Result waiting = story.path().hand(Hook.INGRESS, Side.CLIENTS, frame(pieces, 1), 0);
             backdate(waiting);
@@ -92,7 +92,7 @@ class WaitingTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void only_so_many_pieces_wait_and_lost_ones_do_not_count_for_ever(Family family) {
-        tell(family, story -> {
+        runWithQueue(family, story -> {
             Packet datagram = story.udp(CLIENT, VIP, 1400);
             for (int i = 0; i < MOST; i++) {
                 Packet piece = datagram.withIdentification(i).pieces(PIECE).get(1);
@@ -114,7 +114,7 @@ class WaitingTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_segment_waits_for_the_acknowledgment_of_the_proxy_header_but_not_for_ever(Family family) {
-        tell(family, story -> {
+        runWithQueue(family, story -> {
             Headed headed = Headed.v2(story).begins().isAccepted().sendsHeader(ACK, NOTHING);
             byte[] second = headed.request(ACK, FIRST + 1000, NOTHING, DATA).frame();
             TestRun.Result waiting = round(story, story.path().hand(Hook.INGRESS, Side.CLIENTS, second, 0));
@@ -174,15 +174,10 @@ class WaitingTest extends SurroundedTest {
         }
     }
 
-    private static void tell(Family family, Consumer<Story> told) {
-        surroundings.inside(() -> {
-            try (DataPath path = new DataPath(surroundings, Row.ROOMY)) {
-                Story story = new Story(family, Hook.INGRESS, path);
-                path.openLine();
-                told.accept(story);
-                story.finish();
-            }
-            return null;
+    private static void runWithQueue(Family family, Consumer<Story> test) {
+        run(family, Hook.INGRESS, Row.ROOMY, story -> {
+            story.path().openLine();
+            test.accept(story);
         });
     }
 }

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import io.weir.lab.Office.At;
+
+/** An Ethernet switch of the lab: a bridge in its own namespace. Hosts connect to it with their interface eth0. */
+final class Switch {
+
+    private final Lab lab;
+    private final Host bridge;
+
+    Switch(Lab lab) {
+        this.lab = lab;
+        this.bridge = lab.host("switch");
+        bridge.run("ip link add fabric type bridge mcast_snooping 0 && ip link set fabric up");
+    }
+
+    /** Creates a connected host with the address 192.0.2.{@code number}/24. */
+    Host addHost(String role, int number) {
+        Host host = lab.host(role);
+        connect(host, "192.0.2." + number + "/24");
+        return host;
+    }
+
+    /** Connects a host with an address of each family, in a /24 and a /64. */
+    Link connect(Host host, At at) {
+        return connect(host, at.v4() + "/24", at.v6() + "/64");
+    }
+
+    /** @param addresses the host's addresses, with their prefix lengths */
+    Link connect(Host host, String... addresses) {
+        String port = "p-" + host.role();
+        Link link = lab.link(bridge, port, host, "eth0");
+        bridge.run("ip link set " + port + " master fabric");
+        host.address("eth0", addresses);
+        return link;
+    }
+}
