@@ -72,8 +72,8 @@ static __always_inline int balance(hook_context *context, struct scratch *scratc
 		step = track_deleted(context, scratch);
 	if (step == STEP_TRACK_HEADER)
 		step = hook_track_header(context, scratch, egress);
-	if (step == STEP_PROBE && !egress)
-		step = hook_probe_target(context, scratch);
+	if (step == STEP_GUARD_PROBE && !egress)
+		step = hook_guard_probe(context, scratch);
 	if (step == STEP_CONFIRM)
 		step = confirm_flow(context, scratch);
 

@@ -275,8 +275,8 @@ __noinline enum step track_confirmed_request(hook_context *context, struct scrat
 		return STEP_DEFER;
 	if (is_syn(packet))
 		return track_syn(scratch, flow);
-	if (mode_probes_confirmed(context, &scratch->packet, flow))
-		return STEP_PROBE;
+	if (mode_confirmed_needs_probe(context, &scratch->packet, flow))
+		return STEP_GUARD_PROBE;
 	if (!(packet->tcp_flags & (TCP_SYN | TCP_RST))) /* a SYN or an RST may be forged, so it wakes no silent flow */
 		wake_if_silent(scratch, flow);
 	if (packet->tcp_flags & (TCP_FIN | TCP_RST))

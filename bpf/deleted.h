@@ -17,7 +17,7 @@
 #define DELETED_REPLY_SECONDS 20
 
 /*
- * Whether a packet with the reply key of a deleted flow is left alone. Egress cannot answer, and on a node that is only the server, the
+ * Whether a packet with the reply key of a deleted flow passes unchanged. The egress hook cannot answer it, and on a node that is only the server, the
  * packet may belong to the port's next connection, whose handshake a peer carries.
  */
 static __always_inline bool is_unrelated_reply(hook_context *context, struct packet *packet, const struct flow *flow,

@@ -194,8 +194,8 @@ __noinline enum step track_unconfirmed_request(hook_context *context, struct scr
 		return STEP_HAND_OVER;
 	if (!route_request(context, scratch, settings))
 		return STEP_DEFER;
-	if (mode_probes_unconfirmed(context, scratch))
-		return STEP_PROBE;
+	if (mode_unconfirmed_needs_probe(context, scratch))
+		return STEP_GUARD_PROBE;
 	if (entry->flow.state == FLOW_SHADOWED)
 		return STEP_CONFIRM;
 	if (mode_owes_header(&entry->flow))

@@ -214,6 +214,7 @@ struct {
 	__type(value, struct link);
 } links SEC(".maps");
 
+/* The interfaces that stay attached only for the connections of former listeners. */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
 	__uint(map_flags, BPF_F_NO_PREALLOC);

@@ -72,8 +72,8 @@ enum reason {
 	REASON_HELLO_REJECTED = 52,	/* dropped: its hello could not be read, with :when-no-name :reject; the client gets an RST */
 	REASON_NO_SOURCE_PORT = 53,	/* dropped: none of the source ports that were tried could be taken */
 	REASON_UNROUTABLE = 54,		/* dropped: in full NAT or with direct return, it has no route, or one that only the stack can use */
-	REASON_TOO_BIG = 55,		/* dropped: in full NAT or with direct return, it exceeds the path's MTU, and the sender is told; or it reports an MTU below SHARED_MTU_MIN */
-	REASON_TTL_EXPIRED = 56,	/* dropped: in full NAT or with direct return, its TTL has run out; the sender is told */
+	REASON_TOO_BIG = 55,		/* dropped: in full NAT or with direct return, it exceeds the path's MTU, and the sender gets an ICMP error; or it reports an MTU below SHARED_MTU_MIN */
+	REASON_TTL_EXPIRED = 56,	/* dropped: in full NAT or with direct return, its TTL has run out; the sender gets an ICMP error */
 	REASON_HEADER_PENDING = 57,	/* dropped: it could reach the target before the PROXY header, or in its place */
 	REASON_FLOW_PENDING = 58,	/* dropped: its flow may just be on its way from another CPU or an earlier data path */
 	REASON_SYN_CHALLENGED = 59,	/* dropped: a SYN during a flood that is asked to prove its address, or the RST that does so */

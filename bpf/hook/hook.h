@@ -50,7 +50,7 @@ static __always_inline bool hook_make_room(hook_context *context, struct tunnel 
 static __always_inline enum step hook_track_header(hook_context *context, struct scratch *scratch, bool egress);
 
 /* Replaces a client's packet with a guard probe, see mode/proxy_guard.h. proxy/segment.h defines it for TC. */
-static __always_inline enum step hook_probe_target(hook_context *context, struct scratch *scratch);
+static __always_inline enum step hook_guard_probe(hook_context *context, struct scratch *scratch);
 
 /* Counts the packet and applies scratch->rewrite to it. STEP_SEND if it can leave. */
 static __always_inline enum step hook_translate(hook_context *context, struct scratch *scratch);

@@ -19,17 +19,17 @@ enum step {
 	STEP_TRACK_UNCONFIRMED_REPLY,
 	STEP_TRACK_DELETED,
 	STEP_TRACK_HEADER, /* the target has not acknowledged the PROXY header yet */
-	STEP_PROBE, /* the packet could open a connection without the PROXY header, so a guard probe replaces it */
+	STEP_GUARD_PROBE, /* the packet could open a connection without the PROXY header, so a guard probe replaces it */
 	STEP_CONFIRM,
 	STEP_TRANSLATE,
 	STEP_SEND,
 
 	/* The packet leaves the pipeline, and hook_divert() gives the verdict. */
-	STEP_REFUSE,     /* it is dropped, rejected or left to the kernel, as scratch->reason says */
-	STEP_DEFER,     /* XDP leaves it to TC, unchanged */
-	STEP_HAND_OVER,     /* it belongs to the program that proxies handshakes */
-	STEP_RETRY,     /* it refuses the SYN of the flow in scratch->entry, which may go to another target */
-	STEP_ICMP,     /* it is neither TCP nor UDP, and may be an ICMP error about a flow */
+	STEP_REFUSE, /* it is dropped, rejected or left to the kernel, as scratch->reason says */
+	STEP_DEFER, /* XDP leaves it to TC, unchanged */
+	STEP_HAND_OVER, /* it belongs to the program that proxies handshakes */
+	STEP_RETRY, /* it refuses the SYN of the flow in scratch->entry, which may go to another target */
+	STEP_ICMP, /* it is neither TCP nor UDP, and may be an ICMP error about a flow */
 	STEP_HOLD_FRAGMENT, /* it is a fragment that has overtaken the first one */
 	STEP_HOLD_SEGMENT, /* it must not reach the target before the PROXY header */
 };

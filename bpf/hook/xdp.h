@@ -52,7 +52,7 @@ static __always_inline enum step hook_track_header(hook_context *context, struct
 	return STEP_DEFER;
 }
 
-static __always_inline enum step hook_probe_target(hook_context *context, struct scratch *scratch)
+static __always_inline enum step hook_guard_probe(hook_context *context, struct scratch *scratch)
 {
 	(void)context;
 	(void)scratch;

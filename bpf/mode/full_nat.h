@@ -42,7 +42,10 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 {
 	if (!(flags & (SERVICE_FULL_NAT | SERVICE_HAIRPIN)))
 		return false;
-	/* Once the VIP has moved, this host would drop a request from its own address, as when a Kubernetes node calls its own API server. */
+	/*
+	 * A local target may be its own client, as when a Kubernetes node calls its own API server. That flow needs another source: once
+	 * the VIP has moved, this host would drop the requests, because they arrive with its own address.
+	 */
 	if (is_on_this_host((struct target *)target))
 		return same_address(target->address, client);
 	return flags & SERVICE_FULL_NAT || !nat_can_answer(target, client) || is_in_network_of(target, client);
@@ -61,7 +64,7 @@ static __always_inline enum reason full_nat_begin(struct flow_entry *entry, cons
 	flow->source = listed_source(service, flow, 0);
 	if (flow->source)
 		return REASON_NONE;
-	/* A target on this host has neither a network nor a route. It gets here only as its own client, which can reach the VIP. */
+	/* A target on this host has neither a network nor a route. Its source is translated only if it is its own client, which can reach the VIP. */
 	if ((is_in_network_of(target, entry->addresses.vip) || is_on_this_host((struct target *)target)) &&
 	    (service->flags & SERVICE_PICK_UP || is_own_address(flow->family, entry->addresses.vip))) {
 		flow->source = SOURCE_VIP;

@@ -118,7 +118,7 @@ static __always_inline bool mode_translates_source(const struct flow *flow)
 	return is_full_nat(flow);
 }
 
-/* Chooses them for the new flow in scratch->entry. Returns the position for port_publish(), which is negative if there is none. */
+/* Chooses that address and port for the new flow in scratch->entry. Returns the position for port_publish(), which is negative if there is none. */
 static __always_inline int mode_reserve_source(hook_context *context, struct scratch *scratch,
 					       const struct settings *settings)
 {
@@ -146,13 +146,13 @@ static __always_inline bool mode_is_guarded(const struct flow *flow)
 }
 
 /* Whether a guard probe must replace a client's packet of this confirmed flow. */
-static __always_inline bool mode_probes_confirmed(hook_context *context, struct packet *packet, struct flow *flow)
+static __always_inline bool mode_confirmed_needs_probe(hook_context *context, struct packet *packet, struct flow *flow)
 {
 	return mode_is_guarded(flow) && may_open_connection(context, packet, flow);
 }
 
 /* The same for the half-open flow or the shadow in scratch->entry. */
-static __always_inline bool mode_probes_unconfirmed(hook_context *context, struct scratch *scratch)
+static __always_inline bool mode_unconfirmed_needs_probe(hook_context *context, struct scratch *scratch)
 {
 	return mode_is_guarded(&scratch->entry.flow) && guard_unconfirmed(context, scratch);
 }

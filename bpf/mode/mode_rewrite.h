@@ -133,7 +133,7 @@ static __always_inline void mode_rewrite_quoted(struct scratch *scratch, enum di
 		scratch->rewrite.header_shift = header_length(&scratch->entry);
 }
 
-/* Whether this path MTU may be reported to the flow's target, or else to its client. */
+/* Whether this path MTU may be reported to the flow's target (to_target) or to its client. */
 static __always_inline bool mode_may_report_mtu(const struct rewrite *rewrite, bool to_target, __u32 mtu)
 {
 	return !to_target || !(rewrite->mode & MODE_FULL_NAT) || mtu >= SHARED_MTU_MIN;

@@ -27,8 +27,9 @@
 
 #define TARGET_COOKIE_SECONDS 125 /* Linux: two periods of 60 s */
 #define FIN_WAIT_SECONDS 55 /* less than Linux's TIME-WAIT, and than its default of net.ipv4.tcp_fin_timeout */
-#define PROBE_TIMEOUT_DIVISOR \
-	10 /* the answer to a guard probe may go to another node, so a shadow waits only 1/10 of a second for it */
+
+/* The answer to a guard probe may go to another node, so a shadow waits only 1/10 of a second for it. */
+#define GUARD_TIMEOUT_DIVISOR 10
 
 /* The bits of flow.answered, once a flow with a header is confirmed. */
 #define GUARD_FIN_AGE 0x7f /* one more than the flow's age in seconds at the target's FIN; 0: not known */
@@ -70,7 +71,7 @@ __noinline bool may_open_connection(hook_context *context, struct packet *packet
 }
 
 /*
- * Notes a client's FIN before it changes the confirmed flow. A target that closes last acknowledges the FIN in its own. That is
+ * Notes a client's FIN before it changes the confirmed flow. A target that closes last acknowledges that FIN in its own FIN. This is
  * recognized only if all FINs have had the same number, and never in a spliced flow.
  */
 static __always_inline void guard_note_client_fin(hook_context *context, const struct packet *packet, struct flow *flow)
@@ -109,14 +110,14 @@ static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const
 	if (age_seconds(flow, settings) >= TARGET_COOKIE_SECONDS)
 		return false;
 	if (flow->answered)
-		return elapsed(flow->seen, jiffies()) <= settings->hz / PROBE_TIMEOUT_DIVISOR;
+		return elapsed(flow->seen, jiffies()) <= settings->hz / GUARD_TIMEOUT_DIVISOR;
 	flow->answered = 1; /* the lowest GUARD_FIN_AGE, because may_be_closed() reads this too */
 	flow->seen = jiffies();
 	record_write(entry, SHADOWED);
 	return true;
 }
 
-/* may_open_connection() for the guest or the shadow in scratch->entry. Unlike other guests, this one notes its client's FIN and RST. */
+/* may_open_connection() for the guest or the shadow in scratch->entry. Only a guarded guest records its client's FIN and RST. */
 __noinline bool guard_unconfirmed(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();

@@ -30,9 +30,10 @@ static __always_inline bool has_ended_here(const struct flow_order *order, struc
 {
 	int id = flow_find(entry, DIRECTION_FORWARD, REPLACED);
 	const struct flow *flow = id < 0 ? NULL : flow_at(id);
-	__u32 apart = flow ? elapsed(flow->created, entry->flow.seen) - order->age : 0;
+	__u32 age_difference = flow ? elapsed(flow->created, entry->flow.seen) - order->age : 0;
 
-	return flow && has_same_translation(flow, &entry->flow) && apart + settings->hz / 16 <= settings->hz / 8;
+	return flow && has_same_translation(flow, &entry->flow) &&
+	       age_difference + settings->hz / 16 <= settings->hz / 8;
 }
 
 /* Whether this table has the order's flow already, or a later connection of the same port. An earlier connection is ended. */
@@ -53,7 +54,7 @@ __noinline bool is_adopted(struct flow_order *order, struct flow_entry *entry)
 	if (is_in(HALF_OPEN, order->state) || age + settings->hz < order->age)
 		return true;
 	if (!has_same_translation(flow, &entry->flow)) {
-		/* Of two that began in the same tick, one that has ended is the earlier. */
+		/* If both connections began in the same tick, the one that has ended is the earlier. */
 		if (age < order->age || (age == order->age && order->state != FLOW_ESTABLISHED))
 			return true;
 	} else if (age <= order->age + settings->hz) {

@@ -49,7 +49,7 @@ static __always_inline bool is_same_connection(__u32 id, const struct flow_entry
 }
 
 /*
- * Whether the peer's FINs and RSTs are valid for this node's flow between the same ends. They are not if the peer's connection is an
+ * Whether the peer's FINs and RSTs are valid for this node's flow between the same ends. They are invalid if the peer's connection is an
  * earlier one of the client's port. Half a second is allowed for the delay of the peer's report.
  */
 static __always_inline bool is_peer_current(const struct flow_order *order, const struct flow *flow, __u32 now,

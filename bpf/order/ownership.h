@@ -19,7 +19,7 @@ static __always_inline void merge_close_flags(__u32 id, const struct flow *flow,
 /*
  * Decides between a peer's flow and one of this node's own with the same key. The local flow wins (ORDER_KEPT) if its last
  * packet is later than the peer's, or so recent that flow.seen cannot tell. If they are different connections, the newer one wins.
- * A closing flow is left to end here. With give_up, a local flow that loses is ended without a report, as the connection goes on.
+ * A closing flow is left to end here. With give_up, a local flow that loses is ended without a report, as the connection continues.
  */
 __noinline enum order_result resolve_ownership(struct flow_order *order, struct flow_entry *entry, bool give_up)
 {

@@ -19,7 +19,7 @@
 #define QUEUE_MAX_SEGMENTS 256 /* leaves room for fragments, and keeps a round below 13 ms */
 #define FRAGMENT_TIMEOUT_DIVISOR 20 /* a fragment waits for at most 1/20 of a second */
 #define SEGMENT_TIMEOUT_DIVISOR \
-	10 /* a segment waits for at most 1/10 of a second; soon after that, the client retransmits it anyway */
+	10 /* a segment waits for at most 1/10 of a second; the client retransmits it soon after */
 
 static __always_inline struct waiting_line *fragment_queue_find(void)
 {

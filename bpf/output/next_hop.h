@@ -119,7 +119,7 @@ static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_loo
 
 /*
  * Whether the rewrite gives a packet an address of this host as its source. The routing table also knows an address that has moved
- * here while the node's process is dead. It gives the same result for an address without a route.
+ * here while the node's process is dead. An address without a route also counts as local.
  */
 __noinline bool is_local_source(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {

@@ -57,7 +57,7 @@ static __always_inline enum step send_header_or_wait(hook_context *context, stru
 {
 	struct flow_entry *entry = &scratch->entry;
 	const __u32 bytes = has_data ? combinable_bytes(context, scratch) : 0;
-	bool sends = bytes;
+	bool should_send = bytes;
 	enum reason reason;
 
 	if (!(entry->flow.answered & ANSWERED_HEADER) ||
@@ -65,9 +65,10 @@ static __always_inline enum step send_header_or_wait(hook_context *context, stru
 		reason = note_header_sent(entry);
 		if (reason)
 			return refuse(scratch, reason);
-		sends = record_write(entry, IN_HANDSHAKE); /* it fails if another CPU has just confirmed the flow */
+		should_send =
+			record_write(entry, IN_HANDSHAKE); /* it fails if another CPU has just confirmed the flow */
 	}
-	if (!sends)
+	if (!should_send)
 		return has_data ? STEP_HOLD_SEGMENT : refuse(scratch, REASON_HEADER_PENDING);
 	/* The data does not fit behind the header. So a copy of the packet is injected at ingress, and then waits in the queue. */
 	if (has_data && !bytes && bpf_clone_redirect(context, context->ifindex, BPF_F_INGRESS))
@@ -131,7 +132,8 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 			return refuse(scratch, REASON_HEADER_PENDING);
 		if (!is_spliced(&entry->flow))
 			return STEP_CONFIRM;
-		entry->flow.answered |= ANSWERED_DELIVERED; /* the binding program waits for more */
+		entry->flow.answered |=
+			ANSWERED_DELIVERED; /* weir_hello confirms the flow when the buffered bytes are acknowledged */
 		record_write(entry, IN_HANDSHAKE);
 		return STEP_TRANSLATE;
 	}

@@ -91,7 +91,7 @@ __noinline int header_segment_build(hook_context *context, struct scratch *scrat
  * an ACK if it has the connection, and with an RST if not (RFC 5961 section 4.2). The client's TCP options are not copied, because an
  * invalid one could make the target ignore the probe.
  */
-__noinline int probe_segment_build(hook_context *context, struct packet *packet)
+__noinline int guard_probe_build(hook_context *context, struct packet *packet)
 {
 	const struct tcphdr *request = packet ? tcp_header(context, packet) : NULL;
 	struct answer *answer = answer_find();
@@ -116,7 +116,7 @@ __noinline int probe_segment_build(hook_context *context, struct packet *packet)
 	return answer_header_length(packet) + sizeof(*tcp);
 }
 
-/* Replaces the packet with the segment that was built, which then goes on through the pipeline. */
+/* Replaces the packet with the segment that was built, which then continues through the pipeline. */
 static __always_inline enum step segment_substitute(hook_context *context, struct scratch *scratch, int length)
 {
 	if (length <= 0 || !answer_store(context, length))
@@ -125,19 +125,19 @@ static __always_inline enum step segment_substitute(hook_context *context, struc
 	return parse_any(context, &scratch->packet) ? refuse(scratch, REASON_REWRITE_FAILED) : STEP_TRANSLATE;
 }
 
-__noinline enum step probe_target(hook_context *context, struct scratch *scratch)
+__noinline enum step guard_probe_substitute(hook_context *context, struct scratch *scratch)
 {
 	if (!scratch)
 		return STEP_DEFER;
 	if (scratch->packet.flags & PACKET_LATER_FRAGMENT)
 		return refuse(scratch, REASON_HEADER_PENDING);
 	count_reason(REASON_HEADER_PENDING);
-	return segment_substitute(context, scratch, probe_segment_build(context, &scratch->packet));
+	return segment_substitute(context, scratch, guard_probe_build(context, &scratch->packet));
 }
 
-static __always_inline enum step hook_probe_target(hook_context *context, struct scratch *scratch)
+static __always_inline enum step hook_guard_probe(hook_context *context, struct scratch *scratch)
 {
-	return probe_target(context, scratch);
+	return guard_probe_substitute(context, scratch);
 }
 
 #endif

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Lets a node of an earlier revision and one of this share connections: together.sh REVISION. The packets of established connections move
 # from the one to the other and back. Fails if a connection is lost. Needs root, git, openssl and python3.
-# If the earlier revision does not know full NAT, it must not be told of such connections, and they must count as unprotected.
+# If the earlier revision does not know full NAT, it must not receive such connections, and they must count as unprotected.
 set -euo pipefail
 
 revision=${1:?"say which revision the other node has, such as a tag"}
@@ -133,7 +133,7 @@ kill -USR1 "$talk" || true # if it has failed, its log says why
 status=0
 wait "$talk" || status=$?
 cat "$work/talk.log"
-await "they still are, beside the earlier node" "$expected"
+await "connections in full NAT are still $expected" "$expected"
 await "the nodes are still together" together
 in_host new curl -s http://127.0.0.1:9090/metrics | grep '^lb_unprotected_connections'
 kill -USR1 "$full" || true

@@ -103,7 +103,7 @@ wait "$former" 2>/dev/null || true
 processes+=($!)
 await "ready:" "$work/new.log"
 grep -o "adopted .*" "$work/new.log"
-await_open 20 # those that talk.py holds
+await_open 20 # the connections that talk.py keeps open
 kill -USR1 "$talk" || true # if it has failed, its log says why
 status=0
 wait "$talk" || status=$?

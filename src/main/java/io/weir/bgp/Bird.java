@@ -31,7 +31,7 @@ import java.util.stream.Stream;
 /** Asks BIRD 2 or 3 by its control socket. Each line of an answer begins with a code or a blank, and the last with a code and a blank. */
 public final class Bird {
 
-    private static final int PATIENCE_SECONDS = 2;
+    private static final int TIMEOUT_SECONDS = 2;
     private static final Pattern LAST_LINE = Pattern.compile("\\d{4}( .*)?");
 
     /** Before a protocol's line in the table. Its details follow, indented. */
@@ -58,11 +58,11 @@ public final class Bird {
 
     /** @throws IOException with a message that says what to do */
     static List<Session> sessions(Path socket) throws IOException {
-        return converse(socket, bird -> {
+        return query(socket, bird -> {
             List<Session> sessions = new ArrayList<>();
-            for (Session session : parse(bird.ask("show protocols all"))) {
+            for (Session session : parse(bird.execute("show protocols all"))) {
                 List<String> exported = session.established()
-                        ? hosts(bird.ask("show route exported '" + session.name() + "' where dest = RTD_BLACKHOLE"))
+                        ? hosts(bird.execute("show route exported '" + session.name() + "' where dest = RTD_BLACKHOLE"))
                         : List.of();
                 sessions.add(
                         new Session(session.name(), session.neighbor(), session.state(), exported, session.error()));
@@ -78,12 +78,14 @@ public final class Bird {
      * @throws IOException with a message that says what to do
      */
     public static Map<String, String> bfdStates(Path socket) throws IOException {
-        return converse(socket, bird -> {
+        return query(socket, bird -> {
             Map<String, String> states = new HashMap<>();
-            for (MatchResult protocol :
-                    BFD_PROTOCOL.matcher(bird.ask("show protocols")).results().toList()) {
+            for (MatchResult protocol : BFD_PROTOCOL
+                    .matcher(bird.execute("show protocols"))
+                    .results()
+                    .toList()) {
                 BFD_SESSION
-                        .matcher(bird.ask("show bfd sessions '" + protocol.group(1) + "'"))
+                        .matcher(bird.execute("show bfd sessions '" + protocol.group(1) + "'"))
                         .results()
                         .forEach(row -> states.put(row.group(1), row.group(2).toLowerCase(Locale.ROOT)));
             }
@@ -92,22 +94,22 @@ public final class Bird {
     }
 
     private interface Connection {
-        String ask(String command) throws IOException;
+        String execute(String command) throws IOException;
     }
 
-    private interface Conversation<T> {
-        T with(Connection bird) throws IOException;
+    private interface Query<T> {
+        T runOn(Connection bird) throws IOException;
     }
 
-    private static <T> T converse(Path socket, Conversation<T> conversation) throws IOException {
+    private static <T> T query(Path socket, Query<T> query) throws IOException {
         CompletableFuture<Void> done =
-                new CompletableFuture<Void>().completeOnTimeout(null, PATIENCE_SECONDS, TimeUnit.SECONDS);
+                new CompletableFuture<Void>().completeOnTimeout(null, TIMEOUT_SECONDS, TimeUnit.SECONDS);
         try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
             done.thenRun(() -> abort(channel));
             channel.connect(UnixDomainSocketAddress.of(socket));
             BufferedReader lines = new BufferedReader(Channels.newReader(channel, StandardCharsets.UTF_8));
             answer(lines);
-            return conversation.with(command -> {
+            return query.runOn(command -> {
                 channel.write(StandardCharsets.UTF_8.encode(command + "\n"));
                 return answer(lines);
             });
@@ -133,7 +135,7 @@ public final class Bird {
         }
         return "BIRD does not answer at " + socket + " ("
                 + (failed instanceof ClosedChannelException
-                        ? "silent for " + PATIENCE_SECONDS + " s"
+                        ? "silent for " + TIMEOUT_SECONDS + " s"
                         : failed.getMessage())
                 + "), and without it no VIP is announced: systemctl restart bird";
     }

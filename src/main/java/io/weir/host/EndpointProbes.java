@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes both endpoints of a TCP connection send a segment, by sending each an empty one with a wrong sequence number. An endpoint that has
- * the connection answers with an ACK that has the right numbers (RFC 9293, section 3.10.7.4), and any other with an RST. The data path
+ * Makes both endpoints of a TCP connection send a segment, by sending them empty segments with wrong sequence numbers. An endpoint
+ * answers with a correctly numbered ACK if it has the connection (RFC 9293, section 3.10.7.4), and otherwise with an RST. The data path
  * acts on the answers: see {@code bpf/flow/probe.h} and {@code bpf/deleted.h}. These probes are unrelated to health checks, and to the
  * guard probes of {@code bpf/mode/proxy_guard.h}.
  *

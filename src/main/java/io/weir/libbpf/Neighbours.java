@@ -49,7 +49,7 @@ public final class Neighbours implements AutoCloseable {
      * An entry of the tables.
      *
      * @param address 4 or 16 bytes, network order
-     * @param mac no bytes while it is unknown
+     * @param mac the MAC address; empty while it is unknown
      * @param protocol who made the entry, as RTPROT_*; 0 if unknown
      * @param isManaged whether the kernel keeps its MAC address known by itself
      * @param isFixed whether the kernel never asks for its MAC address: somebody has set it, or the link has none

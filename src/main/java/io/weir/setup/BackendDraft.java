@@ -44,7 +44,7 @@ public record BackendDraft(
     }
 
     /** An error message if no address of the nodes is known for a tunnel, because its rules would then drop all packets. */
-    public Optional<String> obstacle() {
+    public Optional<String> missingSendersError() {
         return tunnels.stream()
                 .filter(outer -> path.senders(outer).isEmpty())
                 .findFirst()
@@ -114,7 +114,7 @@ public record BackendDraft(
         return "weir-backend-" + proxy + ".service";
     }
 
-    /** A unit of systemd that runs the commands at each boot, before any server starts, and again when nftables.service restarts. */
+    /** A systemd unit that runs the commands at each boot, before any server starts, and again when nftables.service restarts. */
     public String unit() {
         return """
                 [Unit]

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  */
 public record TunnelPath(List<Cidr> senders, int mtu) {
 
-    /** A larger MTU of this host's link says nothing about the links behind it. */
+    /** A larger MTU of this host's link does not prove that the links behind it have one too. */
     private static final int ETHERNET_MTU = 1500;
 
     /**
@@ -93,7 +93,7 @@ public record TunnelPath(List<Cidr> senders, int mtu) {
         }
     }
 
-    /** The senders of one family, without those that another one includes. */
+    /** The senders of one family, without the networks that a wider one includes. */
     List<Cidr> senders(IpAddress.Family family) {
         return senders.stream()
                 .filter(sender -> sender.address().family() == family)

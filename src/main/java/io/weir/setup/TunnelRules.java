@@ -9,11 +9,11 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * The nftables rules of a server at the end of a tunnel. A tunnel device unpacks packets from anybody, whatever their inner addresses
+ * The nftables rules of a server at the end of a tunnel. A tunnel device unpacks packets from any sender, whatever their inner addresses
  * (CVE-2020-10136), so only the nodes may reach it. The server also offers an MSS that leaves room for the outer header, because many
  * clients never get the ICMP error for a packet that is too big.
  *
- * <p>All proxies of a server share its tunnel devices, and so one table. Each has its own chains there, which a second run replaces.
+ * <p>All proxies of a server share its tunnel devices, and therefore one table. Each proxy has its own chains there, which a second run replaces.
  */
 final class TunnelRules {
 
@@ -25,7 +25,7 @@ final class TunnelRules {
 
     private TunnelRules() {}
 
-    /** The commands have no single quote, dollar sign or backslash, because a unit of systemd quotes them. */
+    /** The commands have no single quote, dollar sign or backslash, because the systemd unit quotes them. */
     static List<String> commands(BackendDraft draft) {
         String own = "from_" + draft.proxy();
         List<String> commands = new ArrayList<>(List.of(

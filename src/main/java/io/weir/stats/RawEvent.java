@@ -57,7 +57,7 @@ public record RawEvent(
             implements Change {}
 
     /**
-     * A FIN or an RST has passed. Only a node that replicates its flows gets this.
+     * A FIN or an RST has passed. Only a node that replicates its flows gets this event.
      *
      * @param age time since the connection was established
      * @param idle time since its last packet

@@ -16,7 +16,7 @@ public interface TrackedFlows {
      * @param flow with its totals, if they are requested and kept
      * @param proxy number of the proxy
      * @param target index of the target
-     * @param silent whether lists leave it out, because it is not open and has been idle for longer than its timeout
+     * @param silent whether lists omit the flow, because it is not open and has been idle for longer than its timeout
      */
     record TrackedFlow(Flow flow, int proxy, int target, boolean silent, Optional<TranslatedSource> source) {
 

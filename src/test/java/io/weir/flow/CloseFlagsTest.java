@@ -21,7 +21,7 @@ class CloseFlagsTest {
     private final SideBySide.Node peer = nodes.add("lb-2");
 
     @Test
-    void a_peer_learns_each_change_and_a_joining_node_learns_the_last() {
+    void a_peer_receives_each_change_and_a_joining_node_receives_the_latest_flags() {
         nodes.carry(owner, 2);
         for (CloseFlags flags : List.of(new CloseFlags(CloseFlags.RESET), CloseFlags.NONE, BOTH_FINS)) {
             owner.setCloseFlags(1, flags);

@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What the doctor says about BFD between two BIRDs. */
+/** The doctor's findings about BFD between two BIRDs. */
 @LabTest
 class BfdTest {
 
@@ -28,14 +28,14 @@ class BfdTest {
         node.address("eth0", "192.0.2.1/24");
         router.address("eth0", "192.0.2.2/24");
         for (Host host : List.of(node, router)) {
-            host.start("bird", "-f", "-c", writeFile(host, false), "-s", socket(host));
+            host.start("bird", "-f", "-c", writeBirdConfig(host, false), "-s", socket(host));
         }
         awaitFinding(Finding.Level.WARNING, "BFD with 192.0.2.2 is off");
 
-        switchBfdOn(node);
+        enableBfd(node);
         awaitFinding(Finding.Level.WARNING, "BFD with 192.0.2.2 is down");
 
-        switchBfdOn(router);
+        enableBfd(router);
         awaitFinding(Finding.Level.GOOD, "BFD with 192.0.2.2 is up");
     }
 
@@ -51,12 +51,12 @@ class BfdTest {
                                 finding.level() == level && finding.text().startsWith(text)));
     }
 
-    private void switchBfdOn(Host host) {
-        writeFile(host, true);
+    private void enableBfd(Host host) {
+        writeBirdConfig(host, true);
         host.run("birdc -s " + socket(host) + " configure");
     }
 
-    private String writeFile(Host host, boolean hasBfd) {
+    private String writeBirdConfig(Host host, boolean hasBfd) {
         int own = host.equals(node) ? 1 : 2;
         return lab.write(host.role() + ".conf", """
                         router id 192.0.2.%d;

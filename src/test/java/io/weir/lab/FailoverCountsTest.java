@@ -5,14 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.testing.LabTest;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A pair in full NAT in front of a server with a connection limit. Connections that have closed must not use that limit up. */
+/** A pair in full NAT in front of a server with a connection limit. Connections that have closed must not count against that limit. */
 @LabTest
 class FailoverCountsTest {
 
@@ -39,7 +37,8 @@ class FailoverCountsTest {
         Host second = lan.addHost("lb2", 2);
         lab.writeKey("keyring");
         first.address("eth0", VIP + "/32");
-        List.of(begin(first, 1), begin(second, 2)).forEach(node -> node.await(line -> line.contains(" ready: ")));
+        List.of(startNode(first, 1), startNode(second, 2))
+                .forEach(node -> node.await(line -> line.contains(" ready: ")));
 
         Conversation kept = connect();
         List<Conversation> unreported = List.of(connect(), connect());
@@ -85,8 +84,7 @@ class FailoverCountsTest {
     private void awaitOpen(Host node, int connections) {
         Await.until(
                 node.role() + " and the server have " + connections + " connections",
-                () -> count(node, "?state=established") == connections
-                        && server.established() == connections);
+                () -> count(node, "?state=established") == connections && server.established() == connections);
     }
 
     private static int count(Host node, String query) {
@@ -99,7 +97,7 @@ class FailoverCountsTest {
         List.of(client, server).forEach(host -> host.run("ip neighbour flush all"));
     }
 
-    private Program begin(Host host, int number) {
+    private Program startNode(Host host, int number) {
         Weir weir = new Weir(host, host.role());
         return weir.begin("""
                 {:proxies [{:name "db" :mode :full-nat :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 5432} :when-no-target :reject

@@ -189,7 +189,7 @@ class PoolTest {
             String question = "'explain?client=%s:%d&vip=%s:8009'"
                     .formatted(Site.CLIENT_V4, idle.local().getPort(), Site.VIP_V4);
             Await.until(
-                    "it is silent",
+                    "the flow is silent",
                     () -> console.get(question).path("state").asText().equals("silent"));
         }
         assertThat(console.get("connections/count?proxy=small").path("count").asInt())

@@ -46,15 +46,18 @@ class ResetBothEndsTest {
 
         connectToTranslatingProxies(client);
         lab.closes(Conversation.tcp(client, "198.51.100.80", 8001)).seen();
-        Await.until("the servers have all", () -> server.established() == 4 && direct.established() == 1);
+        Await.until("the servers have all connections", () -> server.established() == 4 && direct.established() == 1);
         console.put("health/full/192.0.2.21:8001", "{\"status\":\"unhealthy\"}");
-        Await.until("a failed target's connection is reset", () -> server.established() + client.established() == 3 + 4);
+        Await.until(
+                "a failed target's connection is reset", () -> server.established() + client.established() == 3 + 4);
         console.delete("connections?protocol=tcp");
-        Await.until("all are reset", () -> client.established() + server.established() + direct.established() == 0);
+        Await.until(
+                "all connections are reset",
+                () -> client.established() + server.established() + direct.established() == 0);
 
         console.put("health/full/192.0.2.21:8001", "{\"status\":\"healthy\"}");
         connectToTranslatingProxies(client);
-        Await.until("the server has all", () -> server.established() == 4);
+        Await.until("the server has all connections", () -> server.established() == 4);
         client.run("ip link set eth0 down");
         console.delete("connections?protocol=tcp");
         Await.until("the server's ends are reset without the client", () -> server.established() == 0);

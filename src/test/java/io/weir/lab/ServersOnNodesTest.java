@@ -3,8 +3,6 @@ package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.lab.Office.At;
 import io.weir.libbpf.BpfMap;
@@ -15,7 +13,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -51,14 +48,14 @@ class ServersOnNodesTest {
 
     private record Node(Host host, At at, Weir weir) {}
 
-    private record Open(String what, Conversation conversation, String server, String question) {}
+    private record OpenConnection(String description, Conversation conversation, String server, String question) {}
 
     private final Lab lab = new Lab();
     private final Switch lan = new Switch(lab);
     private final Host router = lab.host("router");
     private final Host client = lab.host("client");
     private final Host neighbour = lab.host("neighbour");
-    private final List<Open> open = new ArrayList<>();
+    private final List<OpenConnection> open = new ArrayList<>();
 
     @AfterEach
     void cleanUp() {
@@ -66,7 +63,7 @@ class ServersOnNodesTest {
     }
 
     @Test
-    void the_backup_takes_no_connection_over_and_all_survive_each_move_of_the_vips() throws Exception {
+    void the_backup_takes_no_connection_over_and_all_connections_survive_each_move_of_the_vips() throws Exception {
         buildNetwork();
         Node first = node(1);
         Node second = node(2);
@@ -183,7 +180,8 @@ class ServersOnNodesTest {
     private void connect(Host from, Service service) throws IOException {
         for (String vip : service.vip().both()) {
             for (boolean tcp : List.of(true, false)) {
-                String what = "%s from %s to %s, %s".formatted(tcp ? "TCP" : "UDP", from.role(), vip, service.keys());
+                String description =
+                        "%s from %s to %s, %s".formatted(tcp ? "TCP" : "UDP", from.role(), vip, service.keys());
                 List<String> servers = new ArrayList<>();
                 for (int i = 0; i < 2; i++) {
                     Conversation conversation = lab.closes(
@@ -191,22 +189,25 @@ class ServersOnNodesTest {
                                     ? Conversation.tcp(from, vip, service.port())
                                     : Conversation.udp(from, vip, service.port()));
                     servers.add(conversation.seen().server());
-                    open.add(new Open(what, conversation, servers.getLast(), tcp ? LARGE : "small"));
+                    open.add(new OpenConnection(description, conversation, servers.getLast(), tcp ? LARGE : "small"));
                 }
-                assertThat(servers).as(what).containsExactlyInAnyOrder("lb1", "lb2");
+                assertThat(servers).as(description).containsExactlyInAnyOrder("lb1", "lb2");
             }
         }
     }
 
     private void askAll(String when) {
-        for (Open one : open) {
-            String what = one.what() + ", server " + one.server() + ", " + when;
+        for (OpenConnection connection : open) {
+            String description = connection.description() + ", server " + connection.server() + ", " + when;
             try {
-                assertThat(one.conversation().seen(one.question() + when).server())
-                        .as(what)
-                        .isEqualTo(one.server());
+                assertThat(connection
+                                .conversation()
+                                .seen(connection.question() + when)
+                                .server())
+                        .as(description)
+                        .isEqualTo(connection.server());
             } catch (IOException failed) {
-                throw new AssertionError(what, failed);
+                throw new AssertionError(description, failed);
             }
         }
     }
@@ -216,7 +217,10 @@ class ServersOnNodesTest {
     }
 
     private static int connections(Node node) {
-        return new Console(node.host()).get("connections/count").required("count").asInt();
+        return new Console(node.host())
+                .get("connections/count")
+                .required("count")
+                .asInt();
     }
 
     private static int serverMacs(Node node) {

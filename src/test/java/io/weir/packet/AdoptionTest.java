@@ -31,7 +31,7 @@ class AdoptionTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void datagrams_leave_a_target_that_takes_none_although_nothing_tells_when_it_was_asked_for(Family family) {
+    void datagrams_leave_an_unavailable_target_even_if_the_time_of_its_last_check_is_unknown(Family family) {
         run(family, story -> {
             long meaningless = story.path().tables().now() + 100L * Setup.HZ; // 0 looks like that for weeks
             assertThat(adopt(

@@ -42,7 +42,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ClosedElsewhereTest extends SurroundedTest {
 
     @Test
-    void each_fin_and_rst_is_reported_once_and_so_is_an_rst_that_was_forged() {
+    void each_fin_each_rst_and_the_undoing_of_a_forged_rst_are_reported_once() {
         runReplicating(Family.V4, story -> {
             story.handshake();
             story.asks(story.tcp(CLIENT, VIP, RST));
@@ -200,7 +200,8 @@ class ClosedElsewhereTest extends SurroundedTest {
 
     private static void runReplicating(Family family, Consumer<Story> test) {
         run(family, story -> {
-            try (SettingsTable settings = new SettingsTable(story.path().objects().map(MapShape.SETTINGS))) {
+            try (SettingsTable settings =
+                    new SettingsTable(story.path().objects().map(MapShape.SETTINGS))) {
                 settings.writeReplicates(true);
             }
             test.accept(story);

@@ -108,7 +108,7 @@ public final class DataPath implements AutoCloseable {
     }
 
     /** Gives this host an address during some steps. The maps do not change, as when the node's process is dead. */
-    void holding(IpAddress address, Runnable steps) {
+    void withLocalAddress(IpAddress address, Runnable steps) {
         surroundings.change("ip route add local " + address + " dev lo table local");
         try {
             steps.run();

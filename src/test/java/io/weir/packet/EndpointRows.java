@@ -64,7 +64,7 @@ final class EndpointRows {
                         .counting(Reason.LOCAL_TARGET),
                 Row.of("once the source address has moved here, a local server is reached through loopback", story -> {
                             Translated flow = peerHasFullNatFlow(story);
-                            holdingVip(story, () -> {
+                            withLocalVip(story, () -> {
                                 Packet request = flow.request(ACK);
                                 story.client(request)
                                         .promoting(OWN_TARGET)
@@ -92,11 +92,13 @@ final class EndpointRows {
                         })
                         .at(Hook.EGRESS)
                         .counting(Reason.NOT_SERVICE),
-                promotingRow("the VIP has moved here", story -> holdingVip(story, () -> promotes(story, FAR_CLIENT))),
-                promotingRow("its client is on the link", story -> promotes(story, CLIENT)),
+                promotingRow(
+                        "the VIP has moved here",
+                        story -> withLocalVip(story, () -> expectPromotion(story, FAR_CLIENT))),
+                promotingRow("its client is on the link", story -> expectPromotion(story, CLIENT)),
                 promotingRow("the listener is in full NAT", story -> {
                     story.forwardBy(Modes.of(ServiceAbi.SERVICE_FULL_NAT));
-                    promotes(story, FAR_CLIENT);
+                    expectPromotion(story, FAR_CLIENT);
                 }));
     }
 
@@ -106,7 +108,7 @@ final class EndpointRows {
                 .counting(Reason.PROMOTED);
     }
 
-    private static void promotes(Story story, Role client) {
+    private static void expectPromotion(Story story, Role client) {
         story.carriedByPeer(client, VIP, OWN_TARGET, TCP);
         Packet reply = story.tcp(OWN_TARGET, client, ACK);
         story.at(Hook.EGRESS, Side.LOOPBACK, reply.frame())
@@ -119,7 +121,7 @@ final class EndpointRows {
                     story.handshake();
                     Packet reply = story.tcp(TARGET, CLIENT, ACK).outOf(VIP);
                     story.target(reply).passed(Reason.NOT_SERVICE);
-                    holdingVip(story, () -> {
+                    withLocalVip(story, () -> {
                         story.target(reply)
                                 .counting(Count.PACKETS_REPLY)
                                 .counting(TARGET, Count.BYTES_REPLY, reply.network().length)
@@ -135,7 +137,7 @@ final class EndpointRows {
                 Row.of("with direct return, a frame from another server of the VIP is not balanced again", story -> {
                             servesWithPeer(story);
                             // This caches the next hop, which the fast path for SYNs needs.
-                            opens(story, OTHER_CLIENT);
+                            expectSynForwarded(story, OTHER_CLIENT);
                             Packet reply = story.tcp(VIP, CLIENT, ACK);
                             for (Packet packet : List.of(
                                     story.syn(CLIENT, VIP),
@@ -149,7 +151,7 @@ final class EndpointRows {
                         .counting(Reason.LOCAL_TARGET),
                 Row.of("with direct return, a SYN from another server ends an earlier flow of its port", story -> {
                             servesWithPeer(story);
-                            opens(story, CLIENT);
+                            expectSynForwarded(story, CLIENT);
                             Packet ack = story.tcp(CLIENT, VIP, ACK);
                             story.client(ack)
                                     .counting(Count.HANDSHAKES)
@@ -180,8 +182,8 @@ final class EndpointRows {
         return flow;
     }
 
-    private static void holdingVip(Story story, Runnable steps) {
-        story.path().holding(VIP.address(story.family()), steps);
+    private static void withLocalVip(Story story, Runnable steps) {
+        story.path().withLocalAddress(VIP.address(story.family()), steps);
     }
 
     private static void servesWithPeer(Story story) {
@@ -195,7 +197,7 @@ final class EndpointRows {
         return packet.with(packet.to(), PEER.mac());
     }
 
-    private static void opens(Story story, Role client) {
+    private static void expectSynForwarded(Story story, Role client) {
         Packet syn = story.syn(client, VIP);
         story.client(syn)
                 .counting(Count.SYNS)

@@ -26,7 +26,6 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.Map;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -77,7 +76,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_silent_flow_goes_on_with_an_answer_that_takes_longer(Family family) {
+    void a_silent_flow_continues_with_a_late_answer(Family family) {
         run(family, story -> {
             story.handshake();
             story.later(Setup.ESTABLISHED_SECONDS + 1);
@@ -157,7 +156,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_that_its_client_has_reset_is_silent_after_the_time_of_a_closing_one(Family family) {
+    void a_flow_that_its_client_has_reset_is_silent_after_the_closing_timeout(Family family) {
         run(family, story -> {
             story.handshake();
             story.asks(story.tcp(CLIENT, VIP, RST));

@@ -40,20 +40,20 @@ final class ProxyGuardRows {
         return List.of(
                 row("after a client's RST only guard probes reach the target, whatever the numbers", story -> {
                     opened(story).asks(request(story, RST, FIRST, NOTHING));
-                    probes(story, request(story, ACK, FIRST - 28, DATA));
+                    expectGuardProbe(story, request(story, ACK, FIRST - 28, DATA));
                     story.later(2);
-                    probes(story, request(story, ACK, FIRST + 1000, DATA));
-                    probes(story, request(story, ACK, FIRST, NOTHING));
+                    expectGuardProbe(story, request(story, ACK, FIRST + 1000, DATA));
+                    expectGuardProbe(story, request(story, ACK, FIRST, NOTHING));
                     story.asks(request(story, RST, FIRST, NOTHING));
                 }),
                 row("only the target's own packet, a second after a forged RST, lets data pass again", story -> {
                             opened(story).asks(request(story, RST, FIRST, NOTHING));
                             Packet ack = reply(story, ACK, FIRST);
                             story.answers(ack);
-                            probes(story, data(story));
+                            expectGuardProbe(story, data(story));
                             story.later(1.1);
                             story.client(ack).noting(Reason.REPLY_UNPROVEN).sent(story.returned(ack));
-                            probes(story, data(story));
+                            expectGuardProbe(story, data(story));
                             story.answers(ack);
                             story.asks(data(story));
                         })
@@ -61,15 +61,15 @@ final class ProxyGuardRows {
                 row("the target's RST is final for a flow with a header", story -> {
                     opened(story).later(2);
                     story.answers(reply(story, RST, FIRST));
-                    probes(story, data(story));
+                    expectGuardProbe(story, data(story));
                     story.later(2);
                     story.target(reply(story, ACK, FIRST)).dropped(Reason.HEADER_PENDING);
-                    probes(story, data(story));
+                    expectGuardProbe(story, data(story));
                 }),
                 row("a client cannot make a second handshake through a flow with a header", story -> {
-                    probes(opened(story), request(story, SYN | FIN, 7, NOTHING));
+                    expectGuardProbe(opened(story), request(story, SYN | FIN, 7, NOTHING));
                     story.target(reply(story, SYN | ACK, 8)).dropped(Reason.HEADER_PENDING);
-                    probes(story, request(story, ACK, 8, DATA));
+                    expectGuardProbe(story, request(story, ACK, 8, DATA));
                 }),
                 row("the SYN-ACK of a SYN that was replaced ends the port's earlier flow", story -> {
                     Headed headed = Headed.v2(opened(story)).begins();
@@ -88,13 +88,13 @@ final class ProxyGuardRows {
                     story.asks(request(story, ACK, FIRST - DATA.length, DATA));
                     story.answers(reply(story, FIN | ACK, FIRST + 1));
                     story.asks(request(story, ACK, FIRST + 1, NOTHING));
-                    probes(story, data(story));
+                    expectGuardProbe(story, data(story));
                 }),
                 row("a second FIN with another sequence number does not bypass the guard", story -> {
                     opened(story).asks(request(story, FIN | ACK, FIRST, NOTHING));
                     story.asks(request(story, FIN | ACK, FIRST + 1000, NOTHING));
                     story.answers(reply(story, FIN | ACK, FIRST + 1));
-                    probes(story, data(story));
+                    expectGuardProbe(story, data(story));
                 }),
                 Row.of("lost data can be retransmitted after both FINs of a flow with a header", story -> {
                     opened(story).asks(request(story, FIN | ACK, FIRST + DATA.length, NOTHING));
@@ -109,8 +109,8 @@ final class ProxyGuardRows {
                             story.later(54);
                             story.asks(data(story));
                             story.later(3);
-                            probes(story, data(story));
-                            probes(story, request(story, ACK, FIRST, NOTHING));
+                            expectGuardProbe(story, data(story));
+                            expectGuardProbe(story, request(story, ACK, FIRST, NOTHING));
                             story.later(49);
                             story.asks(data(story));
                         }));
@@ -121,16 +121,16 @@ final class ProxyGuardRows {
                 row("a young shadow with a header is probed first, and stays guarded once it is promoted", story -> {
                             shadowed(story);
                             story.target(reply(story, SYN | ACK, 8)).dropped(Reason.HEADER_PENDING);
-                            probes(story, data(story));
+                            expectGuardProbe(story, data(story));
                             Packet ack = reply(story, ACK, FIRST);
                             story.target(ack).promoting(TARGET).sent(story.returned(ack));
                             story.asks(data(story));
                             story.asks(request(story, RST, FIRST, NOTHING));
-                            probes(story, data(story));
+                            expectGuardProbe(story, data(story));
                         })
                         .counting(Reason.HEADER_PENDING, Reason.PROMOTED),
                 row("if another node gets the guard probe's answer, the retransmission promotes the shadow", story -> {
-                            probes(shadowed(story), data(story));
+                            expectGuardProbe(shadowed(story), data(story));
                             story.later(0.2);
                             story.client(data(story)).promoting(TARGET).sent(story.forwarded(data(story)));
                         })
@@ -144,7 +144,7 @@ final class ProxyGuardRows {
                                     .noting(Reason.TABLE_FULL)
                                     .sent(story.returned(ack));
                             story.asks(request(story, RST, FIRST, NOTHING));
-                            probes(story, data(story));
+                            expectGuardProbe(story, data(story));
                         })
                         .counting(Reason.HEADER_PENDING, Reason.TABLE_FULL)
                         .cramped());
@@ -178,7 +178,7 @@ final class ProxyGuardRows {
     }
 
     /** Expects that an empty SYN-ACK without options leaves in place of the packet. */
-    private static void probes(Story story, Packet packet) {
+    private static void expectGuardProbe(Story story, Packet packet) {
         int sequence = ((Tcp) packet.transport()).sequence();
         Packet probe = new Headed(story, NOTHING).request(SYN | ACK, sequence, NOTHING, NOTHING);
         story.client(packet).noting(Reason.HEADER_PENDING).sent(story.forwarded(probe.withIdentification(0)));

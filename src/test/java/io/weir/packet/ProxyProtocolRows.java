@@ -185,20 +185,20 @@ final class ProxyProtocolRows {
                         "the client's first bytes travel with the header each time, if they fit in 1,280 bytes",
                         story -> {
                             Headed headed = Headed.v2(story).begins().isAccepted();
-                            byte[] most = new byte[1280 - headed.segment().network().length];
-                            Arrays.fill(most, (byte) 7);
+                            byte[] largest = new byte[1280 - headed.segment().network().length];
+                            Arrays.fill(largest, (byte) 7);
                             headed.sendsHeaderWith(DATA)
                                     .sendsHeaderWith(new byte[] {1, 2, 3})
-                                    .sendsHeaderWith(most)
+                                    .sendsHeaderWith(largest)
                                     .isAcknowledged();
                             story.asks(headed.request(ACK, FIRST, TIMESTAMP, DATA));
                         }),
                 Row.of("no other byte and no FIN passes before the header is acknowledged", story -> {
                             Headed headed =
                                     Headed.v2(story).begins().isAccepted().sendsHeader(ACK, NOTHING);
-                            byte[] tooMany = new byte[1281 - headed.segment().network().length];
+                            byte[] tooLarge = new byte[1281 - headed.segment().network().length];
                             List<Packet> early = List.of(
-                                    headed.request(ACK, FIRST, TIMESTAMP, tooMany),
+                                    headed.request(ACK, FIRST, TIMESTAMP, tooLarge),
                                     headed.request(ACK, FIRST + DATA.length, TIMESTAMP, DATA),
                                     headed.request(ACK | FIN, FIRST, TIMESTAMP, NOTHING));
                             early.forEach(packet -> story.client(packet).dropped(Reason.HEADER_PENDING));

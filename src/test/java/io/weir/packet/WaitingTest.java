@@ -57,7 +57,9 @@ class WaitingTest extends SurroundedTest {
 
             story.client(pieces.getFirst()).sent(expected.getFirst().routed(Side.SERVERS, TARGET));
             assertThat(round(story, waiting).packet()).isEqualTo(frame(pieces, 1));
-            assertThat(waiting(story)).as("it comes in again").isZero();
+            assertThat(waiting(story))
+                    .as("segments in the queue after the release")
+                    .isZero();
             story.client(pieces.get(1)).sent(expected.get(1).routed(Side.SERVERS, TARGET));
         });
     }
@@ -113,7 +115,7 @@ class WaitingTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_segment_waits_for_the_acknowledgment_of_the_proxy_header_but_not_for_ever(Family family) {
+    void a_segment_waits_for_the_acknowledgment_of_the_proxy_header_until_a_timeout(Family family) {
         runWithQueue(family, story -> {
             Headed headed = Headed.v2(story).begins().isAccepted().sendsHeader(ACK, NOTHING);
             byte[] second = headed.request(ACK, FIRST + 1000, NOTHING, DATA).frame();
@@ -127,7 +129,9 @@ class WaitingTest extends SurroundedTest {
 
             headed.isAcknowledged();
             assertThat(round(story, waiting).packet()).isEqualTo(second);
-            assertThat(waiting(story)).as("it comes in again").isZero();
+            assertThat(waiting(story))
+                    .as("segments in the queue after the release")
+                    .isZero();
         });
     }
 

@@ -66,8 +66,8 @@ final class ProxyRoutes {
         Proxy proxy = require(node, name).proxy();
         BackendDraft draft = BackendDraft.of(proxy, TunnelPath.fromThisHost(proxy, settings(node)))
                 .orElseThrow(() -> new Refusal(409, "not-now", BackendDraft.notDsrMessage(name)));
-        draft.obstacle().ifPresent(obstacle -> {
-            throw new Refusal(409, "not-now", obstacle);
+        draft.missingSendersError().ifPresent(message -> {
+            throw new Refusal(409, "not-now", message);
         });
         return new BackendView(draft.unitName(), draft.unit(), draft.commands());
     }

@@ -12,7 +12,7 @@ import java.util.Comparator;
  * @param reason of this weight
  * @param active open connections
  * @param opened new connections
- * @param failed connections that did not come about
+ * @param failed failed connection attempts
  * @param packets in both directions
  */
 public record TopRow(

@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
             "Print what a Linux server needs to be a target in direct server return.",
             "",
             "The output is a shell script for root on that server. It sets the VIP, the ARP settings and the tunnel,"
-                    + " and installs a unit of systemd that does the same at each boot. It restricts a tunnel to packets"
+                    + " and installs a systemd unit that does the same at each boot. It restricts a tunnel to packets"
                     + " from the nodes, and clamps the MSS.",
             "",
             "Exit codes: 0 printed; 2 the file has no such proxy in this mode, or the nodes' addresses are unknown (use --from)."
@@ -79,8 +79,8 @@ final class BackendCommand extends PrintingCommand {
                         ExitCode.USAGE, config + " has no proxy '" + name + "'; weir check lists its proxies"));
         BackendDraft draft = BackendDraft.of(proxy, path(TunnelPath.fromThisHost(proxy, desired.settings())))
                 .orElseThrow(() -> new CommandFailure(ExitCode.USAGE, BackendDraft.notDsrMessage(name)));
-        draft.obstacle().ifPresent(obstacle -> {
-            throw new CommandFailure(ExitCode.USAGE, obstacle);
+        draft.missingSendersError().ifPresent(message -> {
+            throw new CommandFailure(ExitCode.USAGE, message);
         });
 
         ObjectNode view = JsonNodeFactory.instance

@@ -50,7 +50,7 @@ record EndOfConnections(CommandServices services, Map<String, Optional<String>> 
         if (json) {
             out.println(Json.write(JsonNodeFactory.instance.objectNode().put("ended", ended)));
         } else {
-            out.println(ended > 0 ? "ended " + text(ended) : "no connection agrees with the options");
+            out.println(ended > 0 ? "ended " + text(ended) : "no connection matches the options");
         }
         return ExitCode.DONE;
     }

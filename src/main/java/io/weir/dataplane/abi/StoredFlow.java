@@ -110,7 +110,7 @@ public final class StoredFlow {
         return FlowState.of(getInt(FlowAbi.Flow.STATE));
     }
 
-    /** Whether it is an open connection, as defined by {@code is_open()} in {@code bpf/flow/state.h}. */
+    /** Whether the flow is an open connection, as defined by {@code is_open()} in {@code bpf/flow/state.h}. */
     public boolean isOpen() {
         FlowState state = state();
         int flags = getInt(FlowAbi.Flow.FLAGS);
@@ -119,7 +119,7 @@ public final class StoredFlow {
                 && (flags & BOTH_FINS) != BOTH_FINS;
     }
 
-    /** The number of the peer that carries it, if it is a shadow. */
+    /** The number of the peer that carries the flow, if it is a shadow. */
     public int owner() {
         return getInt(FlowAbi.Flow.OWNER);
     }

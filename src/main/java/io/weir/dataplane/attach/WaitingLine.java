@@ -35,7 +35,7 @@ public final class WaitingLine {
                 WaitingInterfaces.FRAGMENTS,
                 20_000,
                 BpfObjects.WAIT,
-                "datagrams whose fragments arrive in another order than they were sent are lost, and large first requests after a PROXY header are delayed"),
+                "datagrams whose fragments arrive out of order are lost, and large first requests after a PROXY header are delayed"),
         /** The tick of {@code bpf/sni/tick.h}. */
         TICK(
                 WaitingInterfaces.TICK,

@@ -55,7 +55,7 @@ public final class OwnFlowTable implements OwnFlows {
     /**
      * For programs that are loaded without a node.
      *
-     * @param orders closed by the caller
+     * @param orders runs the order program; the caller closes it
      * @param hz what the settings have
      */
     public static OwnFlowTable of(

@@ -47,7 +47,7 @@ public final class Counters {
     /**
      * Traffic of a target since it got its index.
      *
-     * @param open its open connections
+     * @param open the target's open connections
      */
     public record TargetCounts(
             long packetsToTarget,

@@ -15,14 +15,14 @@ import java.util.Set;
 /** The map {@code retiring_links}, which holds {@link io.weir.engine.image.Image.Parameters#retiring}. */
 final class RetiringTable {
 
-    /** In place of a proxy, in the entry that the data path looks up. */
+    /** The proxy number of the entry that the data path looks up. */
     private static final int NO_PROXY = 0;
 
     private final BpfMap map;
 
     private record Key(int interfaceIndex, int proxy) {
 
-        MemorySegment in(Arena arena) {
+        MemorySegment encode(Arena arena) {
             MemorySegment key = RetiringLink.LAYOUT.allocate(arena);
             RetiringLink.INTERFACE.set(key, interfaceIndex);
             RetiringLink.PROXY.set(key, proxy);
@@ -54,8 +54,8 @@ final class RetiringTable {
         Set<Key> gone = keys();
         gone.removeAll(wanted);
         try (Arena arena = Arena.ofConfined()) {
-            wanted.forEach(key -> map.update(key.in(arena), arena.allocateFrom(JAVA_INT, 1)));
-            gone.forEach(key -> map.delete(key.in(arena)));
+            wanted.forEach(key -> map.update(key.encode(arena), arena.allocateFrom(JAVA_INT, 1)));
+            gone.forEach(key -> map.delete(key.encode(arena)));
         }
     }
 

@@ -85,7 +85,7 @@ final class Migration {
             MapShape.OMITTED);
 
     /** Fields of counters that are not copied: the new data path counts the flows, and looks up the next hops again. */
-    private static final Set<String> ANEW =
+    private static final Set<String> FIELDS_NOT_COPIED =
             Set.of("active", "open", "ports", "half_open", "hop", "hop_checked", "hop_arrival");
 
     private static final int FINS = FlowAbi.FLOW_FIN_CLIENT | FlowAbi.FLOW_FIN_TARGET;
@@ -117,7 +117,7 @@ final class Migration {
             if (from == null || LEFT.contains(shape.name()) || isShared(from, objects.map(shape.name()))) {
                 continue;
             }
-            MapCopy.between(shape, from, objects.map(shape.name()), source.isOwnAbi(), ANEW)
+            MapCopy.between(shape, from, objects.map(shape.name()), source.isOwnAbi(), FIELDS_NOT_COPIED)
                     .ifPresentOrElse(copy -> copies.put(shape.name(), copy), () -> left.add(shape.name()));
         }
     }

@@ -33,11 +33,11 @@ final class RecordedFlows implements EarlierFlows {
                     + " created:4 acknowledgment:4 proxy:3 owner:1 hop:20 asked:2 answered:1 (scales|pad):1");
 
     private final Map<String, BpfMap> maps;
-    private final boolean hasPresentLayout;
+    private final boolean hasCurrentLayout;
 
     private RecordedFlows(Map<String, BpfMap> maps, Layout record) {
         this.maps = maps;
-        this.hasPresentLayout = isPresentLayout(record);
+        this.hasCurrentLayout = isCurrentLayout(record);
     }
 
     /** @throws DataplaneException if the records have another form, which is new to this version */
@@ -57,15 +57,15 @@ final class RecordedFlows implements EarlierFlows {
         String fields = record.fields().stream()
                 .map(field -> field.name() + ":" + field.size())
                 .collect(Collectors.joining(" "));
-        return isPresentLayout(record) || SECOND_RELEASE.matcher(fields).matches();
+        return isCurrentLayout(record) || SECOND_RELEASE.matcher(fields).matches();
     }
 
     /** The third release lacks only {@code probes}, which is a second name of the byte {@code owner} and is not copied. */
-    private static boolean isPresentLayout(Layout record) {
-        Layout present = FlowAbi.Flow.LAYOUT;
-        return record.equals(present)
+    private static boolean isCurrentLayout(Layout record) {
+        Layout current = FlowAbi.Flow.LAYOUT;
+        return record.equals(current)
                 || record.fields()
-                        .equals(present.fields().stream()
+                        .equals(current.fields().stream()
                                 .filter(field -> !field.name().equals("probes"))
                                 .toList());
     }
@@ -80,11 +80,11 @@ final class RecordedFlows implements EarlierFlows {
             FlowTotals totals = new FlowTotals(map(MapShape.TOTALS), arena);
             FlowTable.walkRecords(map(MapShape.FLOWS), stored -> {
                 if (stored.state() != FlowState.SHADOWED && stored.state() != FlowState.NONE) {
-                    Optional<Flow.Totals> counted = hasPresentLayout ? totals.of(stored) : totals.of(stored, 0);
+                    Optional<Flow.Totals> counted = hasCurrentLayout ? totals.of(stored) : totals.of(stored, 0);
                     consumer.accept(flow(
                             stored,
                             counted.orElse(EarlierFlow.UNCOUNTED),
-                            hasPresentLayout ? EarlierFlow.Translation.of(stored) : EarlierFlow.Translation.NONE));
+                            hasCurrentLayout ? EarlierFlow.Translation.of(stored) : EarlierFlow.Translation.NONE));
                 }
                 return true;
             });

@@ -65,7 +65,7 @@ class ConnectionsCommandTest extends NodeCommandFixture {
         assertThat(out.toString()).isEqualTo("ended 1 connection\n");
         assertThat(run("connections", "--delete", "--client", "203.0.113.1", "--yes"))
                 .isEqualTo(ExitCode.DONE);
-        assertThat(out.toString()).isEqualTo("no connection agrees with the options\n");
+        assertThat(out.toString()).isEqualTo("no connection matches the options\n");
         assertThat(json("connections", "--delete", "--all", "--yes", "--json")
                         .path("ended")
                         .asInt())

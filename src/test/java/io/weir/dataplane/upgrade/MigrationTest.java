@@ -82,7 +82,7 @@ class MigrationTest {
     }
 
     @Test
-    void records_of_the_third_release_are_known() {
+    void the_flow_layout_of_the_third_release_is_recognized() {
         Layout released =
                 Layout.of(Btf.ofObject(Clang.object("""
                 #include <linux/types.h>
