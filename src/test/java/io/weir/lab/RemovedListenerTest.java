@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.testing.LabTest;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -43,6 +44,29 @@ class RemovedListenerTest {
             }
             Await.until("the interface is detached", () -> front(control).isEmpty());
             assertThat(weir.attachedAs("front")).isEmpty();
+        }
+    }
+
+    @Test
+    void connections_of_a_moved_proxy_continue_when_the_last_listener_is_removed_after_a_restart() throws Exception {
+        try (ControlSite control = ControlSite.with(1)) {
+            Weir weir = control.weir();
+            String web = control.config(control.targets(100), "", "");
+            String moved = web.replace("\"front\"", "\"back1\"");
+            String other = ":proxies [{:name \"other\" :listen {:interfaces [\"front\"] :port 81} :default-target [%s]}"
+                    .formatted(control.targets(100));
+            Program node = weir.begin(web.replace(":proxies [", other));
+            node.await(line -> line.contains(" ready: "));
+            try (Conversation open = control.open()) {
+                assertThat(open.ask()).isEqualTo("web1");
+
+                node.kill();
+                weir.begin(moved.replace(":proxies [", other)).await(line -> line.contains(" ready: "));
+                weir.write(moved);
+                control.console().post("reload", "");
+                assertThat(open.ask()).isEqualTo("web1");
+            }
+            Await.until("the interface is detached", () -> front(control).isEmpty());
         }
     }
 

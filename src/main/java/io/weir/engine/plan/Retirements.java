@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * An interface that has lost its last listener is <em>retiring</em>: it stays attached until its connections have ended, and takes no
@@ -19,9 +20,11 @@ import java.util.Set;
  *
  * @param listeners the existing proxies that listen or have listened on each attached interface, by its index
  * @param since when each retiring interface began to retire, by its index
- * @param inherited the interfaces that an earlier process attached for an unknown purpose
+ * @param inherited the interfaces that an earlier process attached. Any proxy with a flow from that time may have listened there
+ * @param startedAt when this process made its first plan
  */
-public record Retirements(Map<Integer, Set<Integer>> listeners, Map<Integer, Long> since, Set<Integer> inherited) {
+public record Retirements(
+        Map<Integer, Set<Integer>> listeners, Map<Integer, Long> since, Set<Integer> inherited, long startedAt) {
 
     /** Added to a flow's age, because the data path takes new connections until the plan is written, and ages are whole seconds. */
     private static final long MARGIN_MS = 2_000;
@@ -34,7 +37,7 @@ public record Retirements(Map<Integer, Set<Integer>> listeners, Map<Integer, Lon
         Set<Integer> inherited = new HashSet<>();
         image.hooks().values().forEach(hook -> inherited.add(hook.interfaceIndex()));
         inherited.removeAll(retiring.keySet());
-        return new Retirements(retiring, since, inherited);
+        return new Retirements(retiring, since, inherited, now);
     }
 
     /**
@@ -46,8 +49,6 @@ public record Retirements(Map<Integer, Set<Integer>> listeners, Map<Integer, Lon
         Set<Integer> existing = new HashSet<>(proxies.values());
         Map<Integer, Set<Integer>> nextListeners = listening(state, proxies);
         Map<Integer, Long> nextSince = new HashMap<>();
-        Set<Integer> stillInherited = new HashSet<>(inherited);
-        stillInherited.removeAll(nextListeners.keySet());
         installed.image().hooks().forEach((name, hook) -> {
             int index = hook.interfaceIndex();
             boolean isUnwanted = !wanted.containsKey(name);
@@ -61,15 +62,26 @@ public record Retirements(Map<Integer, Set<Integer>> listeners, Map<Integer, Lon
                     .forEach(former::add);
             boolean isDetachedByOperator =
                     Boolean.FALSE.equals(state.overrides().get(name));
+            if (!isUnwanted || isDetachedByOperator) {
+                return;
+            }
             long retired = since.getOrDefault(index, now);
-            if (isUnwanted
-                    && !isDetachedByOperator
-                    && ((since.containsKey(index) && !installed.checksRetiring())
-                            || hasFlows(installed.oldestFlows().get(), former, existing, now - retired))) {
+            if (since.containsKey(index) && !installed.checksRetiring()) {
+                nextSince.put(index, retired);
+                return;
+            }
+            Map<Integer, Duration> oldest = installed.oldestFlows().get();
+            if (inherited.contains(index)) {
+                withFlowsOlderThan(now - startedAt, oldest)
+                        .filter(existing::contains)
+                        .forEach(former::add);
+            }
+            if (withFlowsOlderThan(now - retired, oldest)
+                    .anyMatch(proxy -> former.contains(proxy) || !existing.contains(proxy))) {
                 nextSince.put(index, retired);
             }
         });
-        return new Retirements(nextListeners, nextSince, stillInherited);
+        return new Retirements(nextListeners, nextSince, inherited, startedAt);
     }
 
     private static Map<Integer, Set<Integer>> listening(State state, Map<String, Integer> proxies) {
@@ -85,11 +97,11 @@ public record Retirements(Map<Integer, Set<Integer>> listeners, Map<Integer, Lon
         return listening;
     }
 
-    private static boolean hasFlows(
-            Map<Integer, Duration> oldest, Set<Integer> former, Set<Integer> existing, long retiredForMs) {
+    /** The numbers of the proxies that have such a flow. */
+    private static Stream<Integer> withFlowsOlderThan(long ageMs, Map<Integer, Duration> oldest) {
         return oldest.entrySet().stream()
-                .filter(flow -> former.contains(flow.getKey()) || !existing.contains(flow.getKey()))
-                .anyMatch(flow -> flow.getValue().toMillis() + MARGIN_MS >= retiredForMs);
+                .filter(flow -> flow.getValue().toMillis() + MARGIN_MS >= ageMs)
+                .map(Map.Entry::getKey);
     }
 
     /** The hooks of the retiring interfaces, by name. */
