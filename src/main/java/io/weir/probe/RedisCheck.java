@@ -11,9 +11,9 @@ import java.util.regex.Pattern;
 
 /** {@code :type :redis}: PING, and then ROLE. A server that asks for a password works, but does not report its role. */
 record RedisCheck() implements Check {
-    /** The first word of a line, or of the first element of an array. */
+    /** The first word of a line, or of the first element of an array. Backtracking would take quadratic time for an unfinished line. */
     private static final Pattern ANSWER =
-            Pattern.compile("^(?:\\*[0-9]+\\r\\n\\$[0-9]+\\r\\n)?([-+a-z]\\S*)[^\\r\\n]*\\r\\n");
+            Pattern.compile("^(?:\\*[0-9]+\\r\\n\\$[0-9]+\\r\\n)?([-+a-z]\\S*+)[^\\r\\n]*+\\r\\n");
 
     @Override
     public CheckResult run(Probe probe, CheckConnection connection) throws IOException {

@@ -122,6 +122,16 @@ class DatabaseChecksTest {
         }
     }
 
+    @Test
+    void a_long_Redis_answer_without_a_line_end_is_quoted_before_the_timeout() {
+        try (FakeServer server = FakeServer.of((connection, _) -> {
+            connection.getInputStream().skipNBytes("PING\r\n".length());
+            send(connection, "-" + "x".repeat(60_000));
+        })) {
+            assertThat(run(server.endpoint(), ":type :redis").message()).startsWith("an unexpected answer: \"-xxx");
+        }
+    }
+
     /** The server accepts the user, and then sends a notice (N) or an error (E) with the SQLSTATE. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
