@@ -150,6 +150,7 @@ run_system_test() {
     need_packages "${RUNTIME_PACKAGES[@]}" "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}"
     find_java
     while (($#)); do
+        [[ $1 != --against=* ]] || set -- --against "${1#*=}" "${@:2}"
         if [[ $1 == --against && $# -gt 1 && ! -d $2 ]]; then
             build_revision "$2"
             arguments+=("$1" "$TARGET/upgrade/$2")

@@ -2,6 +2,7 @@
 package io.weir.system;
 
 import io.weir.lab.Lab;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,12 +48,10 @@ public final class SystemTestCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        if (!keep.isEmpty()) {
-            Scenario whole = Scenario.of(seed);
-            if (!whole.parts().containsAll(keep) || whole.keep(keep).services().isEmpty()) {
-                System.err.println("--keep takes a service and any other parts of seed " + seed + ": " + whole.parts());
-                return 2;
-            }
+        Optional<String> error = usageError();
+        if (error.isPresent()) {
+            System.err.println(error.get());
+            return 2;
         }
         long began = System.nanoTime();
         Coverage coverage = new Coverage();
@@ -79,6 +78,26 @@ public final class SystemTestCommand implements Callable<Integer> {
                 coverage,
                 failed.isEmpty() ? "all passed" : "failed: " + failed);
         return failed.isEmpty() ? 0 : 1;
+    }
+
+    private Optional<String> usageError() {
+        if (minutes < 0 || Double.isNaN(minutes)) {
+            return Optional.of("--minutes must be 0 or more, not " + minutes);
+        }
+        if (shrink.orElse(0) < 0) {
+            return Optional.of("--shrink must be 0 or more, not " + shrink.orElseThrow());
+        }
+        // Otherwise every scenario would fail, as if that version had a fault.
+        if (against.isPresent() && !Files.exists(against.get().resolve("target/java.options"))) {
+            return Optional.of("--against: " + against.get() + " is not a built checkout; run ./weir build there");
+        }
+        Scenario whole = Scenario.of(seed);
+        if (!keep.isEmpty()
+                && (!whole.parts().containsAll(keep)
+                        || whole.keep(keep).services().isEmpty())) {
+            return Optional.of("--keep takes a service and any other parts of seed " + seed + ": " + whole.parts());
+        }
+        return Optional.empty();
     }
 
     private Outcome trial(Scenario scenario) {
