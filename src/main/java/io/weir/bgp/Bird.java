@@ -43,7 +43,7 @@ public final class Bird {
     private static final Pattern BFD_PROTOCOL = Pattern.compile("(?m)^(\\S+) +BFD +\\S+ +up ");
 
     /** A row of {@code show bfd sessions}: address, interface and state. */
-    private static final Pattern BFD_SESSION = Pattern.compile("(?m)^([0-9a-f.:]+) +\\S+ +(\\S+) ");
+    private static final Pattern BFD_SESSION = Pattern.compile("(?m)^([0-9a-f.:]+) +(\\S+) +(\\S+) ");
 
     private Bird() {}
 
@@ -72,7 +72,7 @@ public final class Bird {
     }
 
     /**
-     * The state of BFD in lower case, by the neighbour's address without its zone. BGP does not show it: a session comes up and stays up
+     * The state of BFD in lower case, by the neighbour's address, with and without its zone. BGP does not show it: a session comes up and stays up
      * with a router that has never answered BFD.
      *
      * @throws IOException with a message that says what to do
@@ -87,7 +87,11 @@ public final class Bird {
                 BFD_SESSION
                         .matcher(bird.execute("show bfd sessions '" + protocol.group(1) + "'"))
                         .results()
-                        .forEach(row -> states.put(row.group(1), row.group(2).toLowerCase(Locale.ROOT)));
+                        .forEach(row -> {
+                            String state = row.group(3).toLowerCase(Locale.ROOT);
+                            states.put(row.group(1), state);
+                            states.put(row.group(1) + "%" + row.group(2), state);
+                        });
             }
             return states;
         });

@@ -121,7 +121,7 @@ public final class VipChecks {
     }
 
     private static Finding bfd(String neighbor, Map<String, String> states) {
-        String state = states.getOrDefault(neighbor.split("%", 2)[0], "off");
+        String state = states.getOrDefault(neighbor, "off");
         String subject = "BFD with " + neighbor + " is " + state;
         return state.equals("up")
                 ? good(subject)

@@ -39,6 +39,31 @@ class BfdTest {
         awaitFinding(Finding.Level.GOOD, "BFD with 192.0.2.2 is up");
     }
 
+    @Test
+    void neighbours_with_the_same_link_local_address_have_their_own_state() {
+        lab.link(node, "eth0", router, "eth0");
+        lab.link(node, "eth1", router, "eth1");
+        for (Host host : List.of(node, router)) {
+            int own = host.equals(node) ? 1 : 2;
+            String config = "router id 192.0.2." + own + "; protocol device {} protocol bfd {}\n";
+            for (String device : List.of("eth0", "eth1")) {
+                host.address(device, "fe80::" + own + "/64");
+                config += """
+                        protocol bgp {
+                            local fe80::%d as 6500%1$d; neighbor fe80::%d%%%s external; bfd %s;
+                            connect delay time 1; connect retry time 1; error wait time 1, 1;
+                            ipv6 { import none; export none; };
+                        }
+                        """.formatted(
+                                own, 3 - own, device, host.equals(router) && device.equals("eth0") ? "off" : "on");
+            }
+            host.start(
+                    "bird", "-f", "-c", lab.write(host.role() + ".conf", config).toString(), "-s", socket(host));
+        }
+        awaitFinding(Finding.Level.GOOD, "BFD with fe80::2%eth1 is up");
+        awaitFinding(Finding.Level.WARNING, "BFD with fe80::2%eth0 is down");
+    }
+
     private void awaitFinding(Finding.Level level, String text) {
         VipChecks checks =
                 new VipChecks(ConfigFile.parse("""
