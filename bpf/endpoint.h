@@ -6,7 +6,7 @@
  * After the VIP has moved, a NAT flow may have its server on one node and its VIP on the other. Then the node with the VIP translates
  * the requests, and the server's node the replies.
  *
- * Whether the VIP is here is read from the kernel's routing table, because it moves also while the node's process is dead.
+ * Whether the VIP is here is read from the kernel's routing table, because the VIP can move while the node's process is dead.
  */
 #ifndef WEIR_ENDPOINT_H
 #define WEIR_ENDPOINT_H
@@ -72,9 +72,9 @@ static __always_inline bool is_translated_elsewhere(hook_context *context, struc
 }
 
 /*
- * Whether a request of direct server return is for this host's own server, and must not be balanced. That is so if another server of
- * the VIP has sent the frame: a host that has the VIP sends packets to it only as a balancer. It is also so if a local client uses the
- * VIP as its source address, because the reply of any other server could not reach that client.
+ * Whether a request of direct server return is for this host's own server, and must not be balanced. There are two cases.
+ * Another server of the VIP has sent the frame: a host that has the VIP sends packets to it only as a balancer. Or a local client uses
+ * the VIP as its source address, so that the reply of any other server could not reach that client.
  */
 __noinline bool is_for_own_server(hook_context *context, struct packet *packet)
 {

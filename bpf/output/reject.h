@@ -16,7 +16,8 @@
 
 #define ANSWER_TTL 64
 #define ICMP_ERROR_MAX_BYTES 576 /* RFC 1812 section 4.3.2.3 */
-#define ICMPV6_ERROR_MAX_BYTES 1280 /* RFC 4443 section 2.4 (c) */
+#define IPV6_MINIMUM_MTU 1280 /* RFC 8200 section 5 */
+#define ICMPV6_ERROR_MAX_BYTES IPV6_MINIMUM_MTU /* RFC 4443 section 2.4 (c) */
 /* ICMP errors per second and CPU, and also their burst. An RST needs no limit, because it is no larger than what it answers. */
 #define ANSWER_RATE 1000
 #define ICMP_PORT_UNREACHABLE 3
@@ -281,6 +282,17 @@ __noinline int reset_other_endpoint(hook_context *context, struct packet *packet
 	return 0;
 }
 
+/*
+ * The MTU for "packet too big". A socket of this host sends packets of 64 kB to a local address. For a local IPv6 address, Linux
+ * ignores an MTU that is not below that of the address's interface, so such a socket gets the minimum.
+ */
+static __always_inline __u32 reported_mtu(const struct packet *packet, const struct hop *hop)
+{
+	return packet->family == FAMILY_V6 && packet->interface == LOOPBACK_INTERFACE ?
+		       min_u32(hop->mtu, IPV6_MINIMUM_MTU) :
+		       hop->mtu;
+}
+
 /* Answers the packet, which is refused for scratch->reason, and returns the verdict. If it gets no answer, it is just dropped. */
 __noinline int reject(hook_context *context, struct scratch *scratch)
 {
@@ -295,7 +307,7 @@ __noinline int reject(hook_context *context, struct scratch *scratch)
 	if (!may_answer(context, packet))
 		return drop(reason);
 	if (is_udp(packet) || reason == REASON_TOO_BIG || reason == REASON_TTL_EXPIRED)
-		length = answer_icmp(context, packet, reason, scratch->rewrite.hop.mtu);
+		length = answer_icmp(context, packet, reason, reported_mtu(packet, &scratch->rewrite.hop));
 	else
 		length = answer_tcp(context, packet, reason);
 	if (length <= 0)

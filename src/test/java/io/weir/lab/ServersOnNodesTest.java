@@ -44,6 +44,8 @@ class ServersOnNodesTest {
     /** More than the links' MTU, and less than that of the loopback interface. */
     private static final String LARGE = "x".repeat(20_000);
 
+    private static final int TIMEOUT_MS = 10_000;
+
     private record Service(At vip, int port, int targetPort, String keys) {}
 
     private record Node(Host host, At at, Weir weir) {}
@@ -76,6 +78,7 @@ class ServersOnNodesTest {
 
         connect(client, FULL_NAT);
         connect(second.host(), FULL_NAT);
+        connect(first.host(), first.at(), FULL_NAT); // without a bound address, the master would use the VIP
         connect(neighbour, HAIRPIN);
         connect(client, NAT);
         connect(client, DIRECT);
@@ -178,7 +181,13 @@ class ServersOnNodesTest {
 
     /** Opens a TCP connection and a UDP socket to each server, in each family. */
     private void connect(Host from, Service service) throws IOException {
-        for (String vip : service.vip().both()) {
+        connect(from, new At("0.0.0.0", "::"), service);
+    }
+
+    private void connect(Host from, At source, Service service) throws IOException {
+        for (int family : List.of(4, 6)) {
+            String vip = service.vip().of(family);
+            InetAddress local = InetAddress.ofLiteral(source.of(family));
             for (boolean tcp : List.of(true, false)) {
                 String description =
                         "%s from %s to %s, %s".formatted(tcp ? "TCP" : "UDP", from.role(), vip, service.keys());
@@ -186,8 +195,8 @@ class ServersOnNodesTest {
                 for (int i = 0; i < 2; i++) {
                     Conversation conversation = lab.closes(
                             tcp
-                                    ? Conversation.tcp(from, vip, service.port())
-                                    : Conversation.udp(from, vip, service.port()));
+                                    ? Conversation.tcp(from, local, vip, service.port(), TIMEOUT_MS)
+                                    : Conversation.udp(from, local, vip, service.port()));
                     servers.add(conversation.seen().server());
                     open.add(new OpenConnection(description, conversation, servers.getLast(), tcp ? LARGE : "small"));
                 }
