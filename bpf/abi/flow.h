@@ -94,7 +94,7 @@ struct flow {
 	__be16 port;	/* of the target */
 	__u16 target;	/* the index in targets and target_counters */
 	__u32 seen;	/* the last packet, written once a second; for a shadow, the peer's last report */
-	__u32 created;	/* when the flow was confirmed; before that, when it began or last sent its PROXY header */
+	__u32 created;	/* when the flow began or last sent its PROXY header; confirmed TCP: when it was confirmed */
 	union {
 		__u32 acknowledgment;  /* TCP in FLOW_SYN_RECEIVED: the number that completes the handshake */
 		__u32 fin_acknowledgment; /* TCP with FLOW_FIN_CLIENT: the number that acknowledges that FIN */

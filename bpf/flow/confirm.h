@@ -167,7 +167,8 @@ static __always_inline void entry_confirm(struct flow_entry *entry, __u64 word)
 	flow->probes = 0;
 	if (flow->state == FLOW_SHADOWED)
 		probe_inherited(flow);
-	else
+	else if (flow->protocol !=
+		 IPPROTO_UDP) /* or UDP would look newer than the client's later connections, see persistence.h */
 		flow->created = flow->seen;
 	flow->state = state_of(word);
 	flow->flags = flags_of(word);

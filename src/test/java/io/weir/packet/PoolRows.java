@@ -208,6 +208,20 @@ final class PoolRows {
                             completes(story, 1, TARGET);
                             assertThat(stored(story)).isOne();
                         }),
+                Row.of(
+                        "a UDP flow that is confirmed late does not move a client away from its later connection",
+                        story -> {
+                            pool(story, STORED, TARGET);
+                            story.asks(story.udp(CLIENT, VIP));
+                            story.later(1);
+                            Pooling.forgetAllButClients(story.path().objects());
+                            pool(story, STORED, OTHER_TARGET, TARGET);
+                            connects(story, 1, OTHER_TARGET);
+                            story.later(1);
+                            Packet datagram = story.udp(CLIENT, VIP);
+                            story.client(datagram).confirming(TARGET).sent(story.forwarded(datagram));
+                            opens(story, 2, OTHER_TARGET);
+                        }),
                 Row.of("clients of one prefix and proxies of one group share a server", story -> {
                     story.node(
                             setup -> setup.with(Setup.vip(OTHER_VIP, story.family(), Setup.OTHER_PROXY, Setup.GROUP)));

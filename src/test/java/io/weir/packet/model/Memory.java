@@ -204,7 +204,7 @@ final class Memory {
         flow.unproven = false;
         flow.seen = now;
         flow.asked = now;
-        flow.created = shadowed ? flow.created : now;
+        flow.created = shadowed || datagrams ? flow.created : now;
         table.turn(flow);
         flowCount++;
         datagramCount += datagrams ? 1 : 0;
