@@ -275,6 +275,8 @@ static __always_inline enum step confirm_flow(hook_context *context, struct scra
 			mode_close(context, &scratch->packet, &entry->flow, scratch->rewrite.direction);
 
 		word = flow_next(word, closing.event, closing.flags);
+	} else if (is_closed_unseen(&entry->flow, word)) { /* the client's FIN came before the confirmation */
+		word = flow_next(word, ON_FLAGS, BOTH_FINS);
 	}
 	result = confirm_by_packet(entry, word);
 	if (result == CONFIRM_DONE)

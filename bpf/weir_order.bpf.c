@@ -35,6 +35,8 @@ static __always_inline enum order_result order_dispatch(struct flow_order *order
 		result = order_put(order, scratch);
 		if (result == ORDER_DONE && !(order->flags & FLOW_RESET))
 			persistence_note(scratch->entry.id);
+		if (result == ORDER_DONE)
+			claim_if_picked_up(order, scratch);
 		return result == ORDER_DONE && !shadow_resolve_target(&scratch->entry) ? ORDER_UNKNOWN : result;
 	case ORDER_REMOVE:
 		return order->flags & FLOW_DELETED ? order_delete(order, scratch) : order_remove(order, scratch);

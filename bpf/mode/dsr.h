@@ -59,6 +59,8 @@ static __always_inline bool dsr_request_confirms(hook_context *context, const st
 {
 	if (packet->tcp_flags & (TCP_RST | TCP_SYN))
 		return nat_request_confirms(context, packet, entry, settings);
+	if (nat_note_early_fin(context, packet, entry))
+		record_write(entry, HALF_OPEN);
 	if (!dsr_follows_syn(context, packet, &entry->flow))
 		return entry->flow.state == FLOW_GUEST || is_a_second_old(&entry->flow, settings);
 	entry_apply(entry, ON_SYN_ACK, 0); /* the client has had one */

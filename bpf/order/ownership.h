@@ -141,4 +141,16 @@ __noinline enum order_result order_claim(struct flow_order *order, struct scratc
 	return record_remove(shadow, SHADOWED) ? ORDER_KEPT : ORDER_ABSENT;
 }
 
+/*
+ * Claims a new shadow if packets of its connection have arrived before it, and were picked up. They would have promoted the shadow.
+ * They may have closed the connection, which the peer would otherwise count until its timeout.
+ */
+static __always_inline void claim_if_picked_up(struct flow_order *order, struct scratch *scratch)
+{
+	if (!record_peek(&scratch->shadow, DIRECTION_FORWARD, PICKED_UP))
+		return;
+	scratch->shadow = scratch->entry;
+	order_claim(order, scratch);
+}
+
 #endif

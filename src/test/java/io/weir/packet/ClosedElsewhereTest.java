@@ -107,6 +107,25 @@ class ClosedElsewhereTest extends SurroundedTest {
         });
     }
 
+    @ParameterizedTest
+    @EnumSource(Family.class)
+    void a_flow_whose_last_packet_arrived_before_its_shadow_is_taken_over_and_probed(Family family) {
+        for (int last : new int[] {RST, FIN | ACK}) {
+            runReplicating(family, story -> {
+                story.path()
+                        .pass(
+                                Hook.XDP,
+                                Side.CLIENTS,
+                                story.tcp(CLIENT, VIP, last).frame(),
+                                0);
+                report(story, peerFlow(story), 0);
+                assertThat(story.path().shadows().size()).isZero();
+                assertThat(story.halfOpen(CLIENT, VIP, TCP)).isEmpty();
+                assertThat(probesAfterSilence(story)).isEqualTo(3);
+            });
+        }
+    }
+
     @Test
     void an_answer_of_the_target_ends_the_probes_and_a_closed_flow_gets_none() {
         runReplicating(Family.V4, story -> {

@@ -15,6 +15,7 @@ import static io.weir.packet.Transport.FIN;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.Reason;
+import io.weir.flow.CloseFlags;
 import io.weir.flow.FlowRecord;
 import io.weir.packet.Counters.Count;
 import java.util.List;
@@ -110,6 +111,18 @@ final class DirectReturnRows {
                                     direct.reaches(
                                             TARGET, story.tcp(CLIENT, VIP, ACK), step -> step.confirming(TARGET));
                                 })
+                        .counting(Reason.PICKED_UP),
+                row(way, "a connection that is picked up and closed within a second never counts as open", direct -> {
+                            Story story = direct.story();
+                            direct.reaches(TARGET, story.tcp(CLIENT, VIP, ACK), step -> step.noting(Reason.PICKED_UP));
+                            direct.reaches(TARGET, story.tcp(CLIENT, VIP, FIN | ACK));
+                            story.later(2);
+                            direct.reaches(TARGET, story.tcp(CLIENT, VIP, ACK), step -> step.confirming(TARGET));
+                            assertThat(story.flow(CLIENT, VIP, Transport.TCP)
+                                            .orElseThrow()
+                                            .flags())
+                                    .isEqualTo(CloseFlags.CLIENT_FIN | CloseFlags.TARGET_FIN);
+                        })
                         .counting(Reason.PICKED_UP),
                 row(
                         way,

@@ -204,10 +204,13 @@ final class PromotionRows {
                                             .noting(Reason.PICKED_UP)
                                             .sent(story.forwarded(data, OTHER_TARGET));
                                     story.carriedByPeer(TCP);
-                                    story.client(data).promoting(TARGET).sent(story.forwarded(data));
                                     assertThat(story.halfOpen(CLIENT, VIP, TCP)).isEmpty();
+                                    assertThat(story.flow(CLIENT, VIP, TCP)).isPresent();
+                                    story.path().rereadCounters();
+                                    story.path().forgetSums(false);
+                                    story.asks(data);
                                 })
-                        .counting(Reason.PICKED_UP, Reason.PROMOTED),
+                        .counting(Reason.PICKED_UP),
                 Row.of("datagrams that began here stay with their target when a peer names another", story -> {
                     story.weights(OTHER_TARGET);
                     Packet datagram = story.udp(CLIENT, VIP);

@@ -27,6 +27,7 @@ final class Flow {
             State.UDP_ANSWERED,
             State.GUEST,
             State.GUEST_CLOSING);
+    static final Set<State> PICKED_UP = EnumSet.of(State.PICKED_UP, State.PICKED_UP_FIN);
     static final Set<State> CONFIRMED = EnumSet.of(State.ESTABLISHED, State.CLOSING);
     static final Set<State> SHADOWED = EnumSet.of(State.SHADOWED);
 

@@ -51,7 +51,7 @@ final class Model {
             return false;
         }
         switch (word.what()) {
-            case CARRIES -> peers.put(word.owner(), word.flow(), setup);
+            case CARRIES -> peers.put(word.owner(), word.flow(), choice, setup);
             case ENDED -> peers.remove(word.owner(), word.flow());
             case SHARED -> peers.handOver(word.owner(), word.other(), word.flow());
             case LEFT -> peers.claim(word.owner(), word.flow(), choice, setup);

@@ -42,38 +42,47 @@ final class Peers {
         return told.age().toSeconds() * Setup.HZ;
     }
 
+    /** Adds a peer's flow, and takes it over at once if this node has picked up its packets. */
+    void put(NodeId owner, FlowRecord told, Choice choice, Setup setup) {
+        if (putShadow(owner, told, setup)
+                && memory.table.ofClient(PeerFlows.key(told), Flow.PICKED_UP, memory.now) != null) {
+            claim(owner, told, choice, setup);
+        }
+    }
+
     /**
-     * Adds a peer's flow. If this node has the same flow, it keeps it if it had packets recently or is the newer one; otherwise
+     * Returns whether the peer's flow was stored. If this node has the same flow, it keeps it if it had packets recently or is the newer one; otherwise
      * the flow becomes the peer's.
      */
-    void put(NodeId owner, FlowRecord told, Setup setup) {
+    boolean putShadow(NodeId owner, FlowRecord told, Setup setup) {
         Flow flow = flow(told);
         flow.owner = owner;
         Flow standing = memory.table.ofClient(flow.key, Flow.SHADOWED, memory.now);
         if (standing != null) {
             boolean same = standing.answer().equals(flow.answer());
             if (!same && !standing.owner.equals(owner) && memory.now - standing.created < age(told)) {
-                return; // of two connections of a client's port, the later one is right
+                return false; // of two connections of a client's port, the later one is right
             }
             if (same) {
                 standing.owner = owner;
                 standing.created = flow.created;
                 standing.proxy = flow.proxy;
-                return;
+                return true;
             }
             memory.forget(standing);
         } else if (!memory.takesShadow(setup)) {
-            return;
+            return false;
         }
         Flow own = memory.table.ofClient(flow.key, Flow.CONFIRMED, memory.now);
         boolean isOwn = own != null && own.state == State.ESTABLISHED;
         if (isOwn && !isGivenUp(own, flow, told)) {
-            return;
+            return false;
         }
         if (isOwn) {
             memory.end(own);
         }
         memory.put(flow);
+        return true;
     }
 
     private boolean isGivenUp(Flow own, Flow flow, FlowRecord told) {
