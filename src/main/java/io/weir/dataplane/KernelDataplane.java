@@ -308,6 +308,11 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
     }
 
     @Override
+    public Map<Integer, Long> flowsOfOtherProxies(Set<Integer> proxies) {
+        return KernelErrors.translate(() -> counters.openOfOtherProxies(proxies));
+    }
+
+    @Override
     public Map<Integer, Duration> oldestFlows() {
         return KernelErrors.translate(() -> flowTable().oldestFlows());
     }

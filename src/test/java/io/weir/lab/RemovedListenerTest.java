@@ -70,6 +70,32 @@ class RemovedListenerTest {
         }
     }
 
+    @Test
+    void a_drain_waits_for_a_connection_of_the_port_that_the_proxy_had_before() throws Exception {
+        try (ControlSite control = ControlSite.with(1)) {
+            String before = control.config(control.targets(100), "", "");
+            control.weir().begin(before).await(line -> line.contains(" ready: "));
+            try (Conversation open = control.open()) {
+                assertThat(open.ask()).isEqualTo("web1");
+                control.weir().write(before.replaceFirst(":port " + Site.PORT, ":port 81"));
+                control.console().post("reload", "");
+
+                control.console()
+                        .post("drains", "{\"target\":\"" + control.site().serverV4(1) + "\"}");
+                JsonNode drain = control.console().get("drains").get(0);
+                assertThat(drain.required("status").asText()).isEqualTo("draining");
+                assertThat(drain.required("current-connections").asInt()).isOne();
+            }
+            Await.until(
+                    "the drain is complete",
+                    () -> control.console()
+                            .get("drains")
+                            .at("/0/status")
+                            .asText()
+                            .equals("completed"));
+        }
+    }
+
     private static List<JsonNode> front(ControlSite control) {
         return control.console()
                 .get("interfaces")

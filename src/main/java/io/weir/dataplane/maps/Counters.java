@@ -154,6 +154,17 @@ public final class Counters {
         }
     }
 
+    /** The open connections whose proxy has none of these numbers, by the index of their target. */
+    public Map<Integer, Long> openOfOtherProxies(Set<Integer> proxies) {
+        Map<Integer, Long> open = new HashMap<>();
+        connections().forEach((place, counts) -> {
+            if (!proxies.contains(place.proxy())) {
+                open.merge(place.target(), counts.active(), Long::sum);
+            }
+        });
+        return open;
+    }
+
     /** Connections by proxy and target. Pairs without connections are absent. */
     public Map<Place, Connections> connections() {
         Map<Place, Connections> counts = new HashMap<>();

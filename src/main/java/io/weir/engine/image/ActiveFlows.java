@@ -3,6 +3,7 @@ package io.weir.engine.image;
 import io.weir.engine.DataplaneException;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Port: the number of active flows of each target. The engine asks it before it reuses the index of a removed target, and during
@@ -27,6 +28,15 @@ public interface ActiveFlows {
      */
     default long flowsOn(int proxy, int target) {
         return flowsOn(target);
+    }
+
+    /**
+     * The open connections whose proxy has none of these numbers, by the index of their target.
+     *
+     * @throws DataplaneException if the counters cannot be read
+     */
+    default Map<Integer, Long> flowsOfOtherProxies(Set<Integer> proxies) {
+        return Map.of();
     }
 
     /**

@@ -102,10 +102,11 @@ final class PeriodicCounts {
      */
     Map<String, Long> connections(Optional<String> only, Endpoint target, Numbers numbers) {
         List<Integer> places = places(target, numbers);
+        Map<Integer, Long> former = ofFormerProxies(numbers);
         Map<String, Long> connections = new HashMap<>();
         numbers.proxies().forEach((name, proxy) -> {
             if (only.isEmpty() || only.get().equals(name)) {
-                connections.put(name, connections(proxy, places));
+                connections.put(name, connections(proxy, places, former));
             }
         });
         return connections;
@@ -119,9 +120,17 @@ final class PeriodicCounts {
                 .toList();
     }
 
-    private long connections(int proxy, List<Integer> places) {
+    /**
+     * A proxy gets a new number when its listener changes, and nothing stores its former numbers. So every drain of a target also
+     * waits for the target's connections whose number belongs to no proxy.
+     */
+    private Map<Integer, Long> ofFormerProxies(Numbers numbers) {
+        return activeFlows.flowsOfOtherProxies(Set.copyOf(numbers.proxies().values()));
+    }
+
+    private long connections(int proxy, List<Integer> places, Map<Integer, Long> former) {
         return places.stream()
-                .mapToLong(index -> Math.max(0, activeFlows.flowsOn(proxy, index)))
+                .mapToLong(index -> Math.max(0, activeFlows.flowsOn(proxy, index) + former.getOrDefault(index, 0L)))
                 .sum();
     }
 
@@ -138,11 +147,12 @@ final class PeriodicCounts {
     }
 
     private Map<ProxyTarget, Long> remaining(State state, Numbers numbers) {
+        Map<Integer, Long> former = ofFormerProxies(numbers);
         Map<ProxyTarget, Long> remaining = new HashMap<>();
         state.conditions().drains().forEach((target, drain) -> {
             Integer proxy = numbers.proxies().get(target.proxy());
             if (isCounted(drain) && proxy != null) {
-                remaining.put(target, connections(proxy, places(target.endpoint(), numbers)));
+                remaining.put(target, connections(proxy, places(target.endpoint(), numbers), former));
             }
         });
         return remaining;
