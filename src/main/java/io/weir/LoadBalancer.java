@@ -148,6 +148,7 @@ public final class LoadBalancer implements Operations {
             nextHops.changed(targets);
             dataplane.reviewSourcePorts();
             serverMacs.update(engine.snapshot());
+            clusterService.ifPresent(ClusterService::networkChanged);
         };
         resources
                 .add(new HostWatch(engine, HostView.ofKernel(), reported), HostWatch::close)

@@ -34,6 +34,11 @@ public record CloseFlags(int bits) {
         return bits == 0;
     }
 
+    /** Whether an end may still send data. */
+    boolean isOpen() {
+        return bits == 0 || bits == CLIENT_FIN || bits == TARGET_FIN;
+    }
+
     boolean isDeleted() {
         return (bits & DELETED) != 0;
     }

@@ -1,5 +1,6 @@
 package io.weir.flow;
 
+import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
 import java.util.Collection;
 import java.util.List;
@@ -16,7 +17,7 @@ import java.util.stream.Collectors;
  * shadows. Time is an argument, in nanoseconds of any monotonic clock; no method blocks. Not thread-safe.
  *
  * <p>The last node that reported a flow as open counts as its owner. {@link ReplicatedFlows} decides when two nodes
- * carry the same flow; {@link OrphanedFlows} handles the flows of absent nodes.
+ * carry the same flow; {@link OrphanedFlows} handles the flows of absent nodes, and {@link VipMoves} those of a VIP that has moved.
  */
 final class FlowExchange {
 
@@ -45,6 +46,7 @@ final class FlowExchange {
 
     private final OrphanedFlows orphans;
     private final FlowOwners owners;
+    private final VipMoves vipMoves;
     private Optional<TableSync> sync = Optional.empty();
     private long syncEnded;
     private long lostSeen;
@@ -71,6 +73,7 @@ final class FlowExchange {
                 incoming,
                 flow -> closed(flow, clock, clock),
                 (peer, flow) -> peer.change(true, flow, clock, clock));
+        this.vipMoves = new VipMoves(own, shadows);
         this.sumNanos = sumNanos;
         this.lostSeen = own.lost();
         this.syncEnded = now - SYNC_PAUSE_NANOS;
@@ -164,6 +167,10 @@ final class FlowExchange {
         orphans.absent(peer, now);
     }
 
+    void addresses(Set<IpAddress> current, long now) {
+        vipMoves.update(current, now);
+    }
+
     void configured() {
         incoming.values().forEach(peer -> peer.flows().configured());
     }
@@ -221,6 +228,7 @@ final class FlowExchange {
         outgoing.values().forEach(peer -> peer.tick(now));
         sync(now);
         orphans.tick(links.keySet(), now);
+        vipMoves.tick(now);
         probeAfterReconnect();
     }
 

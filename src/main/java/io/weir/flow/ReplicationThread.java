@@ -1,5 +1,6 @@
 package io.weir.flow;
 
+import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -130,6 +131,11 @@ public final class ReplicationThread implements Replication, AutoCloseable {
     public void dead(NodeId peer, Set<NodeId> survivors) {
         Set<NodeId> living = Set.copyOf(survivors);
         enqueue(now -> exchange.dead(peer, living, now));
+    }
+
+    /** Reports the addresses of this host that could be VIPs, at the start and after each change. */
+    public void addresses(Set<IpAddress> current) {
+        enqueue(now -> exchange.addresses(current, now));
     }
 
     /** The configuration has changed: flows whose target was not known may be asked for again. */

@@ -16,6 +16,7 @@ import io.weir.engine.loop.Engine;
 import io.weir.flow.DisabledReplication;
 import io.weir.flow.ReplicationStatus;
 import io.weir.flow.ReplicationThread;
+import io.weir.host.HostAddresses;
 import io.weir.host.OpenResources;
 import io.weir.host.ReadyFile;
 import io.weir.host.StateDirectory;
@@ -37,6 +38,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /** This node's part in the cluster, if one is configured: membership, shared facts and replicated flows. */
 public final class ClusterService implements AutoCloseable {
@@ -139,12 +141,20 @@ public final class ClusterService implements AutoCloseable {
                             settings.gossip().pushPull()),
                     ReplicationThread::close);
             flows = Optional.of(thread);
+            networkChanged();
             facts.unclaimedFlows(peer -> thread.status().shadowsOf(peer) > 0);
             membership.replicateFlows(thread);
         } else {
             unshared = () -> dataplane.counters().expiry().flows();
             membership.replicateFlows(new DisabledReplication());
         }
+    }
+
+    /** Reads this host's addresses again, so that idle connections move with their VIP. */
+    public synchronized void networkChanged() {
+        flows.ifPresent(thread -> thread.addresses(HostAddresses.read().ethernet().keySet().stream()
+                .filter(address -> !address.isLinkLocal())
+                .collect(Collectors.toUnmodifiableSet())));
     }
 
     /** Receives each flow that opens or closes; empty if flows are not replicated. */

@@ -324,7 +324,8 @@ final class ModelTables implements OwnFlows, Shadows {
     private List<Key> of(NodeId owner, Predicate<FlowRecord> wanted) {
         return shadows.entrySet().stream()
                 .filter(entry -> entry.getValue().owner().equals(owner))
-                .filter(entry -> wanted.test(record(entry.getKey(), entry.getValue())))
+                .filter(entry -> wanted.test(record(entry.getKey(), entry.getValue())
+                        .withCloseFlags(closeFlags.getOrDefault(entry.getKey(), CloseFlags.NONE))))
                 .map(Map.Entry::getKey)
                 .toList();
     }

@@ -22,6 +22,8 @@ class FailoverCountsTest {
     private final Switch lan = new Switch(lab);
     private Host client;
     private Host server;
+    private Host first;
+    private Host second;
 
     @AfterEach
     void close() {
@@ -30,16 +32,7 @@ class FailoverCountsTest {
 
     @Test
     void connections_that_closed_on_the_peer_are_not_counted_even_if_its_reports_were_lost() throws IOException {
-        client = lan.addHost("client", 10);
-        server = lan.addHost("server", 21);
-        Backend.start(server, "server", PORT);
-        Host first = lan.addHost("lb1", 1);
-        Host second = lan.addHost("lb2", 2);
-        lab.writeKey("keyring");
-        first.address("eth0", VIP + "/32");
-        List.of(startNode(first, 1), startNode(second, 2))
-                .forEach(node -> node.await(line -> line.contains(" ready: ")));
-
+        startPair();
         Conversation kept = connect();
         List<Conversation> unreported = List.of(connect(), connect());
         for (int i = 0; i < 2 * LIMIT; i++) {
@@ -73,6 +66,32 @@ class FailoverCountsTest {
         assertThat(count(first, "?state=established")).isEqualTo(1);
         first.run("nft delete table inet cut");
         awaitOpen(first, 0);
+    }
+
+    @Test
+    void idle_connections_move_with_the_vip_between_living_nodes() throws IOException {
+        startPair();
+        List<Conversation> idle = List.of(connect(), connect());
+        awaitOpen(first, 2);
+
+        moveVip(first, second);
+        awaitOpen(second, 2);
+        Await.until("the former master has given them up", () -> count(first, "?state=established") == 0);
+        for (Conversation conversation : idle) {
+            assertThat(conversation.seen().server()).isEqualTo("server");
+        }
+    }
+
+    private void startPair() {
+        client = lan.addHost("client", 10);
+        server = lan.addHost("server", 21);
+        Backend.start(server, "server", PORT);
+        first = lan.addHost("lb1", 1);
+        second = lan.addHost("lb2", 2);
+        lab.writeKey("keyring");
+        first.address("eth0", VIP + "/32");
+        List.of(startNode(first, 1), startNode(second, 2))
+                .forEach(node -> node.await(line -> line.contains(" ready: ")));
     }
 
     private Conversation connect() throws IOException {

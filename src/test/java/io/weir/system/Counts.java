@@ -48,8 +48,12 @@ final class Counts {
                 .count();
         long most = all.stream().mapToLong(one -> mostCounted(site, one)).sum();
         long counted = counts.stream().mapToLong(Long::longValue).sum();
+        // The limits and commands of a master must include all connections. The rows are in the order of the nodes.
+        long countedByActive = site.steering.usesAllNodes() || counts.size() < site.nodes.size()
+                ? counted
+                : counts.get(site.steering.active().index);
         return Violation.unless(
-                least <= counted && counted <= most,
+                least <= countedByActive && counted <= most,
                 "%s: the nodes count %s open connections to %s, which has %d sockets"
                         .formatted(
                                 row.path("proxy-name").asText(),

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.flow;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.model.IpAddress;
+import java.time.Duration;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class VipMovesTest {
+
+    private static final Duration MOMENT = Duration.ofMillis(300);
+    private static final IpAddress VIP = Flows.numbered(0).vip().address();
+
+    private final SideBySide nodes = new SideBySide();
+    private final SideBySide.Node master = nodes.add("lb-1");
+    private final SideBySide.Node backup = nodes.add("lb-2");
+
+    @BeforeEach
+    void openTwoConnections() {
+        hasAddresses(master, VIP);
+        hasAddresses(backup);
+        nodes.carry(master, 2);
+        nodes.run(MOMENT);
+    }
+
+    @Test
+    void a_new_master_claims_the_open_connections_after_the_delay_and_leaves_the_closed_ones() {
+        master.setCloseFlags(0, new CloseFlags(CloseFlags.CLIENT_FIN));
+        master.setCloseFlags(1, new CloseFlags(CloseFlags.RESET));
+        hasAddresses(backup, VIP);
+        nodes.run(VipMoves.DELAY.minus(MOMENT));
+        assertThat(backup.tables.count()).isZero();
+
+        nodes.run(MOMENT.multipliedBy(2));
+        assertThat(backup.tables.find(Flows.numbered(0))).isPresent();
+        assertThat(backup.tables.shadows).containsOnlyKeys(SideBySide.key(1));
+    }
+
+    @Test
+    void neither_another_address_nor_a_vip_that_has_left_again_moves_a_connection() {
+        hasAddresses(backup, VIP);
+        hasAddresses(backup, IpAddress.parse("192.0.2.81"));
+        nodes.run(VipMoves.DELAY.plus(MOMENT));
+        assertThat(backup.tables.count()).isZero();
+    }
+
+    @Test
+    void a_node_that_loses_an_address_probes_its_idle_connections_once() {
+        int before = master.tables.probeRequests;
+        hasAddresses(master);
+        nodes.run(VipMoves.DELAY.minus(MOMENT));
+        assertThat(master.tables.probeRequests).isEqualTo(before);
+
+        nodes.run(VipMoves.DELAY.multipliedBy(3));
+        assertThat(master.tables.probeRequests).isEqualTo(before + 1);
+    }
+
+    private void hasAddresses(SideBySide.Node node, IpAddress... addresses) {
+        node.exchange.addresses(Set.of(addresses), nodes.now());
+    }
+}
