@@ -87,7 +87,7 @@ record NodeEvents(Site site, History history) {
         hosted.forEach(service -> site.server(service, node.index).close());
         lost.end();
         history.log("the VIPs are on the other nodes");
-        hosted.forEach(service -> new Pools(site).awaitOut(service, node.index));
+        hosted.forEach(service -> new Pools(site).awaitUnhealthy(service, node.index));
         refused.end();
         site.awaitDeath(site.steering.active());
 

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -21,14 +22,29 @@ record Pools(Site site) {
     private static final Duration DETECTION = Duration.ofSeconds(20);
 
     void awaitOut(Service service, int server) {
+        awaitNoTarget(service, server, Pools::hasWeight);
+    }
+
+    /** An open circuit is not enough here, because it soon sends trial connections to the server again. */
+    void awaitUnhealthy(Service service, int server) {
+        awaitNoTarget(
+                service,
+                server,
+                target -> hasWeight(target) || !target.path("status").asText().equals("unhealthy"));
+    }
+
+    private static boolean hasWeight(JsonNode target) {
+        return target.path("effective-weight").asInt() > 0;
+    }
+
+    private void awaitNoTarget(Service service, int server, Predicate<JsonNode> isInUse) {
         NEW_CONNECTIONS_SUCCEED.await(
                 DETECTION,
                 () -> site.onAnyNode(node -> service.proxies().stream()
                         .flatMap(proxy -> targets(node, proxy)
                                 .filter(target ->
                                         service.targetIds(proxy, server).contains(id(target)))
-                                .filter(target ->
-                                        target.path("effective-weight").asInt() > 0)
+                                .filter(isInUse)
                                 .map(target -> proxy + ": still in use: " + target))
                         .findFirst()));
     }

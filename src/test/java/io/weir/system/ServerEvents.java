@@ -47,7 +47,9 @@ record ServerEvents(Site site, History history, int server) {
                 }
             }
         });
-        services().stream().filter(service -> service.has(HEALTH_CHECK)).forEach(this::awaitOut);
+        services().stream()
+                .filter(service -> service.has(HEALTH_CHECK))
+                .forEach(service -> new Pools(site).awaitUnhealthy(service, server));
         undetected.end();
         awaitEnd(open.stream().filter(one -> crashes || isResetWhenUnhealthy(one)));
         Trial.letTrafficRun();
