@@ -2,6 +2,7 @@
 package io.weir.system;
 
 import static io.weir.system.Feature.BACKUP;
+import static io.weir.system.Feature.BGP;
 import static io.weir.system.Feature.FULL_NAT;
 import static io.weir.system.Feature.HAIRPIN;
 import static io.weir.system.Feature.HASHED_PERSISTENCE;
@@ -31,6 +32,8 @@ import java.util.stream.Stream;
 
 /** Checks the invariants that the history alone decides. It asks no node. */
 record Judge(History history) {
+
+    private static final double REPLICATION_SECONDS = 1;
 
     List<Violation> violations() {
         List<Violation> found = new ArrayList<>();
@@ -112,15 +115,39 @@ record Judge(History history) {
 
     /** Compares each connection with the one before of the same client. */
     private void persistence(List<Violation> found) {
-        Map<List<Object>, Connection> latest = new HashMap<>();
+        Map<List<Object>, List<Connection>> clients = new HashMap<>();
         history.connections()
                 .filter(one -> one.wasServed() && isPersistent(one))
                 .forEach(one -> {
-                    Connection before = latest.put(client(one.plan), one);
-                    if (before != null && before.server != one.server && !mayMove(before, one)) {
-                        found.add(PERSISTENCE_HOLDS.violated(one + "; before it, " + before));
+                    List<Connection> earlier = clients.computeIfAbsent(client(one.plan), _ -> new ArrayList<>());
+                    if (!earlier.isEmpty() && !follows(earlier, one)) {
+                        found.add(PERSISTENCE_HOLDS.violated(one + "; before it, " + earlier.getLast()));
                     }
+                    earlier.add(one);
                 });
+    }
+
+    /**
+     * Whether a connection has the server of the client's latest one, or may have another. Active nodes learn of each other's
+     * connections with a delay. So a node may not know those that began together with this one, and any of those that began together
+     * with the latest one may count as the latest.
+     */
+    private boolean follows(List<Connection> earlier, Connection one) {
+        double delay = one.plan.service().has(BGP) ? REPLICATION_SECONDS : 0;
+        for (Connection before : earlier.reversed()) {
+            if (before.server == one.server && before.began >= earlier.getLast().began - delay) {
+                return true;
+            }
+        }
+        for (Connection before : earlier.reversed()) {
+            if (mayMove(before, one)) {
+                return true;
+            }
+            if (before.began <= one.began - delay) {
+                break;
+            }
+        }
+        return false;
     }
 
     private static boolean isPersistent(Connection one) {
