@@ -46,6 +46,7 @@ import io.weir.host.InferredRoles;
 import io.weir.host.NextHopWatch;
 import io.weir.host.OpenResources;
 import io.weir.host.PinOwnership;
+import io.weir.host.ReadyFile;
 import io.weir.host.ServerMacs;
 import io.weir.metrics.Metrics;
 import io.weir.metrics.Metrics.Format;
@@ -228,6 +229,7 @@ public final class LoadBalancer implements Operations {
         PinOwnership pins = PinOwnership.acquire(own.settings().pinPath());
         OpenResources resources = new OpenResources();
         try {
+            ReadyFile.removeUnlessAttached(own.settings().pinPath());
             Optional<StoredRevisions> stored =
                     own.settings().revisions() ? Optional.of(StoredRevisions.of(own, file)) : Optional.empty();
             Desired desired = stored.map(StoredRevisions::desired).orElse(own);

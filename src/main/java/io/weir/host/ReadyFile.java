@@ -1,5 +1,6 @@
 package io.weir.host;
 
+import io.weir.dataplane.host.PinDirectory;
 import io.weir.engine.Snapshot;
 import io.weir.files.OwnFiles;
 import io.weir.libbpf.Pins;
@@ -70,6 +71,16 @@ public final class ReadyFile implements AutoCloseable {
     /** Whether the present data path was in sync with the peers once. */
     public static boolean saysReady(Path pinPath) {
         return firstLine(of(pinPath)).equals(READY);
+    }
+
+    /**
+     * Removes the file of a node that forwarded nothing, such as the one that the package starts. Its {@code ready} says nothing about
+     * peers. Must be called before the data path is attached, because {@code weir-ready} needs only the links and this file.
+     */
+    public static void removeUnlessAttached(Path pinPath) {
+        if (!new PinDirectory(pinPath).hasLinks()) {
+            remove(pinPath);
+        }
     }
 
     /** Removes the file when the data path is removed. */

@@ -38,6 +38,12 @@ public final class PinDirectory {
         return root;
     }
 
+    /** Whether a data path is attached to any interface, by the same test as {@code weir-ready}. */
+    public boolean hasLinks() {
+        String[] links = root.resolve(LINKS).toFile().list((_, name) -> name.contains("@"));
+        return links != null && links.length > 0;
+    }
+
     /**
      * Makes the directories. Every user may make directories in a BPF file system, so one of another user is refused. Others may see
      * the names of the links, which {@code weir-ready} looks for, and nothing else.

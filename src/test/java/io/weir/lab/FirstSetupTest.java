@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.testing.LabTest;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+
+/** The package starts a node without proxies. That node is restarted with the first real configuration. */
+@LabTest
+class FirstSetupTest {
+
+    @Test
+    void a_node_does_not_inherit_the_readiness_of_the_empty_node_before_it() {
+        try (Lab lab = new Lab()) {
+            Switch lan = new Switch(lab);
+            Host first = lan.addHost("lb1", 1);
+            Host second = lan.addHost("lb2", 2);
+            lab.writeKey("keyring");
+            Weir peer = new Weir(first, "lb1");
+            Weir weir = new Weir(second, "lb2");
+            Program running = peer.begin(clustered(lab, peer, 1));
+            Program empty = weir.begin("{:proxies [] :settings {:pin-path \"%s\"}}".formatted(weir.pins()));
+            running.await(line -> line.contains(" ready: "));
+            empty.await(line -> line.contains(" ready: "));
+            empty.stop();
+
+            // Both nodes have the same id, so the later one never gets its peer's connections.
+            weir.begin(clustered(lab, weir, 2)).await(line -> line.contains(" ready: "));
+
+            assertThat(second.run("sh %s %s || true"
+                            .formatted(Path.of("cluster-config/weir-ready").toAbsolutePath(), weir.pins())))
+                    .startsWith("not ready: this node takes no part in the cluster");
+        }
+    }
+
+    private static String clustered(Lab lab, Weir weir, int number) {
+        return """
+                {:proxies [{:name "web" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 80}
+                            :default-target [{:ip "192.0.2.21" :port 80}]}]
+                 :settings {:pin-path "%s" :xdp-mode :tc :max-connections 2000
+                            :cluster {:enabled true :node-id "lb" :bind-address "192.0.2.%d" :seeds ["192.0.2.%d:7946"]
+                                      :keyring-file "%s"}}}
+                """.formatted(weir.pins(), number, 3 - number, lab.file("keyring"));
+    }
+}
