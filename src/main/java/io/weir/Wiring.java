@@ -369,6 +369,16 @@ final class Wiring implements CommandServices {
     }
 
     @Override
+    public void writeRecord(Path file, String text) {
+        SetupHost.writeRecord(file, text);
+    }
+
+    @Override
+    public Optional<String> run(List<String> command) {
+        return SetupHost.run(command);
+    }
+
+    @Override
     public void writeSecret(Path file, String text) {
         SetupHost.writeSecret(file, text);
     }

@@ -70,7 +70,7 @@ class ImportCommandsTest {
     }
 
     @Test
-    void setup_writes_both_files_and_names_the_copy_to_go_back_to() throws IOException {
+    void setup_writes_both_files_and_undo_restores_the_right_copy() throws IOException {
         String old = file("keepalived/keepalived.conf", KEEPALIVED);
         file("keepalived/keepalived.conf.old", "older");
 
@@ -78,12 +78,14 @@ class ImportCommandsTest {
                 .as(err.toString())
                 .isZero();
 
-        assertThat(out.toString())
-                .contains("-virtual_server 192.0.2.80 80 {", "To switch over", "cp -p " + old + ".old.2 " + old);
+        assertThat(out.toString()).contains("-virtual_server 192.0.2.80 80 {", "To switch over", "weir setup --undo");
         assertThat(Path.of(old + ".old.2")).hasContent(KEEPALIVED);
         assertThat(Path.of(old)).content().contains("weir_ready").doesNotContain("virtual_server");
         assertThat(ConfigFile.load(etc.resolve("weir/weir.edn")).proxies()).hasSize(1);
         assertThat(etc.resolve("weir/keyring")).exists();
+
+        assertThat(weir("setup", "--undo", "--etc", etc.toString(), "--yes")).isZero();
+        assertThat(Path.of(old)).hasContent(KEEPALIVED);
     }
 
     @Test

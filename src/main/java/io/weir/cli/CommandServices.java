@@ -118,6 +118,12 @@ public interface CommandServices {
     /** Writes a configuration file, and keeps what was there beside it. */
     void writeShared(Path file, String text);
 
+    /** Writes the record of what {@code weir setup} has changed. */
+    void writeRecord(Path file, String text);
+
+    /** Runs a command of this host, such as {@code systemctl}. Returns what went wrong; empty if the command has succeeded. */
+    Optional<String> run(List<String> command);
+
     /** Writes a file that only root and the service may read. */
     void writeSecret(Path file, String text);
 

@@ -2,6 +2,7 @@
 package io.weir.importer;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,9 +46,9 @@ public final class Import {
     private final Dialect dialect;
     private final Draft draft;
     private final ImportedText text;
-    private final Optional<String> keepalived;
+    private final Optional<VrrpFile> keepalived;
 
-    private Import(Dialect dialect, Draft draft, ImportedText text, Optional<String> keepalived) {
+    private Import(Dialect dialect, Draft draft, ImportedText text, Optional<VrrpFile> keepalived) {
         this.dialect = dialect;
         this.draft = draft;
         this.text = text;
@@ -65,7 +66,7 @@ public final class Import {
                                     List.of(
                                             file
                                                     + ":1: this looks like no file of keepalived, HAProxy or nginx; if it is one, say which with --from")));
-            Optional<String> keepalived = read(dialect, file, lines, host, draft);
+            Optional<VrrpFile> keepalived = read(dialect, file, lines, host, draft);
             if (draft.remarks.refusals().isEmpty()) {
                 if (draft.services.isEmpty() && !draft.remarks.anyBreaks()) {
                     draft.remarks.breaks(
@@ -85,7 +86,7 @@ public final class Import {
         throw new UnreadableException(draft.remarks.refusals());
     }
 
-    private static Optional<String> read(Dialect dialect, Path file, List<String> lines, Host host, Draft draft) {
+    private static Optional<VrrpFile> read(Dialect dialect, Path file, List<String> lines, Host host, Draft draft) {
         switch (dialect) {
             case HAPROXY ->
                 new HaproxyFile(draft, new HaproxyReader(draft.remarks, host.environment()).sections(file, lines))
@@ -95,7 +96,7 @@ public final class Import {
                 KeepalivedReader reader = new KeepalivedReader(draft, host.name());
                 List<Directive> directives = reader.directives(file, lines);
                 new KeepalivedFile(draft, directives).read();
-                return new VrrpText(draft, reader).of(directives);
+                return new VrrpText(draft, reader).withoutIpvs(directives);
             }
         }
         return Optional.empty();
@@ -116,7 +117,34 @@ public final class Import {
 
     /** keepalived's file without its virtual servers and with the lines that Weir needs; empty if it moves no address. */
     public Optional<String> keepalived() {
-        return keepalived;
+        return keepalived.map(VrrpFile::text);
+    }
+
+    /**
+     * keepalived's file as it must be once Weir has replaced the imported program; empty if keepalived moves no address.
+     *
+     * @param ofHost keepalived's file on this host, which need not exist. It is not read if the input is keepalived's
+     */
+    public Optional<VrrpFile> vrrp(Path ofHost, Host host) throws UnreadableException {
+        if (dialect == Dialect.KEEPALIVED || !Files.exists(ofHost)) {
+            return keepalived;
+        }
+        Draft beside = new Draft();
+        try {
+            KeepalivedReader reader = new KeepalivedReader(beside, host.name());
+            List<Directive> directives = reader.directives(ofHost, beside.files.lines(ofHost));
+            Optional<VrrpFile> file = new VrrpText(beside, reader)
+                    .withoutTracking(Optional.of(dialect.program()).filter(_ -> !mayHaveSites()), directives);
+            if (beside.remarks.refusals().isEmpty()) {
+                return file;
+            }
+        } catch (Refusal refusal) {
+            beside.remarks.refused(refusal);
+        } catch (IOException unreadable) {
+            throw new UnreadableException(
+                    List.of(ofHost + " " + InputFiles.why(unreadable) + "; run the command as root"));
+        }
+        throw new UnreadableException(beside.remarks.refusals());
     }
 
     /** Whether the program may also serve web sites, which stay with it. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.importer;
 
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
@@ -9,8 +10,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** keepalived's file without its virtual servers, and with the lines by which Weir and VRRP know of each other. */
+/** keepalived's file without what Weir replaces, and with the lines by which Weir and VRRP know of each other. */
 final class VrrpText {
 
     private static final String FIFO = "/run/weir/vrrp";
@@ -26,6 +28,17 @@ final class VrrpText {
             }
             """;
 
+    private static final String VIPS_SCRIPT = """
+            # Moves the VIPs that only Weir's configuration has, with those that are named here. It never fails.
+            vrrp_script weir_vips {
+                script %s
+                user root
+                interval 1
+                timeout 30
+            }
+
+            """;
+
     private final Draft draft;
     private final KeepalivedReader reader;
     /** What is put before each line, by its index. */
@@ -38,26 +51,89 @@ final class VrrpText {
         this.reader = reader;
     }
 
-    /** Empty if the file has no VRRP instance, so that keepalived is no longer needed. */
-    Optional<String> of(List<Directive> top) {
-        List<Directive> instances = top.stream()
-                .filter(directive -> directive.keyword().equals("vrrp_instance"))
-                .toList();
-        if (instances.isEmpty()) {
+    /** For an import of this file. Empty if it has no VRRP instance, so that keepalived is no longer needed. */
+    Optional<VrrpFile> withoutIpvs(List<Directive> top) {
+        if (instances(top).isEmpty()) {
             return Optional.empty();
         }
         removeIpvs(top);
-        globals(top);
-        if (top.stream().noneMatch(directive -> directive.words.equals(List.of("vrrp_script", "weir_ready")))) {
-            insertions.merge(span(instances.getFirst()).first(), SCRIPT + "\n", String::concat);
-            for (Directive instance : instances) {
-                instance.all("track_script")
-                        .findFirst()
-                        .ifPresentOrElse(
-                                scripts -> append(scripts, "        weir_ready\n"),
-                                () -> append(instance, "    track_script {\n        weir_ready\n    }\n"));
-            }
+        String text = withWeir(top);
+        return Optional.of(file(text, top, new ArrayList<>()));
+    }
+
+    /**
+     * For an import of another program's file. Empty if this file has no VRRP instance.
+     *
+     * @param stopped the program that Weir replaces; empty if it keeps running
+     */
+    Optional<VrrpFile> withoutTracking(Optional<String> stopped, List<Directive> top) {
+        if (instances(top).isEmpty()) {
+            return Optional.empty();
         }
+        List<Directive> obsolete =
+                stopped.map(program -> VrrpTracking.of(program, top)).orElse(List.of());
+        obsolete.forEach(this::remove);
+        Set<String> names =
+                obsolete.stream().map(script -> script.wordOr(1, "")).collect(Collectors.toSet());
+        top.stream()
+                .flatMap(owner -> Stream.concat(owner.all("track_script"), owner.all("track_process")))
+                .forEach(block -> untrack(block, names));
+        String text = withWeir(top);
+        List<String> notes = new ArrayList<>();
+        obsolete.forEach(script -> notes.add(script.line + ": " + script.excerpt() + ": replaced by weir_ready"));
+        VrrpTracking.others(obsolete, top)
+                .forEach(script -> notes.add(script.line + ": " + script.excerpt()
+                        + ": it stays; remove it if it fails without the old program, or this host gets no VIP"));
+        draft.remarks.all().forEach(remark -> notes.add(remark.about().line + ": " + remark.message()));
+        return Optional.of(file(text, top, notes));
+    }
+
+    private VrrpFile file(String text, List<Directive> top, List<String> notes) {
+        VrrpTracking.failoverPause(instances(top)).ifPresent(notes::add);
+        return new VrrpFile(
+                text,
+                Optional.ofNullable(draft.settings.get("vrrp-notify-fifo")),
+                notes.stream().map(Forms::printable).toList());
+    }
+
+    private static List<Directive> instances(List<Directive> top) {
+        return top.stream()
+                .filter(directive -> directive.keyword().equals("vrrp_instance"))
+                .toList();
+    }
+
+    /** Writes a block anew without these names, because its entries may share their lines with its braces. */
+    private void untrack(Directive block, Set<String> names) {
+        if (block.block.stream().noneMatch(entry -> names.contains(entry.keyword()))) {
+            return;
+        }
+        remove(block);
+        String kept = block.block.stream()
+                .filter(entry -> !names.contains(entry.keyword()))
+                .map(entry -> "        " + String.join(" ", entry.words) + "\n")
+                .collect(Collectors.joining());
+        if (!kept.isEmpty()) {
+            insertions.merge(span(block).first(), "    " + block.keyword() + " {\n" + kept + "    }\n", String::concat);
+        }
+    }
+
+    private String withWeir(List<Directive> top) {
+        globals(top);
+        List<Directive> instances = instances(top);
+        Map<Directive, String> tracked = new HashMap<>();
+        if (!hasScript(top, "weir_ready")) {
+            insertions.merge(span(instances.getFirst()).first(), SCRIPT + "\n", String::concat);
+            instances.forEach(instance -> tracked.put(instance, "        weir_ready\n"));
+        }
+        if (!hasScript(top, "weir_vips") && draft.settings.containsKey("vrrp-notify-fifo")) {
+            moveNewVips(instances).ifPresent(first -> tracked.merge(first, "        weir_vips\n", String::concat));
+        }
+        tracked.forEach((instance, names) -> instance.all("track_script")
+                .filter(block -> !removed.get(span(block).first()))
+                .findFirst()
+                .ifPresentOrElse(
+                        block -> append(block, names),
+                        () -> append(instance, "    track_script {\n" + names + "    }\n")));
         StringBuilder text = new StringBuilder();
         for (int i = 0; i < reader.text.size(); i++) {
             text.append(insertions.getOrDefault(i, ""));
@@ -65,7 +141,48 @@ final class VrrpText {
                 text.append(reader.text.get(i).stripTrailing()).append('\n');
             }
         }
-        return Optional.of(text.toString().replaceAll("\n{3,}", "\n\n").strip() + "\n");
+        return text.toString().replaceAll("\n{3,}", "\n\n").strip() + "\n";
+    }
+
+    private static boolean hasScript(List<Directive> top, String name) {
+        return top.stream().anyMatch(directive -> directive.words.equals(List.of("vrrp_script", name)));
+    }
+
+    /**
+     * Adds the script that moves the addresses which only Weir's configuration has. They follow the first address of the file. A state
+     * can have only one notify script, so where the file has one already, new addresses move with the next run, within a second.
+     *
+     * @return the instance that must track the script; empty if the file has no address
+     */
+    private Optional<Directive> moveNewVips(List<Directive> instances) {
+        String command = instances.stream()
+                .flatMap(VrrpText::addresses)
+                .distinct()
+                .collect(Collectors.joining(" ", "\"/usr/bin/bash /usr/lib/weir/weir-vips ", "\""));
+        Optional<Directive> first = instances.stream()
+                .filter(instance -> addresses(instance).findAny().isPresent())
+                .findFirst();
+        first.ifPresent(instance -> {
+            insertions.merge(span(instances.getFirst()).first(), VIPS_SCRIPT.formatted(command), String::concat);
+            Stream.of("notify_master", "notify_backup", "notify_fault", "notify_stop")
+                    .filter(keyword -> instance.all(keyword).findAny().isEmpty())
+                    .forEach(keyword -> append(instance, "    " + keyword + " " + command + " root\n"));
+        });
+        return first;
+    }
+
+    /** In the form that {@code ip address} prints, which weir-vips compares. */
+    private static Stream<String> addresses(Directive instance) {
+        return Stream.concat(instance.all("virtual_ipaddress"), instance.all("virtual_ipaddress_excluded"))
+                .flatMap(block -> block.block.stream())
+                .flatMap(line -> {
+                    try {
+                        return Stream.of(line.address(line.keyword().replaceFirst("/.*", ""))
+                                .toString());
+                    } catch (Refusal ignoredByKeepalived) {
+                        return Stream.empty();
+                    }
+                });
     }
 
     /** If something breaks, the virtual servers that were not carried over stay, with all that they may need. */

@@ -221,6 +221,16 @@ public final class FakeCommandServices implements CommandServices {
     }
 
     @Override
+    public void writeRecord(Path file, String text) {
+        // the undo is tested with real files
+    }
+
+    @Override
+    public Optional<String> run(List<String> command) {
+        throw new UnsupportedOperationException(command.toString());
+    }
+
+    @Override
     public void writeSecret(Path file, String text) {
         written.put(file, text);
     }

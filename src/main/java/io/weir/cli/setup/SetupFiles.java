@@ -25,12 +25,19 @@ public final class SetupFiles {
     private static final String SERVICE_GROUP = "weir";
 
     private final List<Draft> drafts = new ArrayList<>();
+    private final Path etc;
     private final Path keyring;
     private final Optional<String> keys;
     private final boolean needsKey;
     private final boolean isWithheld;
+    private Optional<String> replacedProgram = Optional.empty();
 
     private record Draft(Path path, String text) {
+
+        /** Where the present file will be kept; empty if there is none. */
+        Optional<Path> futureCopy() {
+            return Optional.of(path).filter(Files::exists).map(SetupHost::placeOfCopy);
+        }
 
         boolean isChanged() {
             try {
@@ -59,8 +66,9 @@ public final class SetupFiles {
     }
 
     /** Of a host on which Weir takes the place of another balancer. */
-    SetupFiles(Path etc, String configuration, Optional<String> keepalived, boolean hasPeer) {
+    SetupFiles(Path etc, String configuration, Optional<String> keepalived, boolean hasPeer, String program) {
         this(etc, configuration, keepalived, hasPeer, Optional.empty(), SERVICE_GROUP);
+        this.replacedProgram = Optional.of(program);
     }
 
     private SetupFiles(
@@ -84,6 +92,7 @@ public final class SetupFiles {
             String serviceGroup) {
         drafts.add(new Draft(etc.resolve("weir/weir.edn"), configuration));
         keepalived.ifPresent(text -> drafts.add(new Draft(etc.resolve("keepalived/keepalived.conf"), text)));
+        this.etc = etc;
         this.keyring = etc.resolve("weir/keyring");
         this.keys = keys;
         boolean isKeptOrMade = keys.isEmpty() && hasPeer;
@@ -197,14 +206,23 @@ public final class SetupFiles {
     /** Writes them, and returns what was written, a line each. */
     public List<String> write(CommandServices services) {
         List<String> written = new ArrayList<>();
+        SetupRecord record = SetupRecord.read(etc);
         drafts.stream().filter(Draft::isChanged).forEach(draft -> {
+            Optional<Path> copy = draft.futureCopy();
             services.writeShared(draft.path(), draft.text());
+            record.add(draft.path(), copy, replacedProgram, services);
             written.add("wrote " + draft.path());
         });
         if (needsKey) {
             byte[] key = new byte[KEY_BYTES];
             new SecureRandom().nextBytes(key);
-            services.writeSecret(keyring, keys.orElse(Base64.getEncoder().encodeToString(key) + "\n"));
+            Draft draft = new Draft(keyring, keys.orElse(Base64.getEncoder().encodeToString(key) + "\n"));
+            boolean isChanged = draft.isChanged();
+            Optional<Path> copy = draft.futureCopy();
+            services.writeSecret(keyring, draft.text());
+            if (isChanged) {
+                record.add(keyring, copy, replacedProgram, services);
+            }
             written.add("wrote " + keyring);
         }
         if (isWithheld) {

@@ -10,6 +10,7 @@ import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
 import io.weir.setup.Network;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -62,11 +63,7 @@ public final class SetupHost implements Network {
         written(file, () -> {
             Path directory = file.toAbsolutePath().resolveSibling(".").normalize();
             if (isBirds(directory)) {
-                int number = 1;
-                while (Files.exists(copyOf(file, number), LinkOption.NOFOLLOW_LINKS)) {
-                    number++;
-                }
-                OwnFiles.moveInto(directory, nameOf(file), text, nameOf(copyOf(file, number)));
+                OwnFiles.moveInto(directory, nameOf(file), text, nameOf(freeCopyName(file)));
                 return;
             }
             if (Files.exists(file)) {
@@ -81,6 +78,35 @@ public final class SetupHost implements Network {
         return directory.endsWith("bird")
                 && Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)
                 && Files.getOwner(directory).getName().equals("bird");
+    }
+
+    /** Writes a file without keeping a copy. */
+    public static void writeRecord(Path file, String text) {
+        written(file, () -> OwnFiles.replace(file, text, OwnFiles.FOR_ALL));
+    }
+
+    /** Runs a command to its end. Returns the command and its output if it has failed. */
+    public static Optional<String> run(List<String> command) {
+        String name = String.join(" ", command);
+        try {
+            Process process =
+                    new ProcessBuilder(command).redirectErrorStream(true).start();
+            process.getOutputStream().close();
+            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            return process.onExit().join().exitValue() == 0
+                    ? Optional.empty()
+                    : Optional.of(name + ": " + output.strip().replace('\n', ' '));
+        } catch (IOException absent) {
+            return Optional.of(name + ": " + absent.getMessage());
+        }
+    }
+
+    static Path freeCopyName(Path file) {
+        int number = 1;
+        while (Files.exists(copyOf(file, number), LinkOption.NOFOLLOW_LINKS)) {
+            number++;
+        }
+        return copyOf(file, number);
     }
 
     private static Path copyOf(Path file, int number) {
@@ -116,9 +142,12 @@ public final class SetupHost implements Network {
         }
     }
 
-    /** Writes a file that only root and the service may read. */
+    /** Writes a file that only root and the service may read. Other content that was there is kept beside it. */
     public static void writeSecret(Path file, String text) {
         written(file, () -> {
+            if (Files.exists(file) && !Files.readString(file).equals(text)) {
+                keep(file);
+            }
             OwnFiles.replace(file, text, "rw-r-----");
             try {
                 Files.setAttribute(

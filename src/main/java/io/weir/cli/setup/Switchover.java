@@ -6,9 +6,9 @@ import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.importer.Dialect;
 import io.weir.importer.Import;
+import io.weir.importer.VrrpFile;
 import io.weir.model.Cluster;
 import io.weir.model.IpAddress;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -22,8 +22,17 @@ public final class Switchover {
     private final Import imported;
     private final Path etc;
     private final Optional<IpAddress> peer;
+    private final boolean isShared;
+    private final Optional<VrrpFile> vrrp;
 
-    public Switchover(Import imported, Path etc, Optional<IpAddress> peer) {
+    /** @throws CommandFailure if keepalived's file on this host cannot be read */
+    public Switchover(CommandServices services, Import imported, Path etc, Optional<IpAddress> peer, boolean isShared) {
+        this.isShared = isShared;
+        try {
+            this.vrrp = imported.vrrp(etc.resolve("keepalived/keepalived.conf"), host(services));
+        } catch (Import.UnreadableException unreadable) {
+            throw new CommandFailure(ExitCode.USAGE, unreadable.problems());
+        }
         this.imported = imported;
         this.etc = etc;
         this.peer = peer;
@@ -32,13 +41,14 @@ public final class Switchover {
     /** @throws CommandFailure if the file cannot be read, or its own program would refuse it */
     public static Import read(CommandServices services, Path file, Optional<Dialect> dialect) {
         try {
-            return Import.of(
-                    file,
-                    dialect,
-                    new Import.Host(services.network().hostName(), services::environment, services::errors));
+            return Import.of(file, dialect, host(services));
         } catch (Import.UnreadableException unreadable) {
             throw new CommandFailure(ExitCode.USAGE, unreadable.problems());
         }
+    }
+
+    private static Import.Host host(CommandServices services) {
+        return new Import.Host(services.network().hostName(), services::environment, services::errors);
     }
 
     public SetupFiles files() {
@@ -46,50 +56,55 @@ public final class Switchover {
         settings.put("dns-cache-path", "\"/var/lib/weir/dns\"");
         settings.put("access-log", "{:enabled false :path \"/var/log/weir/access.log\"}");
         settings.put("admin-api", "{:enabled true :api-key-file \"/etc/weir/api-key\"}");
+        vrrp.flatMap(VrrpFile::notifyFifo).ifPresent(fifo -> settings.put("vrrp-notify-fifo", fifo));
+        if (isShared) {
+            settings.put("revisions", "true");
+        }
         peer.ifPresent(other -> settings.put(
                 "cluster",
                 "{:enabled true :bind-address :auto :seeds [\"%s:%d\"] :keyring-file \"/etc/weir/keyring\"}"
                         .formatted(other.beforePort(), Cluster.DEFAULT.bindPort())));
-        return new SetupFiles(etc, imported.configuration(settings), imported.keepalived(), peer.isPresent());
+        return new SetupFiles(
+                etc,
+                imported.configuration(settings),
+                vrrp.map(VrrpFile::text),
+                peer.isPresent(),
+                imported.dialect().program());
     }
 
-    /** Must be called before the files are written, because it names the copy that is then made. */
     public List<String> steps() {
-        String program = imported.dialect().program();
-        boolean staysInUse = imported.keepalived().isPresent();
-        Path keepalived = etc.resolve("keepalived/keepalived.conf");
         List<String> steps = new ArrayList<>(List.of(""));
+        vrrp.ifPresent(file -> steps.addAll(file.notes()));
         peer.ifPresentOrElse(
                 other -> steps.addAll(List.of(
                         "Give the other host the key, and set it up in the same way with this one as its --peer:",
                         "  scp -p " + etc.resolve("weir/keyring") + " root@" + other.beforePort() + ":/etc/weir/")),
                 () -> steps.add(
-                        "If this host is one of a pair, " + (staysInUse ? "put keepalived's old file back and " : "")
-                                + "repeat this with --peer ADDRESS, so that connections outlive a failover."));
-        steps.add(
-                "This host's firewall will not see the clients of these services: what it keeps out goes into :allow or :deny.");
-        steps.add("To switch over, of a pair on the backup first. Connections through " + program
-                + " end, and their clients connect again:");
-        String begin = "systemctl enable weir && systemctl restart weir";
-        String over;
-        String back;
-        if (staysInUse) {
-            over = "  systemctl stop keepalived && " + begin + " && systemctl start keepalived";
-            back = "  cp -p " + SetupHost.placeOfCopy(keepalived) + " " + keepalived
-                    + " && systemctl restart keepalived";
-        } else if (imported.mayHaveSites()) {
-            over = "  take the stream block out of nginx's file, then: systemctl reload nginx && " + begin;
-            back = "  put the stream block back, then: systemctl reload nginx";
-        } else {
-            over = "  systemctl disable --now " + program + " && " + begin;
-            back = "  systemctl enable --now " + program;
-        }
-        if (imported.dialect() != Dialect.KEEPALIVED && Files.exists(keepalived)) {
-            steps.add("  if keepalived tracks " + program
-                    + ", let it track \"/usr/bin/bash /usr/bin/weir-ready\" instead");
-        }
+                        "If this host is one of a pair, run 'weir setup --undo' and repeat this with --peer ADDRESS,"
+                                + " so that connections outlive a failover."));
         steps.addAll(List.of(
-                over, "  weir doctor", "To go back:", "  systemctl disable --now weir && weir detach --force", back));
+                "This host's firewall will not see the clients of these services: what it keeps out goes into :allow or :deny.",
+                "To switch over, of a pair on the backup first. Connections through "
+                        + imported.dialect().program() + " end, and their clients connect again:",
+                "  " + (imported.mayHaveSites() ? "take the stream block out of nginx's file, then: " : "")
+                        + String.join(" && ", switchCommands()),
+                "  weir doctor",
+                "To go back:",
+                "  weir setup --undo"));
         return steps;
+    }
+
+    /** keepalived stops first, so that a peer has the VIPs while no program serves them here. */
+    private List<String> switchCommands() {
+        List<String> commands = new ArrayList<>();
+        vrrp.ifPresent(_ -> commands.add("systemctl stop keepalived"));
+        if (imported.mayHaveSites()) {
+            commands.add("systemctl reload nginx");
+        } else if (imported.dialect() != Dialect.KEEPALIVED || vrrp.isEmpty()) {
+            commands.add("systemctl disable --now " + imported.dialect().program());
+        }
+        commands.addAll(List.of("systemctl enable weir", "systemctl restart weir"));
+        vrrp.ifPresent(_ -> commands.add("systemctl start keepalived"));
+        return commands;
     }
 }

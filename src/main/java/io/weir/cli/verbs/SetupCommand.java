@@ -5,6 +5,7 @@ import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.cli.setup.SetupFiles;
 import io.weir.cli.setup.SetupQuestions;
+import io.weir.cli.setup.SetupUndo;
 import io.weir.cli.setup.Switchover;
 import io.weir.importer.Import;
 import io.weir.model.Mode;
@@ -40,7 +41,8 @@ import picocli.CommandLine.Spec;
             "  weir setup --mode full-nat --vip 10.0.0.80 --target 10.0.0.1:8080 --peer 10.0.0.252",
             "  weir setup --vip 192.0.2.80 --target 10.0.0.1:8080 --peer 10.0.0.252 --gateway 10.0.0.254",
             "  weir setup --mode dsr --vip 192.0.2.80 --target 10.0.0.1 --bgp 10.0.0.254 --peer 10.0.0.252",
-            "  weir setup --from /etc/keepalived/keepalived.conf --peer 10.0.0.252"
+            "  weir setup --from /etc/keepalived/keepalived.conf --peer 10.0.0.252",
+            "  weir setup --undo"
         })
 final class SetupCommand implements Callable<Integer> {
 
@@ -124,6 +126,9 @@ final class SetupCommand implements Callable<Integer> {
             description = "Take the services from this file of keepalived, HAProxy or nginx, as 'weir import' does")
     private @Nullable Path from;
 
+    @Option(names = "--undo", description = "Restore the files and services that this command has changed")
+    private boolean undo;
+
     @Mixin
     private final BgpOptions bgp = new BgpOptions();
 
@@ -149,6 +154,9 @@ final class SetupCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         PrintWriter out = spec.commandLine().getOut();
+        if (undo) {
+            return undo(out);
+        }
         if (join != null || token != null) {
             return join(out);
         }
@@ -197,11 +205,36 @@ final class SetupCommand implements Callable<Integer> {
         return ExitCode.DONE;
     }
 
+    private int undo(PrintWriter out) {
+        if (hasOptionsBesides("undo")) {
+            throw new CommandFailure(
+                    ExitCode.USAGE, "--undo takes only --etc, --dry-run and --yes: leave the other options out");
+        }
+        SetupUndo steps = new SetupUndo(etc);
+        steps.plan().forEach(out::println);
+        if (dryRun) {
+            return ExitCode.DONE;
+        }
+        if (!yes
+                && !Consent.isGiven(
+                        services,
+                        out,
+                        "Do this?",
+                        "nothing was changed, because there is no terminal to ask: add --yes")) {
+            out.println("nothing was changed");
+            return ExitCode.DONE;
+        }
+        return steps.run(services, etc.toAbsolutePath().normalize().equals(Path.of("/etc")), out);
+    }
+
     private int switchOver(Path file, PrintWriter out) {
-        if (hasOptionsBesides("from|peer") || peers.size() > 1) {
+        if (shared && peers.isEmpty()) {
+            throw new CommandFailure(ExitCode.USAGE, "--from with --shared needs the other node: add --peer ADDRESS");
+        }
+        if (hasOptionsBesides("from|peer|shared") || peers.size() > 1) {
             throw new CommandFailure(
                     ExitCode.USAGE,
-                    "--from takes the services from its file, and of a pair one --peer: leave the other options out");
+                    "--from takes the services from its file, and of a pair one --peer and --shared: leave the other options out");
         }
         Import imported = Switchover.read(services, file, Optional.empty());
         imported.remarks().forEach(out::println);
@@ -213,9 +246,11 @@ final class SetupCommand implements Callable<Integer> {
                             + ", or correct by hand what 'weir import' prints");
         }
         Switchover switchover = new Switchover(
+                services,
                 imported,
                 etc,
-                SetupQuestions.addresses("--peer", peers).stream().findFirst());
+                SetupQuestions.addresses("--peer", peers).stream().findFirst(),
+                shared);
         SetupFiles files = switchover.files();
         files.requireValid(services);
         return write(files, switchover.steps(), out);

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cli.setup;
+
+import io.weir.cli.CommandFailure;
+import io.weir.cli.CommandServices;
+import io.weir.cli.ExitCode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * What {@code weir setup} has changed on this host since the last {@code --undo}. Only a file's first change is kept, so repeated setups
+ * are undone together.
+ *
+ * <pre>
+ * weir-setup 1
+ * replaced keepalived/keepalived.conf keepalived.conf.old
+ * created weir/keyring
+ * program haproxy
+ * </pre>
+ */
+final class SetupRecord {
+
+    private static final String HEADER = "weir-setup 1";
+
+    /** Root acts on these lines, so they can name only the files and services that setup knows. */
+    private static final String FILES = "(weir/weir\\.edn|weir/keyring|keepalived/keepalived\\.conf|bird/bird\\.conf)";
+
+    private static final Pattern REPLACED = Pattern.compile("replaced " + FILES + " ([a-z.]+\\.old(?:\\.[0-9]+)?)");
+    private static final Pattern CREATED = Pattern.compile("created " + FILES);
+    private static final Pattern PROGRAM = Pattern.compile("program (haproxy|nginx|keepalived)");
+
+    private final Path etc;
+    private final Map<Path, Optional<Path>> copies = new LinkedHashMap<>();
+    private Optional<String> program = Optional.empty();
+
+    private SetupRecord(Path etc) {
+        this.etc = etc;
+    }
+
+    /** @throws CommandFailure if a record exists and cannot be read */
+    static SetupRecord read(Path etc) {
+        SetupRecord record = new SetupRecord(etc);
+        List<String> lines;
+        try {
+            lines = Files.readAllLines(record.file());
+        } catch (NoSuchFileException none) {
+            return record;
+        } catch (IOException unreadable) {
+            throw new CommandFailure(
+                    ExitCode.FAILED,
+                    "cannot read " + record.file() + ": run the command as root, or remove the file if it is damaged",
+                    unreadable);
+        }
+        if (lines.isEmpty() || !lines.getFirst().equals(HEADER)) {
+            throw record.damaged(1);
+        }
+        for (int i = 1; i < lines.size(); i++) {
+            if (!record.parse(lines.get(i))) {
+                throw record.damaged(i + 1);
+            }
+        }
+        return record;
+    }
+
+    private boolean parse(String line) {
+        Matcher replaced = REPLACED.matcher(line);
+        Matcher created = CREATED.matcher(line);
+        Matcher named = PROGRAM.matcher(line);
+        if (replaced.matches()) {
+            Path file = etc.resolve(replaced.group(1));
+            copies.put(file, Optional.of(file.resolveSibling(replaced.group(2))));
+        } else if (created.matches()) {
+            copies.put(etc.resolve(created.group(1)), Optional.empty());
+        } else if (named.matches()) {
+            program = Optional.of(named.group(1));
+        } else {
+            return false;
+        }
+        return true;
+    }
+
+    private CommandFailure damaged(int line) {
+        return new CommandFailure(
+                ExitCode.FAILED,
+                file() + ":" + line + ": this version of Weir cannot read that line, so nothing was changed:"
+                        + " remove the file, and restore the copies that end with .old by hand if you want to go back");
+    }
+
+    Path file() {
+        return etc.resolve("weir/setup-record");
+    }
+
+    /** The copy of each changed file; empty if setup has created the file. */
+    Map<Path, Optional<Path>> copies() {
+        return Collections.unmodifiableMap(copies);
+    }
+
+    /** The load balancer that Weir has replaced. */
+    Optional<String> program() {
+        return program;
+    }
+
+    void add(Path file, Optional<Path> copy, Optional<String> replacedProgram, CommandServices services) {
+        copies.putIfAbsent(file, copy);
+        program = program.or(() -> replacedProgram);
+        save(services);
+    }
+
+    void remove(Path file, CommandServices services) {
+        copies.remove(file);
+        save(services);
+    }
+
+    private void save(CommandServices services) {
+        StringBuilder text = new StringBuilder(HEADER + "\n");
+        copies.forEach((file, copy) -> text.append(copy.isPresent() ? "replaced " : "created ")
+                .append(etc.relativize(file))
+                .append(copy.map(kept -> " " + kept.getFileName()).orElse(""))
+                .append('\n'));
+        program.ifPresent(name -> text.append("program ").append(name).append('\n'));
+        services.writeRecord(file(), text.toString());
+    }
+}

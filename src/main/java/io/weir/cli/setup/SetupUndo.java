@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cli.setup;
+
+import io.weir.cli.CommandFailure;
+import io.weir.cli.CommandServices;
+import io.weir.cli.ExitCode;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * {@code weir setup --undo}: restores the files of a {@link SetupRecord}, and the services that read them. keepalived and BIRD stop
+ * first and start last, so that a peer has the VIPs meanwhile.
+ */
+public final class SetupUndo {
+
+    private final Path etc;
+    private final SetupRecord record;
+    private final List<List<String>> before = new ArrayList<>();
+    private final List<List<String>> after = new ArrayList<>();
+
+    /** @throws CommandFailure if there is nothing to undo, or a copy is missing */
+    public SetupUndo(Path etc) {
+        this.etc = etc;
+        this.record = SetupRecord.read(etc);
+        if (!Files.exists(record.file())) {
+            throw new CommandFailure(
+                    ExitCode.FAILED,
+                    "nothing to undo, because " + record.file() + " does not exist."
+                            + " Earlier versions of weir setup kept only copies that end with .old: restore those by hand");
+        }
+        record.copies()
+                .forEach((file, copy) -> copy.filter(kept -> !Files.exists(kept))
+                        .ifPresent(kept -> {
+                            throw new CommandFailure(
+                                    ExitCode.FAILED,
+                                    "nothing was changed, because " + kept + " is missing: put the earlier " + file
+                                            + " there, or remove its line from " + record.file());
+                        }));
+        planCommands();
+    }
+
+    private void planCommands() {
+        List<String> daemons = Stream.of("keepalived", "bird")
+                .filter(daemon -> record.copies().containsKey(fileOf(daemon)))
+                .toList();
+        daemons.forEach(daemon -> before.add(List.of("systemctl", "stop", daemon)));
+        if (record.program().isPresent() || !hasCopy(etc.resolve("weir/weir.edn"))) {
+            before.add(List.of("systemctl", "disable", "--now", "weir"));
+            before.add(List.of("weir", "detach", "--force"));
+        } else {
+            after.add(List.of("systemctl", "restart", "weir"));
+        }
+        record.program().ifPresent(program -> after.add(List.of("systemctl", "enable", "--now", program)));
+        daemons.stream()
+                .filter(daemon -> hasCopy(fileOf(daemon)))
+                .forEach(daemon -> after.add(List.of("systemctl", "start", daemon)));
+    }
+
+    private Path fileOf(String daemon) {
+        return etc.resolve(daemon).resolve(daemon + ".conf");
+    }
+
+    /** Whether the file exists after the undo. */
+    private boolean hasCopy(Path file) {
+        return record.copies().getOrDefault(file, Optional.of(file)).isPresent();
+    }
+
+    /** What {@link #run} does, a line each. */
+    public List<String> plan() {
+        List<String> lines = new ArrayList<>();
+        before.forEach(command -> lines.add("  " + String.join(" ", command)));
+        record.copies()
+                .forEach((file, copy) -> lines.add(
+                        copy.map(kept -> "  restore " + file + " from " + kept).orElse("  remove " + file)));
+        after.forEach(command -> lines.add("  " + String.join(" ", command)));
+        lines.add(
+                "Connections through this host end, unless a peer with Weir takes them over. The present files are kept with the ending .old.");
+        if (record.program().equals(Optional.of("nginx"))) {
+            lines.add("If you took the stream block out of nginx's file, put it back, then: systemctl reload nginx");
+        }
+        return lines;
+    }
+
+    /**
+     * A command that fails does not stop the others, because a half-restored host would serve nobody.
+     *
+     * @param runsCommands false if the files are not those of this host's services
+     * @return the exit code
+     */
+    public int run(CommandServices services, boolean runsCommands, PrintWriter out) {
+        List<String> failures = new ArrayList<>();
+        if (runsCommands) {
+            before.forEach(command -> services.run(command).ifPresent(failures::add));
+        }
+        for (Map.Entry<Path, Optional<Path>> file : new LinkedHashMap<>(record.copies()).entrySet()) {
+            restore(file.getKey(), file.getValue());
+            record.remove(file.getKey(), services);
+            out.println((file.getValue().isPresent() ? "restored " : "removed ") + file.getKey());
+        }
+        if (runsCommands) {
+            after.forEach(command -> services.run(command).ifPresent(failures::add));
+        } else {
+            out.println("No command was run, because --etc names another directory than /etc.");
+        }
+        if (!record.file().toFile().delete()) {
+            failures.add("cannot remove " + record.file() + ": remove it by hand");
+        }
+        if (!failures.isEmpty()) {
+            failures.addFirst("the files are restored, but this failed and must be done by hand:");
+            throw new CommandFailure(ExitCode.FAILED, failures);
+        }
+        return ExitCode.DONE;
+    }
+
+    /** Renames only, which keeps owner and permissions, and follows no link in a directory that belongs to BIRD's user. */
+    private static void restore(Path file, Optional<Path> copy) {
+        try {
+            if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+                Files.move(file, SetupHost.freeCopyName(file), StandardCopyOption.ATOMIC_MOVE);
+            }
+            if (copy.isPresent()) {
+                Files.move(copy.get(), file, StandardCopyOption.ATOMIC_MOVE);
+            }
+        } catch (IOException failed) {
+            throw new CommandFailure(
+                    ExitCode.FAILED,
+                    "cannot restore " + file + " (" + failed.getMessage()
+                            + "), and services may be stopped: run the command again as root",
+                    failed);
+        }
+    }
+}

@@ -1,0 +1,226 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.cli.CommandFailure;
+import io.weir.cli.CommandServices;
+import io.weir.cli.setup.SetupUndo;
+import io.weir.cli.verbs.Cli;
+import io.weir.config.ConfigFile;
+import io.weir.model.Settings;
+import io.weir.testing.Run;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.lang.reflect.Proxy;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code weir setup --from} on a host with HAProxy and keepalived, and {@code weir setup --undo}. */
+class SwitchoverTest {
+
+    private static final String HAPROXY = "listen web\nmode tcp\nbind 192.0.2.80:80\nserver a 192.0.2.21:80\n";
+    private static final String EMPTY = "{:proxies []}\n";
+    private static final String KEEPALIVED = """
+            vrrp_script check_proxy {
+                script "/usr/bin/pgrep -x haproxy"
+                weight 2
+            }
+            vrrp_script check_disk {
+                script "/usr/bin/true"
+            }
+            vrrp_track_process balancer {
+                process haproxy
+            }
+            vrrp_instance one {
+                interface lo
+                virtual_router_id 5
+                advert_int 2
+                virtual_ipaddress {
+                    192.0.2.80/24
+                }
+                virtual_ipaddress_excluded {
+                    2001:DB8:0::80
+                }
+                track_script {
+                    check_proxy
+                    check_disk
+                }
+                track_process { balancer }
+                notify_master "/usr/bin/true"
+            }
+            virtual_server 192.0.2.80 53 {
+                protocol UDP
+                real_server 192.0.2.22 53 {
+                }
+            }
+            """;
+
+    @TempDir
+    private Path etc;
+
+    private final StringWriter out = new StringWriter();
+    private final StringWriter err = new StringWriter();
+    private Path keepalived;
+
+    @BeforeEach
+    void writeFiles() throws IOException {
+        write("haproxy/haproxy.cfg", HAPROXY);
+        write("weir/weir.edn", EMPTY);
+        keepalived = write("keepalived/keepalived.conf", KEEPALIVED);
+        Files.setPosixFilePermissions(keepalived, PosixFilePermissions.fromString("rw-------"));
+    }
+
+    @Test
+    void keepalived_tracks_weir_in_place_of_haproxy_and_keeps_the_rest() throws IOException {
+        switchOver("--peer", "192.0.2.2", "--shared");
+
+        String vips = "\"/usr/bin/bash /usr/lib/weir/weir-vips 192.0.2.80 2001:db8::80\"";
+        assertThat(Files.readString(keepalived).replaceAll("\\s+", " "))
+                .doesNotContain("haproxy", "check_proxy", "balancer", "notify_master " + vips)
+                .contains(
+                        "vrrp_notify_fifo /run/weir/vrrp",
+                        "track_script { check_disk }",
+                        "track_script { weir_ready weir_vips }",
+                        "vrrp_script weir_vips { script " + vips,
+                        "notify_backup " + vips,
+                        "virtual_server 192.0.2.80 53");
+        Settings settings = ConfigFile.load(etc.resolve("weir/weir.edn")).settings();
+        assertThat(settings.control().vrrpNotifyFifo()).contains(Path.of("/run/weir/vrrp"));
+        assertThat(settings.revisions()).isTrue();
+        assertThat(out.toString())
+                .contains(
+                        "With advert_int 2, connections pause for about 7.2 s",
+                        "vrrp_script check_disk: it stays",
+                        "systemctl stop keepalived && systemctl disable --now haproxy && systemctl enable weir");
+    }
+
+    @Test
+    void keepalived_finds_nothing_new_to_complain_about() throws IOException {
+        assertThat(Run.shell("keepalived --version 2>&1")).startsWith("Keepalived");
+        List<String> before = complaints();
+        switchOver();
+        assertThat(complaints()).isSubsetOf(before);
+    }
+
+    @Test
+    void a_second_setup_changes_nothing() throws IOException {
+        switchOver();
+        String first = Files.readString(keepalived);
+        switchOver();
+        assertThat(keepalived).hasContent(first);
+    }
+
+    @Test
+    void a_keepalived_file_that_cannot_be_parsed_stops_the_setup() throws IOException {
+        write("keepalived/keepalived.conf", "vrrp_instance one {\n");
+        assertThat(setup("--from", etc.resolve("haproxy/haproxy.cfg").toString()))
+                .isEqualTo(2);
+        assertThat(err.toString()).contains("keepalived.conf:1");
+        assertThat(etc.resolve("weir/weir.edn")).hasContent(EMPTY);
+    }
+
+    @Test
+    void undo_restores_the_files_from_before_the_first_of_two_setups() throws IOException {
+        switchOver();
+        switchOver("--peer", "192.0.2.2");
+        String edited = Files.readString(etc.resolve("weir/weir.edn")) + ";; edited\n";
+        write("weir/weir.edn", edited);
+
+        assertThat(setup("--undo", "--dry-run")).isZero();
+        assertThat(etc.resolve("weir/keyring")).exists();
+        assertThat(setup("--undo")).as(err.toString()).isZero();
+
+        assertThat(keepalived).hasContent(KEEPALIVED);
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(keepalived)))
+                .isEqualTo("rw-------");
+        assertThat(etc.resolve("weir/weir.edn")).hasContent(EMPTY);
+        assertThat(etc.resolve("weir/keyring")).doesNotExist();
+        assertThat(etc.resolve("weir/weir.edn.old.3")).hasContent(edited);
+        assertThat(setup("--undo")).isOne();
+        assertThat(err.toString()).contains("nothing to undo");
+    }
+
+    @Test
+    void undo_starts_keepalived_last_and_with_its_old_file_even_if_a_command_fails() {
+        switchOver();
+        List<String> commands = new ArrayList<>();
+        CommandServices services = withCommands(command -> {
+            boolean isRestored = Run.status("grep", "-q", "weir_ready", keepalived.toString()) != 0;
+            commands.add(command + (isRestored ? " (old file)" : ""));
+            return Optional.of(command + ": failed").filter(_ -> command.endsWith("haproxy"));
+        });
+
+        assertThatThrownBy(() -> new SetupUndo(etc).run(services, true, new PrintWriter(out)))
+                .isInstanceOfSatisfying(
+                        CommandFailure.class,
+                        failure -> assertThat(failure.problems()).contains("systemctl enable --now haproxy: failed"));
+        assertThat(commands)
+                .containsExactly(
+                        "systemctl stop keepalived",
+                        "systemctl disable --now weir",
+                        "weir detach --force",
+                        "systemctl enable --now haproxy (old file)",
+                        "systemctl start keepalived (old file)");
+    }
+
+    @Test
+    void undo_changes_nothing_if_a_copy_is_missing_or_the_record_is_damaged() throws IOException {
+        switchOver();
+        Files.delete(etc.resolve("keepalived/keepalived.conf.old"));
+        assertThat(setup("--undo")).isOne();
+        assertThat(err.toString()).contains("keepalived.conf.old is missing");
+
+        write("weir/setup-record", "weir-setup 1\ncreated weir/weir.edn\ncreated haproxy/haproxy.cfg\n");
+        assertThat(setup("--undo")).isOne();
+        assertThat(err.toString()).contains("setup-record:3");
+        assertThat(etc.resolve("weir/weir.edn")).content().contains("192.0.2.21");
+    }
+
+    private static CommandServices withCommands(Function<String, Optional<String>> run) {
+        Wiring real = new Wiring();
+        return (CommandServices) Proxy.newProxyInstance(
+                CommandServices.class.getClassLoader(),
+                new Class<?>[] {CommandServices.class},
+                (_, method, arguments) -> method.getName().equals("run")
+                        ? run.apply(String.join(" ", ((List<?>) arguments[0]).toArray(String[]::new)))
+                        : method.invoke(real, arguments));
+    }
+
+    /** Without the places in the file, which change. */
+    private List<String> complaints() {
+        return Run.shell("keepalived --config-test -f " + keepalived + " 2>&1 || true")
+                .lines()
+                .map(line -> line.replaceFirst("\\(.*Line [0-9]+\\) ", ""))
+                .toList();
+    }
+
+    private void switchOver(String... options) {
+        String[] from = {"--from", etc.resolve("haproxy/haproxy.cfg").toString()};
+        assertThat(setup(Stream.concat(Stream.of(from), Stream.of(options)).toArray(String[]::new)))
+                .as(err.toString())
+                .isZero();
+    }
+
+    private int setup(String... options) {
+        return new Cli(new Wiring(), new PrintWriter(out, true), new PrintWriter(err, true))
+                .run(Stream.concat(Stream.of("setup", "--etc", etc.toString(), "--yes"), Stream.of(options))
+                        .toArray(String[]::new));
+    }
+
+    private Path write(String name, String text) throws IOException {
+        Files.createDirectories(etc.resolve(name).getParent());
+        return Files.writeString(etc.resolve(name), text);
+    }
+}
