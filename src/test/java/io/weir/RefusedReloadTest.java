@@ -77,6 +77,19 @@ class RefusedReloadTest extends ReloadFixture {
     }
 
     @Test
+    void a_name_without_an_address_is_accepted_only_as_long_as_it_is_optional() {
+        String named = """
+                {:name "named" :listen {:interfaces ["eth0"] :port 81}
+                 :default-target {:host "nowhere.example" :port 80 :optional %s}}""";
+        write(WEB + named.formatted(true), "");
+        assertThat(reload()).isNotEmpty();
+        assertThat(snapshot().proxies()).hasSize(2);
+
+        write(WEB + named.formatted(false), "");
+        assertThatThrownBy(this::reload).hasMessageContaining("no address is known for nowhere.example");
+    }
+
+    @Test
     void what_the_data_path_refuses_is_taken_back_with_all_else() throws Exception {
         int port = freePort();
         write(WEB.replaceAll("10.0.0.2", "10.0.0.3"), ":metrics {:enabled true :port " + port + "}");

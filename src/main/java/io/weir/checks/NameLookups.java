@@ -12,6 +12,7 @@ import io.weir.model.Feed;
 import io.weir.model.Heap;
 import io.weir.model.HeapNeed.AddressRoom;
 import io.weir.model.IpAddress;
+import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
 import io.weir.model.Settings;
 import io.weir.model.SourceRoute.Source;
@@ -58,7 +59,7 @@ final class NameLookups implements AutoCloseable {
     /**
      * Resolves the names of the first configuration, and waits for the results.
      *
-     * @throws RefusedException if a name has no address, neither from a server nor from the cache file
+     * @throws RefusedException if a required name has no address, neither from a server nor from the cache file
      */
     void start(Desired desired) {
         watch.start().setRoom(AddressRoom.of(desired, Heap.LIMIT));
@@ -70,6 +71,8 @@ final class NameLookups implements AutoCloseable {
         Map<String, Duration> hosts =
                 refreshIntervals(desired.proxies().stream().flatMap(proxy -> proxy.names()));
         watch.setNames(hosts);
+        Set<String> required =
+                desired.proxies().stream().flatMap(Proxy::requiredHosts).collect(Collectors.toSet());
         Map<String, String> unresolved = new TreeMap<>();
         hosts.keySet().stream()
                 .sorted()
@@ -78,6 +81,12 @@ final class NameLookups implements AutoCloseable {
                         .toCompletableFuture()
                         .join())
                 .forEach(name -> requireAddress(name, unresolved));
+        unresolved.forEach((host, why) -> {
+            if (!required.contains(host)) {
+                LOG.warn("{}; it is optional, and is looked up again", why);
+            }
+        });
+        unresolved.keySet().retainAll(required);
         if (!unresolved.isEmpty()) {
             throw RefusedException.unresolved(unresolved);
         }

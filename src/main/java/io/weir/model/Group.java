@@ -3,6 +3,8 @@ package io.weir.model;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The weighted targets of a proxy or a route.
@@ -45,11 +47,26 @@ public record Group(List<Target> targets) {
                 : options().getOrDefault(target.destination(), TargetOptions.NONE);
     }
 
+    /** The host names that need no address when a node starts or a configuration is applied. */
+    public Set<Destination> optional() {
+        return AnnotatedList.note(targets, Set.of());
+    }
+
+    /** @param optional addresses, and names that are not in this group, are ignored */
+    public Group withOptional(Set<Destination> optional) {
+        Set<Destination> own = targets.stream()
+                .map(Target::destination)
+                .filter(place -> place instanceof Destination.Named && optional.contains(place))
+                .collect(Collectors.toUnmodifiableSet());
+        return new Group(AnnotatedList.of(targets, own, Set.of()));
+    }
+
     @Override
     public boolean equals(Object other) {
         return other instanceof Group group
                 && targets.equals(group.targets)
-                && options().equals(group.options());
+                && options().equals(group.options())
+                && optional().equals(group.optional());
     }
 
     @Override

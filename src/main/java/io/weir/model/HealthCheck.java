@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
  * @param type the kind of check
  * @param path of the HTTP request
  * @param interval between two checks
- * @param timeout of one check, not above the interval
+ * @param timeout of one check; it may exceed the interval, and the checks of a target never overlap
  * @param healthyThreshold how many successes in a row make the target healthy
  * @param unhealthyThreshold how many failures in a row make the target unhealthy
  * @param expectedCodes the HTTP statuses that count as a success
@@ -72,6 +72,15 @@ public record HealthCheck(
         return withCodes(AnnotatedList.of(expectedCodes, options, CheckOptions.NONE));
     }
 
+    /** Whether the check begins with a PROXY header. Empty: if its proxy sends one, and the check uses the served port. */
+    public Optional<Boolean> proxyProtocol() {
+        return AnnotatedList.note(expectedCodes, Optional.empty());
+    }
+
+    public HealthCheck withProxyProtocol(Optional<Boolean> sendsHeader) {
+        return withCodes(AnnotatedList.of(expectedCodes, sendsHeader, Optional.empty()));
+    }
+
     /** @param codes with the notes that the new check has */
     public HealthCheck withCodes(List<Integer> codes) {
         return new HealthCheck(
@@ -89,9 +98,10 @@ public record HealthCheck(
     /** Everything that tells one check from another, as text that is the same in each process. Without options it is that of earlier versions. */
     public String identity() {
         return withCodes(expectedCodes.stream().sorted().toList()).with(options()).values().stream()
-                .filter(value -> !value.equals(CheckOptions.NONE))
-                .map(Object::toString)
-                .collect(Collectors.joining("\n"));
+                        .filter(value -> !value.equals(CheckOptions.NONE))
+                        .map(Object::toString)
+                        .collect(Collectors.joining("\n"))
+                + proxyProtocol().map(sends -> "\nproxy-protocol " + sends).orElse("");
     }
 
     /** The components and the options, which the generated methods of a record would leave out. */
@@ -112,7 +122,10 @@ public record HealthCheck(
 
     @Override
     public boolean equals(Object other) {
-        return this == other || other instanceof HealthCheck check && values().equals(check.values());
+        return this == other
+                || other instanceof HealthCheck check
+                        && values().equals(check.values())
+                        && proxyProtocol().equals(check.proxyProtocol());
     }
 
     @Override

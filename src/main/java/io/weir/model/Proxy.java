@@ -177,8 +177,18 @@ public record Proxy(
 
     /** The host names of targets and of source routes. */
     public Stream<String> hosts() {
+        return withSourceHosts(names());
+    }
+
+    /** The {@link #hosts} that must have an address: all but those of {@linkplain Group#optional optional} targets. */
+    public Stream<String> requiredHosts() {
+        return withSourceHosts(groups().flatMap(
+                        group -> names(group).filter(name -> !group.optional().contains(name))));
+    }
+
+    private Stream<String> withSourceHosts(Stream<Destination.Named> names) {
         return Stream.concat(
-                names().map(Destination.Named::host),
+                names.map(Destination.Named::host),
                 sourceRoutes.stream()
                         .flatMap(route -> route.source() instanceof SourceRoute.Source.Host host
                                 ? Stream.of(host.name())
@@ -187,7 +197,11 @@ public record Proxy(
 
     /** The host names of targets with their ports; a name can occur several times. */
     public Stream<Destination.Named> names() {
-        return groups().flatMap(group -> group.targets().stream())
+        return groups().flatMap(Proxy::names);
+    }
+
+    private static Stream<Destination.Named> names(Group group) {
+        return group.targets().stream()
                 .flatMap(target ->
                         target.destination() instanceof Destination.Named named ? Stream.of(named) : Stream.of());
     }

@@ -82,8 +82,9 @@ final class RevisionRunner implements Runner {
         try {
             Desired before = present();
             Desired desired = StoredRevisions.read(revision, before.settings(), lists);
-            Set<String> hosts = desired.proxies().stream().flatMap(Proxy::hosts).collect(Collectors.toSet());
-            before.proxies().stream().flatMap(Proxy::hosts).forEach(hosts::remove);
+            Set<String> hosts =
+                    desired.proxies().stream().flatMap(Proxy::requiredHosts).collect(Collectors.toSet());
+            before.proxies().stream().flatMap(Proxy::requiredHosts).forEach(hosts::remove);
             Optional<String> refusal = unresolved.apply(hosts).stream()
                     .sorted()
                     .findFirst()

@@ -30,6 +30,10 @@ record ClientWay(Optional<ProxyProtocol> header, Optional<Detour> detour, String
         }
     }
 
+    ClientWay withHeader(Optional<ProxyProtocol> other) {
+        return new ClientWay(other, detour, proxy);
+    }
+
     static ClientWay of(Proxy proxy) {
         return new ClientWay(
                 proxy.option(ProxyOption.PROXY_PROTOCOL),

@@ -27,7 +27,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks targets periodically, and reports when one becomes healthy or unhealthy. A failed target is reported after
- * {@code interval × unhealthy-threshold + timeout} at the latest. One thread starts the checks; each check runs on its
+ * {@code interval × unhealthy-threshold + timeout} at the latest, where an interval counts as many times as it takes
+ * to cover the timeout. One thread starts the checks; each check runs on its
  * own virtual thread. Checks of the same target never overlap.
  */
 public final class HealthProber implements AutoCloseable {

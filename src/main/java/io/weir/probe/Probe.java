@@ -6,6 +6,8 @@ import io.weir.model.Endpoint;
 import io.weir.model.HealthCheck;
 import io.weir.model.HealthCheck.Type;
 import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
+import io.weir.model.ProxyProtocol;
 import io.weir.model.Target;
 import java.util.Objects;
 import java.util.Optional;
@@ -46,12 +48,17 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
         boolean isServed = target.hasPort()
                 ? port == target.port()
                 : proxy.listen().ports().stream().anyMatch(ports -> ports.contains(port));
-        return with(isServed || check.type() == Type.COMMAND ? ClientWay.of(proxy) : ClientWay.PLAIN);
+        ClientWay way = isServed || check.type() == Type.COMMAND ? ClientWay.of(proxy) : ClientWay.PLAIN;
+        return with(check.proxyProtocol().isPresent() ? way.withHeader(proxy.option(ProxyOption.PROXY_PROTOCOL)) : way);
     }
 
     /** It is kept in an {@link AnnotatedList}, because this record is released. */
     ClientWay way() {
-        return AnnotatedList.note(check.expectedCodes(), ClientWay.PLAIN);
+        ClientWay way = AnnotatedList.note(check.expectedCodes(), ClientWay.PLAIN);
+        return check.proxyProtocol()
+                .map(sends ->
+                        way.withHeader(sends ? Optional.of(way.header().orElse(ProxyProtocol.V1)) : Optional.empty()))
+                .orElse(way);
     }
 
     private Probe with(ClientWay way) {

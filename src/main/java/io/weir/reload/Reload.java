@@ -10,6 +10,7 @@ import io.weir.metrics.ReloadCounts.Result;
 import io.weir.model.Change;
 import io.weir.model.Cluster;
 import io.weir.model.Desired;
+import io.weir.model.Proxy;
 import io.weir.peers.ClusterReload;
 import io.weir.reload.ConfigSource.Wanted;
 import java.util.HashSet;
@@ -168,8 +169,9 @@ public final class Reload {
 
     /** Only new host names need an address. Names that are in use keep their addresses or wait for one. */
     private void requireNames(Wanted wanted, Desired running) {
-        Set<String> newHosts = new HashSet<>(wanted.file().hosts().values());
-        running.proxies().stream().flatMap(proxy -> proxy.hosts()).forEach(newHosts::remove);
+        Set<String> newHosts = new HashSet<>();
+        wanted.desired().proxies().stream().flatMap(Proxy::requiredHosts).forEach(newHosts::add);
+        running.proxies().stream().flatMap(Proxy::requiredHosts).forEach(newHosts::remove);
         Set<String> unknown = unresolved.apply(newHosts);
         Map<String, String> wrong = new LinkedHashMap<>();
         wanted.file().hosts().forEach((path, host) -> {

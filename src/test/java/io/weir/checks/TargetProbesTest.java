@@ -220,6 +220,15 @@ class TargetProbesTest {
     }
 
     @Test
+    void an_optional_name_without_an_address_lets_the_node_start_and_serves_once_it_has_one() throws Exception {
+        start(config(false, "{:host \"web.test\" :port 80 :optional true}"));
+        assertThat(targets().getFirst().endpoint()).isEmpty();
+
+        lookUp("web.test", List.of("10.0.0.7"));
+        await(() -> targets().getFirst().endpoint().equals(Optional.of(Endpoint.of("10.0.0.7", 80))));
+    }
+
+    @Test
     void a_name_without_an_address_stops_a_start_unless_an_earlier_process_knew_one() throws Exception {
         String target = "{:host \"web.test\" :port 80}";
         assertThatThrownBy(() -> start(config(false, target)))

@@ -45,6 +45,7 @@ import java.util.OptionalInt;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -139,12 +140,18 @@ final class RandomConfig {
             targets.add(new Target(
                     destination,
                     number(i == 0 ? 1 : 0, 65535),
-                    destination.port() == 0 ? Optional.of(noCheck()) : maybe(this::check)));
+                    destination.port() == 0
+                            ? Optional.of(noCheck())
+                            : maybe(() -> check().withProxyProtocol(maybe(random::nextBoolean)))));
             options.put(
                     destination,
                     new TargetOptions(maybe(() -> "t" + serial++), i > 0 && random.nextBoolean(), number(0, 1000)));
         }
-        return new Group(targets, options);
+        return new Group(targets, options)
+                .withOptional(targets.stream()
+                        .map(Target::destination)
+                        .filter(_ -> random.nextBoolean())
+                        .collect(Collectors.toSet()));
     }
 
     private Destination destination() {
@@ -189,7 +196,7 @@ final class RandomConfig {
                         type,
                         "/" + pick("", "health", "a?b=\"c\"\\", "ü"),
                         interval,
-                        millis(100, (int) Math.min(60_000, interval.toMillis())),
+                        millis(100, 60_000),
                         number(1, 10),
                         number(1, 10),
                         several(1, 4, () -> number(100, 599)),

@@ -7,6 +7,8 @@ import io.weir.config.ConfigFile;
 import io.weir.model.Endpoint;
 import io.weir.model.HealthCheck;
 import io.weir.model.Proxy;
+import io.weir.model.ProxyProtocol;
+import io.weir.testing.Edns;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -53,6 +55,39 @@ class ProxyHeaderTest {
                                 check.getLocalPort());
             }
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        ":v2, :port 8081 :proxy-protocol true,  V2",
+        "nil, :proxy-protocol true,             V1",
+        ":v2, :proxy-protocol false,",
+        ":v2, :port 8080,                       V2"
+    })
+    void a_check_can_override_whether_it_sends_a_header(String ofProxy, String keys, ProxyProtocol sent) {
+        Probe probe = new Probe(Endpoint.of("10.0.0.1", 8080), Edns.check(keys));
+
+        assertThat(probe.behind(proxy(ofProxy)).way().header()).isEqualTo(Optional.ofNullable(sent));
+    }
+
+    @Test
+    void the_override_is_inherited_and_makes_another_check_for_peers() {
+        HealthCheck check = ConfigFile.parse("""
+                {:proxies [{:name "web" :listen {:port 80} :health-check {:proxy-protocol false}
+                            :default-target {:ip "10.0.0.1" :port 8080 :health-check {:expected-codes [200]}}}]}
+                """, "weir.edn")
+                .proxies()
+                .getFirst()
+                .defaultGroup()
+                .targets()
+                .getFirst()
+                .healthCheck()
+                .orElseThrow();
+        HealthCheck plain = check.withProxyProtocol(Optional.empty());
+
+        assertThat(check.proxyProtocol()).contains(false);
+        assertThat(check).isNotEqualTo(plain);
+        assertThat(check.identity()).isNotEqualTo(plain.identity());
     }
 
     /** All that came before the check ended its connection, which it may do by a reset. */

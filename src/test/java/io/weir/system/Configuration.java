@@ -224,7 +224,7 @@ record Configuration(Scenario scenario, Version version) {
         List<String> keys = new ArrayList<>();
         keys.add(
                 service.has(HOST_NAMES)
-                        ? ":host \"%s\" :dns-refresh-seconds 5".formatted(hostName(address, family))
+                        ? ":host \"%s\" :dns-refresh-seconds 5 :optional true".formatted(hostName(address, family))
                         : ":ip \"%s\"".formatted(address.text(family)));
         if (service.targetsHavePort()) {
             keys.add(":port " + service.targetPort(service.ports(proxy).getFirst()));

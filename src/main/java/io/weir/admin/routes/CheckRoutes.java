@@ -17,11 +17,6 @@ import java.util.Optional;
 /** Single checks of any address, with the keys of {@code :health-check}. Their results have no effect. */
 final class CheckRoutes {
 
-    private static final String INTERVAL = "interval-ms";
-
-    /** A single check has no interval. This one allows every timeout. */
-    private static final int LONGEST_TIMEOUT_MS = 60_000;
-
     private final ManagedNode node;
 
     CheckRoutes(ManagedNode node) {
@@ -51,7 +46,6 @@ final class CheckRoutes {
         Optional<String> proxy = text(keys, "proxy");
         Probe base =
                 proxy.map(name -> configured(name, target)).orElseGet(() -> new Probe(target, HealthCheck.DEFAULT));
-        keys.putIfAbsent(INTERVAL, LONGEST_TIMEOUT_MS);
         HealthCheck check = node.config().healthCheck(keys, base.check());
         if (check.type() == Type.COMMAND) {
             throw Refusal.invalid("type", "a command runs only for a configured target: POST to its own check");

@@ -60,7 +60,8 @@ record OneTargetRoutes(ManagedNode node) {
             Map<Destination, TargetOptions> options =
                     new HashMap<>(proxy.defaultGroup().options());
             options.keySet().retainAll(next.stream().map(Target::destination).toList());
-            Proxy changed = proxy.withDefaultGroup(new Group(next, options));
+            Proxy changed = proxy.withDefaultGroup(
+                    new Group(next, options).withOptional(proxy.defaultGroup().optional()));
             return new Desired(
                     before.proxies().stream()
                             .map(one -> one.name().equals(name) ? changed : one)

@@ -114,6 +114,10 @@ final class HealthTrust {
         return assignment
                 .check(target)
                 .map(check -> check.interval()
+                        // A slow check skips the times at which it is still running.
+                        .multipliedBy(Math.ceilDiv(
+                                check.timeout().toMillis(),
+                                Math.max(1, check.interval().toMillis())))
                         .multipliedBy(check.healthyThreshold())
                         .plus(check.timeout())
                         .toMillis())

@@ -19,7 +19,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /** Reads and writes the targets of a group: a string or a map for one target, a vector for several. */
 public final class GroupKind implements Kind<Group> {
@@ -56,7 +58,9 @@ public final class GroupKind implements Kind<Group> {
     @Override
     public List<Map<String, Object>> write(Group group) {
         return MappedList.of(
-                group.targets(), target -> TargetKeys.STRUCTURE.write(new Member(target, group.options(target))));
+                group.targets(),
+                target -> TargetKeys.STRUCTURE.write(new Member(
+                        target, group.options(target), group.optional().contains(target.destination()))));
     }
 
     @Override
@@ -94,8 +98,12 @@ public final class GroupKind implements Kind<Group> {
                 drafts.stream().flatMap(draft -> draft.member().stream()).toList();
         Map<Destination, TargetOptions> options = new HashMap<>();
         members.forEach(member -> options.put(member.target().destination(), member.options()));
+        Set<Destination> optional = members.stream()
+                .filter(Member::isOptional)
+                .map(member -> member.target().destination())
+                .collect(Collectors.toSet());
         return members.size() == values.size()
-                ? Optional.of(new Group(members.stream().map(Member::target).toList(), options))
+                ? Optional.of(new Group(members.stream().map(Member::target).toList(), options).withOptional(optional))
                 : Optional.empty();
     }
 

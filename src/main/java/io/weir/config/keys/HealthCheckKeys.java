@@ -36,7 +36,9 @@ public final class HealthCheckKeys {
                 keys.key("path", "of the HTTP request").optional(PATH, HealthCheck::path),
                 keys.key("interval-ms", "between two checks")
                         .optional(Kind.millis(1000, 300_000), HealthCheck::interval),
-                keys.key("timeout-ms", "of one check, not above the interval")
+                keys.key(
+                                "timeout-ms",
+                                "of one check; it may exceed the interval, and the checks of a target never overlap")
                         .optional(Kind.millis(100, 60_000), HealthCheck::timeout),
                 keys.key("healthy-threshold", "successes in a row").optional(thresholds, HealthCheck::healthyThreshold),
                 keys.key("unhealthy-threshold", "failures in a row")
@@ -52,17 +54,16 @@ public final class HealthCheckKeys {
                 keys.key("verify-tls", "whether a certificate must be valid")
                         .optional(Kind.flag(), HealthCheck::verifyTls));
         check = check.with(CheckOptionKeys.read(keys.part(HealthCheck::options), check.type()));
+        check = check.withProxyProtocol(keys.key(
+                        "proxy-protocol",
+                        "whether a check over TCP begins with a PROXY header: the proxy's version, or else version 1")
+                .maybe(Kind.flag(), "as the proxy, but none to another `:port`", HealthCheck::proxyProtocol)
+                .or(() -> keys.defaults().flatMap(HealthCheck::proxyProtocol)));
         keys.close();
         if (check.type() == HealthCheck.Type.COMMAND
                 && check.options().command().isEmpty()
                 && !keys.has("command")) {
             return keys.refuse("command", "is missing; write the name of a program under :commands");
-        }
-        if (check.timeout().compareTo(check.interval()) > 0) {
-            return keys.refuse(
-                    "timeout-ms",
-                    check.timeout().toMillis() + " is above the interval; a timeout is at most the interval-ms, here "
-                            + check.interval().toMillis());
         }
         return Optional.of(check);
     }

@@ -50,7 +50,7 @@ public final class TargetKeys {
             .checked(TargetKeys::refuseNoHost);
 
     /** A target with what its group says about it. */
-    public record Member(Target target, TargetOptions options) {}
+    public record Member(Target target, TargetOptions options, boolean isOptional) {}
 
     /** For writing, and for the schema. {@link #read} needs the defaults of the proxy. */
     public static final Structure<Member> STRUCTURE = Structure.<Member>of(
@@ -84,10 +84,11 @@ public final class TargetKeys {
             Optional<Destination> destination,
             Optional<Integer> weight,
             Optional<HealthCheck> check,
-            TargetOptions options) {
+            TargetOptions options,
+            boolean isOptional) {
         Optional<Member> member() {
             return destination.flatMap(
-                    place -> weight.map(share -> new Member(new Target(place, share, check), options)));
+                    place -> weight.map(share -> new Member(new Target(place, share, check), options, isOptional)));
         }
     }
 
@@ -124,8 +125,20 @@ public final class TargetKeys {
         Optional<HealthCheck> check = keys.key("health-check", "HEALTH-CHECK of this target")
                 .maybe(healthCheck, "the proxy's", Target::healthCheck);
         TargetOptions options = options(member.part(Member::options));
+        boolean isOptional = member.key("optional", "a start or a change succeeds while its `:host` has no address")
+                .maybe(Kind.flag(), "`false`", one -> Optional.of(true).filter(_ -> one.isOptional()))
+                .orElse(false);
         keys.close();
-        return new Draft(member, destination, keys.has("weight") ? weight : Optional.of(EQUAL_WEIGHT), check, options);
+        if (isOptional && keys.has("ip")) {
+            keys.refuse("optional", "only a target with a :host can lack an address; leave it out");
+        }
+        return new Draft(
+                member,
+                destination,
+                keys.has("weight") ? weight : Optional.of(EQUAL_WEIGHT),
+                check,
+                options,
+                isOptional);
     }
 
     private static TargetOptions options(Keys<TargetOptions> keys) {

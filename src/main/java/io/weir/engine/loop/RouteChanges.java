@@ -55,6 +55,7 @@ final class RouteChanges {
             return equals(other)
                     || persistent == other.persistent
                             && group.options().equals(other.group.options())
+                            && group.optional().equals(other.group.optional())
                             && Set.copyOf(group.targets()).equals(Set.copyOf(other.group.targets()));
         }
     }
