@@ -66,6 +66,7 @@ final class AdminApiSetup {
             Configurations configurations) {
         return new ManagedNode(
                 loadBalancer,
+                loadBalancer.operations()::setWeight,
                 loadBalancer.connections(),
                 loadBalancer.persistence(),
                 loadBalancer.pools().loads(),

@@ -108,7 +108,7 @@ public final class LoadBalancer implements Operations {
     private final StateKeeper keeper;
     private final TargetProbes probes;
     private final EngineOperations local;
-    private volatile Operations operations;
+    private volatile EngineOperations operations;
     private volatile Optional<SharedConfiguration> shared = Optional.empty();
     private final FlowStatistics statistics;
     private final Connections connections;
@@ -266,6 +266,10 @@ public final class LoadBalancer implements Operations {
                 new SharedConfiguration(own, stored, clusterService, local, probes::unresolved, counts),
                 SharedConfiguration::close));
         revisions().ifPresent(revisions -> operations = local.revisedBy(revisions::change));
+    }
+
+    EngineOperations operations() {
+        return operations;
     }
 
     SharedConfiguration shared() {

@@ -11,6 +11,7 @@ import io.weir.model.BgpStatus;
 import io.weir.model.Change;
 import io.weir.model.IpAddress;
 import io.weir.model.Outage;
+import io.weir.model.SourceRoute.Source;
 import io.weir.model.SourceUse;
 import io.weir.model.Subscription;
 import io.weir.policy.VipRole;
@@ -26,6 +27,7 @@ import java.util.function.Supplier;
  * The node that the admin API manages.
  *
  * @param operations the Java API
+ * @param weights changes the weight of one target
  * @param connections the connections in the flow table
  * @param persistence the stored clients
  * @param load of the targets
@@ -49,6 +51,7 @@ import java.util.function.Supplier;
  */
 public record ManagedNode(
         Operations operations,
+        Weights weights,
         Connections connections,
         Persistence persistence,
         TargetLoads load,
@@ -69,6 +72,13 @@ public record ManagedNode(
         Predicate<IpAddress> isOwn,
         RefusedCalls refused,
         String version) {
+
+    /** Changes one weight, and leaves the rest of the group as it is at that moment. */
+    @FunctionalInterface
+    public interface Weights {
+        /** Without a source and a host name, the target is in the proxy's default group. */
+        void set(String proxy, Optional<Source> source, Optional<String> hostname, String target, int weight);
+    }
 
     /** A node in standby takes no VIP, also after a reboot. */
     public interface Standby {

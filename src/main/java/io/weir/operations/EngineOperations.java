@@ -76,6 +76,11 @@ public final class EngineOperations implements Operations {
         return outcome(resolve(desired.proxies().stream().flatMap(Proxy::hosts)), new Event.Replace(desired));
     }
 
+    /** Changes one weight in one step, so that a concurrent change of the same group is not undone. See {@link Event.SetWeight}. */
+    public void setWeight(String proxy, Optional<Source> source, Optional<String> hostname, String target, int weight) {
+        change(Stream.empty(), new Event.SetWeight(proxy, source, hostname, target, weight));
+    }
+
     private void change(Stream<String> hosts, Event.Command command) {
         Event.NamesResolved names = resolve(hosts);
         reviser.ifPresentOrElse(

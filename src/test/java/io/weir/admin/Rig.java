@@ -6,7 +6,6 @@ import io.weir.admin.routes.EventStreams;
 import io.weir.admin.routes.RouteTable;
 import io.weir.admin.server.AdminServer;
 import io.weir.api.Connections;
-import io.weir.api.Operations;
 import io.weir.api.Stats;
 import io.weir.config.ConfigException;
 import io.weir.config.ConfigFile;
@@ -125,7 +124,7 @@ public final class Rig implements AutoCloseable {
     /** Targets that other nodes check. */
     public final Map<ProxyTarget, Set<NodeId>> elsewhere = new ConcurrentHashMap<>();
 
-    public final Operations operations = new EngineOperations(engine, new Canned(lookups, elsewhere), () -> {});
+    public final EngineOperations operations = new EngineOperations(engine, new Canned(lookups, elsewhere), () -> {});
     public final AdminServer admin;
     private final HttpClient client = HttpClient.newHttpClient();
 
@@ -255,6 +254,7 @@ public final class Rig implements AutoCloseable {
     public ManagedNode node() {
         return new ManagedNode(
                 operations,
+                operations::setWeight,
                 connections,
                 new StoredClients(persistence, engine::snapshot),
                 new TargetLoads() {

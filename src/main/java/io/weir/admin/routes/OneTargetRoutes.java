@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 record OneTargetRoutes(ManagedNode node) {
 
     private static final String PATH = "proxies/{name}/targets/{target}";
-    private static final int MAX_WEIGHT = 65_535;
+    static final int MAX_WEIGHT = 65_535;
 
     List<Route> routes() {
         return Stream.of(

@@ -11,9 +11,11 @@ import io.weir.model.HeapNeed;
 import io.weir.model.MappedList;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
+import io.weir.model.SourceRoute.Source;
 import io.weir.setup.BackendDraft;
 import io.weir.setup.TunnelPath;
 import java.util.List;
+import java.util.Optional;
 
 /** The proxies. */
 final class ProxyRoutes {
@@ -53,7 +55,15 @@ final class ProxyRoutes {
                         .with("name", "of the proxy")
                         .takes(Shape.config("Targets"))
                         .answers(Shape.of(ProxyView.class))
-                        .by(this::replaceTargets));
+                        .by(this::replaceTargets),
+                Route.put("proxies/{name}/weights/{target}", "Change the weight of one target, and nothing else")
+                        .with("name", "of the proxy")
+                        .with("target", "its destination as the API lists it, or its :name")
+                        .query("weight", "0 to " + OneTargetRoutes.MAX_WEIGHT, Shape.of(int.class))
+                        .query("source", "the source route that has the target", Shape.of(String.class))
+                        .query("sni-hostname", "the SNI route that has the target", Shape.of(String.class))
+                        .answers(Shape.of(ProxyView.class))
+                        .by(this::setWeight));
     }
 
     /**
@@ -96,6 +106,20 @@ final class ProxyRoutes {
         String name = request.path("name");
         node.operations().proxies().remove(name);
         return Answer.done("proxy '" + name + "' is removed; its established connections go on");
+    }
+
+    private Answer setWeight(Request request) {
+        String name = request.path("name");
+        require(node, name);
+        Optional<Source> source = request.query("source").map(node.config()::source);
+        Optional<String> hostname = request.query("sni-hostname").map(node.config()::sniHostname);
+        if (source.isPresent() && hostname.isPresent()) {
+            throw Refusal.invalid("?source", "write either source or sni-hostname");
+        }
+        int weight = request.wholeQuery("weight", 0, OneTargetRoutes.MAX_WEIGHT)
+                .orElseThrow(() -> Refusal.invalid("?weight", "is missing"));
+        node.weights().set(name, source, hostname, request.path("target"), weight);
+        return Answer.ok(find(name));
     }
 
     private Answer replaceTargets(Request request) {

@@ -53,6 +53,16 @@ public sealed interface Event {
     /** Other targets or weights: of a source route, or of the default group when {@code route} is empty. */
     record ReplaceTargets(String proxy, Optional<SourceRoute.Source> route, Group group) implements Command {}
 
+    /**
+     * Changes the weight of one target, and nothing else of its group. Without a source and a host name, that is the default group.
+     *
+     * @param hostname the name of an SNI route, as {@link SniRoute} has it
+     * @param target the destination's text, or the target's name
+     */
+    record SetWeight(
+            String proxy, Optional<SourceRoute.Source> source, Optional<String> hostname, String target, int weight)
+            implements Command {}
+
     record AddSniRoute(String proxy, SniRoute route) implements Command {}
 
     /** Takes the place of the route with the same name. */

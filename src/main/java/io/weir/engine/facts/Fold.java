@@ -9,6 +9,7 @@ import io.weir.model.Group;
 import io.weir.model.Proxy;
 import io.weir.model.SourceRoute;
 import io.weir.model.SourceRoute.Source;
+import io.weir.model.Target;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -34,11 +35,15 @@ public final class Fold {
                 replaced(state, remove.proxy(), proxy -> proxy.withSourceRoutes(minus(proxy, remove.source())));
             case Event.ReplaceTargets replace ->
                 replaced(state, replace.proxy(), proxy -> regrouped(proxy, replace.route(), replace.group()));
+            case Event.SetWeight set -> replaced(state, set.proxy(), proxy -> reweighted(proxy, set));
             case Event.AddSniRoute add -> replaced(state, add.proxy(), proxy -> SniRouteFold.added(proxy, add));
             case Event.ReplaceSniRoute replace ->
                 replaced(state, replace.proxy(), proxy -> SniRouteFold.replaced(proxy, replace));
             case Event.ReplaceSniTargets replace ->
-                replaced(state, replace.proxy(), proxy -> SniRouteFold.regrouped(proxy, replace));
+                replaced(
+                        state,
+                        replace.proxy(),
+                        proxy -> SniRouteFold.regrouped(proxy, replace.hostname(), _ -> replace.group()));
             case Event.RemoveSniRoute remove ->
                 replaced(state, remove.proxy(), proxy -> SniRouteFold.removed(proxy, remove));
             case Event.AttachInterfaces attach -> attached(state, attach.names());
@@ -179,6 +184,30 @@ public final class Fold {
         SourceRoute before = routes.get(position);
         routes.set(position, new SourceRoute(before.source(), group, before.sessionPersistence()));
         return proxy.withSourceRoutes(routes);
+    }
+
+    private static Proxy reweighted(Proxy proxy, Event.SetWeight set) {
+        if (set.hostname().isPresent()) {
+            return SniRouteFold.regrouped(proxy, set.hostname().get(), group -> reweighted(group, set));
+        }
+        Group group = set.source()
+                .map(source -> proxy.sourceRoutes().get(position(proxy, source)).group())
+                .orElse(proxy.defaultGroup());
+        return regrouped(proxy, set.source(), reweighted(group, set));
+    }
+
+    private static Group reweighted(Group group, Event.SetWeight set) {
+        List<Target> targets = new ArrayList<>(group.targets());
+        for (int i = 0; i < targets.size(); i++) {
+            Target target = targets.get(i);
+            if (target.destination().text().equalsIgnoreCase(set.target())
+                    || group.options(target).name().equals(Optional.of(set.target()))) {
+                targets.set(i, new Target(target.destination(), set.weight(), target.healthCheck()));
+                return new Group(targets, group.options());
+            }
+        }
+        throw new RefusedException(
+                Reason.UNKNOWN_TARGET, "that group of proxy '" + set.proxy() + "' has no target " + set.target());
     }
 
     private static State attached(State state, List<String> names) {

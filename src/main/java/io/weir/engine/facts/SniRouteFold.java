@@ -2,11 +2,13 @@ package io.weir.engine.facts;
 
 import io.weir.engine.RefusedException;
 import io.weir.engine.RefusedException.Reason;
+import io.weir.model.Group;
 import io.weir.model.Proxy;
 import io.weir.model.SniRoute;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 
 /** A proxy after a command about its SNI routes. */
 final class SniRouteFold {
@@ -22,9 +24,10 @@ final class SniRouteFold {
         return edited(proxy, routes -> routes.set(position, replace.route()));
     }
 
-    static Proxy regrouped(Proxy proxy, Event.ReplaceSniTargets replace) {
-        int position = position(proxy, replace.hostname());
-        return edited(proxy, routes -> routes.set(position, routes.get(position).withGroup(replace.group())));
+    static Proxy regrouped(Proxy proxy, String hostname, UnaryOperator<Group> change) {
+        int position = position(proxy, hostname);
+        SniRoute route = proxy.sniRoutes().get(position);
+        return edited(proxy, routes -> routes.set(position, route.withGroup(change.apply(route.group()))));
     }
 
     static Proxy removed(Proxy proxy, Event.RemoveSniRoute remove) {

@@ -173,6 +173,12 @@ class ContractTest {
                         201),
                 new Call("GET", api + "proxies/{name}/backend", api + "proxies/a/backend", "", 200),
                 new Call("PUT", api + "proxies/{name}/targets", api + "proxies/a/targets", "[" + target + "]", 200),
+                new Call(
+                        "PUT",
+                        api + "proxies/{name}/weights/{target}",
+                        api + "proxies/a/weights/10.0.0.9:80?weight=7",
+                        "",
+                        200),
                 new Call("DELETE", api + "proxies/{name}", api + "proxies/a", "", 200),
                 new Call("GET", api + "proxies/{name}/routes", api + "proxies/web/routes", "", 200),
                 new Call(

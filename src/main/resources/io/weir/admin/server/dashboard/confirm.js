@@ -1,7 +1,7 @@
 // Nothing is changed without a question, which says what will come of it.
 
 import { byId, say, show } from './dom.js';
-import { call, get } from './api.js';
+import { call } from './api.js';
 import { isLast } from './model.js';
 import { count, plural } from './words.js';
 
@@ -40,17 +40,11 @@ function askWeight(row, rows) {
   say(byId('confirm-yes'), 'Set weight');
 }
 
-/** The API replaces a group as a whole, so it is read anew just before. */
 async function weigh(row, weight) {
-  const path = `proxies/${encodeURIComponent(row.proxy)}`;
-  const proxy = await get(path);
-  const route = row.hostname ? proxy['sni-routes'].find((one) => one['sni-hostname'] === row.hostname) : proxy['source-routes'].find((one) => one.source === row.source);
-  const part = row.hostname ? `/sni-routes/${encodeURIComponent(row.hostname)}` : row.source ? `/routes/${encodeURIComponent(row.source)}` : '';
-  const group = part ? route : proxy;
-  const index = [...new Set(group?.targets.map((one) => one['target-id']))].indexOf(row.destination);
-  if (index < 0) throw new Error('the target has been removed meanwhile');
-  const targets = group.config[part ? 'targets' : 'default-target'];
-  await call('PUT', `${path}${part}/targets`, targets.with(index, { ...targets[index], weight }));
+  const query = new URLSearchParams({ weight });
+  if (row.hostname) query.set('sni-hostname', row.hostname);
+  else if (row.source) query.set('source', row.source);
+  await call('PUT', `proxies/${encodeURIComponent(row.proxy)}/weights/${encodeURIComponent(row.destination)}?${query}`);
 }
 
 function askDrain(row, action, rows) {
