@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Requests a reload from the node on a pin path by SIGHUP, and waits for the result in the node's reload record. */
@@ -16,6 +17,11 @@ public final class ReloadSignal {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final long POLL_MS = 10;
+
+    /** A hexadecimal mask whose lowest bit is signal 1. A JVM that starts with SIGHUP ignored keeps ignoring it. */
+    private static final Pattern IGNORES_HANG_UP = Pattern.compile("SigIgn:.*[13579bdf]");
+
+    private static final Pattern STOPPED = Pattern.compile("State:\\s+T .*");
 
     private ReloadSignal() {}
 
@@ -29,7 +35,7 @@ public final class ReloadSignal {
         if (node.isEmpty()) {
             return Optional.empty();
         }
-        if (ignoresHangUp(node.get().pid())) {
+        if (hasStatus(node.get().pid(), IGNORES_HANG_UP)) {
             throw new IllegalStateException("weir (process " + node.get().pid()
                     + ") ignores SIGHUP, as nohup has it: reload by POST /api/v1/reload, or start it with setsid");
         }
@@ -47,20 +53,20 @@ public final class ReloadSignal {
             if (!node.get().isAlive()) {
                 throw new IllegalStateException("weir (process " + node.get().pid() + ") has ended: see its log");
             }
+            if (hasStatus(node.get().pid(), STOPPED)) {
+                throw new IllegalStateException("weir (process " + node.get().pid()
+                        + ") is stopped by a signal, and reloads when it continues: send it SIGCONT, or restart it");
+            }
             TimeUnit.MILLISECONDS.sleep(POLL_MS);
         }
         throw new IllegalStateException("weir (process " + node.get().pid()
                 + ") was told to reload, and has not said in " + TIMEOUT.toSeconds() + " s how that went: see its log");
     }
 
-    /**
-     * SigIgn in proc(5) is a hexadecimal mask whose lowest bit is signal 1. A JVM that starts with SIGHUP ignored keeps
-     * ignoring it.
-     */
-    private static boolean ignoresHangUp(long pid) {
+    /** Whether a line of the process's status in proc(5) matches. */
+    private static boolean hasStatus(long pid, Pattern line) {
         try (Stream<String> lines = Files.lines(Path.of("/proc", Long.toString(pid), "status"))) {
-            return lines.filter(line -> line.startsWith("SigIgn:"))
-                    .anyMatch(line -> line.strip().matches(".*[13579bdf]"));
+            return lines.anyMatch(line.asMatchPredicate());
         } catch (IOException | UncheckedIOException ended) {
             return false; // the process has ended; the caller finds out below
         }

@@ -11,15 +11,12 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.OutputStream;
-import java.net.ConnectException;
 import java.net.HttpURLConnection;
 import java.net.Proxy;
 import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.net.URLEncoder;
-import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
-import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -32,7 +29,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocketFactory;
 
 /**
@@ -42,20 +38,26 @@ import javax.net.ssl.SSLSocketFactory;
 public final class NodeClient {
 
     private static final String API = "/api/v1/";
-    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
+    static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
 
     /** Longer than the longest health check of a target. */
-    private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(75);
+    static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(75);
 
     private static final int PREFIX_BYTES = 256;
 
     private final NodeAddress address;
+    private final Watchdog watchdog;
     private final Optional<SSLSocketFactory> tls;
 
     private record Response(int status, byte[] body) {}
 
     /** @throws CommandFailure if there is no admin API to call */
     public NodeClient(NodeAddress address) {
+        this(address, Watchdog.DEFAULT);
+    }
+
+    NodeClient(NodeAddress address, Watchdog watchdog) {
+        this.watchdog = watchdog;
         address.without().ifPresent(why -> {
             throw new CommandFailure(ExitCode.UNREACHABLE, why);
         });
@@ -144,6 +146,10 @@ public final class NodeClient {
      * @return whether it was the reader that ended
      */
     public boolean stream(String path, Predicate<JsonNode> reader) {
+        return watchdog.await(() -> readEvents(path, reader), this::probeTimesOut, () -> frozen(false));
+    }
+
+    private boolean readEvents(String path, Predicate<JsonNode> reader) {
         try {
             HttpURLConnection http = request("POST", API + path, 0);
             http.getOutputStream().close();
@@ -171,8 +177,7 @@ public final class NodeClient {
                 http.disconnect();
             }
         } catch (IOException failed) {
-            throw new CommandFailure(
-                    ExitCode.UNREACHABLE, "cannot reach the node at " + address.url() + ": " + why(failed), failed);
+            throw Unreachable.failure(address, failed);
         }
     }
 
@@ -214,6 +219,33 @@ public final class NodeClient {
 
     /** @param prefix gets the first bytes of the answer while the others are still on their way */
     private Response send(String method, String path, Optional<Map<String, ?>> body, Consumer<byte[]> prefix) {
+        return watchdog.await(
+                () -> exchange(method, path, body, prefix), this::probeTimesOut, () -> frozen(!method.equals("GET")));
+    }
+
+    private boolean probeTimesOut(Duration timeout) {
+        try {
+            HttpURLConnection http = request("GET", "/health", 0);
+            http.setConnectTimeout((int) timeout.toMillis());
+            http.setReadTimeout((int) timeout.toMillis());
+            http.getResponseCode();
+            http.disconnect();
+            return false;
+        } catch (IOException failed) {
+            // A reload that moves the API closes the port, and still answers its own request.
+            return failed instanceof SocketTimeoutException;
+        }
+    }
+
+    private CommandFailure frozen(boolean isChange) {
+        return new CommandFailure(
+                ExitCode.UNREACHABLE,
+                "the node at " + address.url()
+                        + " took the connection, and does not answer: its process is stopped or hangs; see its log, or restart it"
+                        + (isChange ? ". The request may still take effect when it continues" : ""));
+    }
+
+    private Response exchange(String method, String path, Optional<Map<String, ?>> body, Consumer<byte[]> prefix) {
         try {
             byte[] content = body.map(Json::write).orElse("").getBytes(StandardCharsets.UTF_8);
             HttpURLConnection http = request(method, path, content.length);
@@ -233,8 +265,7 @@ public final class NodeClient {
                 return new Response(status, answer.toByteArray());
             }
         } catch (IOException failed) {
-            throw new CommandFailure(
-                    ExitCode.UNREACHABLE, "cannot reach the node at " + address.url() + ": " + why(failed), failed);
+            throw Unreachable.failure(address, failed);
         }
     }
 
@@ -263,39 +294,6 @@ public final class NodeClient {
         }
 
         return http;
-    }
-
-    private String why(IOException failed) {
-        return switch (failed) {
-            case SocketTimeoutException silent
-            when String.valueOf(silent.getMessage()).startsWith("Connect") ->
-                "no answer within " + CONNECT_TIMEOUT.toSeconds() + " s; is the host up?";
-            case SocketTimeoutException _ ->
-                "it took the connection, and did not answer within " + ANSWER_TIMEOUT.toSeconds() + " s";
-            case UnknownHostException _ -> "no address is known for its name";
-            case ConnectException _ ->
-                "connection refused; does 'weir run' run there with :admin-api {:enabled true}? --url or -c name another one";
-            case SSLException refused
-            when refused.getCause() instanceof CertificateException ->
-                "its certificate is not trusted (" + innermost(refused).getMessage() + "); "
-                        + (isForAnotherName(refused)
-                                ? "it must have " + address.url().getHost() + " as a subjectAltName"
-                                : "name its authority with --ca-file");
-            case SSLException _ ->
-                "the TLS handshake failed (" + failed.getMessage() + "); an admin API without :tls needs http://";
-            default ->
-                failed.getMessage() + "; is that the address of an admin API, and does one with :tls have https://?";
-        };
-    }
-
-    private static Throwable innermost(Throwable failed) {
-        return failed.getCause() == null ? failed : innermost(failed.getCause());
-    }
-
-    /** Java has no type for this, but says so in each of its messages about names. */
-    private static boolean isForAnotherName(SSLException refused) {
-        String why = String.valueOf(refused.getMessage());
-        return why.contains("subject alternative") || why.contains("No name matching");
     }
 
     private JsonNode parsed(Response response) {

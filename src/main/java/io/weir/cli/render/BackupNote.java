@@ -3,6 +3,7 @@ package io.weir.cli.render;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.cli.CommandFailure;
+import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
 import java.util.Optional;
 
@@ -17,6 +18,9 @@ public final class BackupNote {
         try {
             vips = node.get("status").path("vips");
         } catch (CommandFailure failed) {
+            if (failed.exitCode() == ExitCode.UNREACHABLE) {
+                throw failed; // the command's own request would wait as long again
+            }
             // The command's own request says what is wrong with the node.
             return Optional.empty();
         }

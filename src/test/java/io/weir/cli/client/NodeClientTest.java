@@ -13,6 +13,8 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -41,6 +43,7 @@ class NodeClientTest {
             handler.handle(exchange);
             exchange.close();
         });
+        server.setExecutor(Thread.ofPlatform().daemon()::start);
         server.start();
         FakeCommandServices services = new FakeCommandServices();
         services.environment.put(
@@ -132,5 +135,38 @@ class NodeClientTest {
 
     private static void isUnreachable(CommandFailure failure) {
         assertThat(failure.exitCode()).isEqualTo(ExitCode.UNREACHABLE);
+    }
+
+    @Test
+    void every_kind_of_request_gives_up_on_a_frozen_node() throws IOException {
+        CompletableFuture<Void> thawed = new CompletableFuture<Void>().orTimeout(30, TimeUnit.SECONDS);
+        NodeClient client = new NodeClient(
+                clientOf(_ -> thawed.join()).address(), new Watchdog(Duration.ofMillis(20), Duration.ofMillis(50)));
+
+        assertThatThrownBy(() -> client.get("status"))
+                .isInstanceOfSatisfying(CommandFailure.class, NodeClientTest::isUnreachable)
+                .hasMessageEndingWith("its process is stopped or hangs; see its log, or restart it");
+        assertThatThrownBy(() -> client.ask("status").answer()).hasMessageContaining("stopped or hangs");
+        assertThatThrownBy(() -> client.stream("trace", _ -> true)).hasMessageContaining("stopped or hangs");
+        assertThatThrownBy(() -> client.post("reload")).hasMessageContaining("may still take effect");
+        assertThat(thawed.complete(null)).isTrue();
+    }
+
+    @Test
+    void a_slow_request_is_awaited_while_the_node_answers_probes() throws IOException {
+        CompletableFuture<Void> probed = new CompletableFuture<Void>().orTimeout(30, TimeUnit.SECONDS);
+        NodeAddress address = clientOf(exchange -> {
+                    if (exchange.getRequestMethod().equals("POST")) {
+                        probed.join();
+                    } else if (Collections.frequency(requests, "GET /health") == 3) {
+                        probed.complete(null);
+                    }
+                    exchange.sendResponseHeaders(200, 0);
+                    send(exchange, "{\"success\": true}");
+                })
+                .address();
+        NodeClient client = new NodeClient(address, new Watchdog(Duration.ofMillis(20), Duration.ofSeconds(30)));
+
+        assertThat(client.post("cluster/sync").path("success").asBoolean()).isTrue();
     }
 }

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cli.client;
+
+import io.weir.cli.CommandFailure;
+import io.weir.cli.ExitCode;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
+import java.security.cert.CertificateException;
+import javax.net.ssl.SSLException;
+
+/** Explains why a request did not reach a node. */
+final class Unreachable {
+
+    private Unreachable() {}
+
+    static CommandFailure failure(NodeAddress address, IOException failed) {
+        return new CommandFailure(
+                ExitCode.UNREACHABLE,
+                "cannot reach the node at " + address.url() + ": " + why(address, failed),
+                failed);
+    }
+
+    private static String why(NodeAddress address, IOException failed) {
+        return switch (failed) {
+            case SocketTimeoutException silent
+            when String.valueOf(silent.getMessage()).startsWith("Connect") ->
+                "no answer within " + NodeClient.CONNECT_TIMEOUT.toSeconds() + " s; is the host up?";
+            case SocketTimeoutException _ ->
+                "it took the connection, and did not answer within " + NodeClient.ANSWER_TIMEOUT.toSeconds() + " s";
+            case UnknownHostException _ -> "no address is known for its name";
+            case ConnectException _ ->
+                "connection refused; does 'weir run' run there with :admin-api {:enabled true}? --url or -c name another one";
+            case SSLException refused
+            when refused.getCause() instanceof CertificateException ->
+                "its certificate is not trusted (" + innermost(refused).getMessage() + "); "
+                        + (isForAnotherName(refused)
+                                ? "it must have " + address.url().getHost() + " as a subjectAltName"
+                                : "name its authority with --ca-file");
+            case SSLException _ ->
+                "the TLS handshake failed (" + failed.getMessage() + "); an admin API without :tls needs http://";
+            default ->
+                failed.getMessage() + "; is that the address of an admin API, and does one with :tls have https://?";
+        };
+    }
+
+    private static Throwable innermost(Throwable failed) {
+        return failed.getCause() == null ? failed : innermost(failed.getCause());
+    }
+
+    /** Java has no type for this, but says so in each of its messages about names. */
+    private static boolean isForAnotherName(SSLException refused) {
+        String why = String.valueOf(refused.getMessage());
+        return why.contains("subject alternative") || why.contains("No name matching");
+    }
+}
