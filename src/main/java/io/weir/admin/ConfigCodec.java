@@ -28,6 +28,9 @@ public interface ConfigCodec {
     /** The whole configuration, without secrets. */
     Map<String, Object> tree(Desired desired);
 
+    /** The same without the arguments of programs, for callers who may only read. */
+    Map<String, Object> readOnlyTree(Desired desired);
+
     Map<String, Object> tree(Proxy proxy);
 
     Map<String, Object> tree(SourceRoute route);

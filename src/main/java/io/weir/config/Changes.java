@@ -153,7 +153,16 @@ public final class Changes {
 
     private static Optional<String> text(String path, @Nullable Object value) {
         return Optional.ofNullable(value)
-                .map(written -> Secrets.PATHS.contains(path) ? "***" : ConfigText.line(written));
+                .map(written -> Secrets.PATHS.contains(path) ? "***" : ConfigText.line(shown(path, written)));
+    }
+
+    /** Changes reach the log, and callers with the read-only key. */
+    private static Object shown(String path, Object value) {
+        return switch (value) {
+            case Map<?, ?> commands when path.equals(Secrets.COMMANDS) -> Secrets.withoutArguments(commands);
+            case List<?> words when path.startsWith(Secrets.COMMANDS) -> Secrets.withoutArguments(words);
+            default -> value;
+        };
     }
 
     /**

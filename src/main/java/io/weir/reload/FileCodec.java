@@ -7,6 +7,7 @@ import io.weir.config.ConfigException;
 import io.weir.config.ConfigParts;
 import io.weir.config.ConfigSchemas;
 import io.weir.config.ConfigTree;
+import io.weir.config.edn.Secrets;
 import io.weir.model.Desired;
 import io.weir.model.Group;
 import io.weir.model.HealthCheck;
@@ -31,6 +32,13 @@ public final class FileCodec implements ConfigCodec {
     @Override
     public Map<String, Object> tree(Desired desired) {
         return HiddenSecrets.hide(ConfigTree.of(desired));
+    }
+
+    @Override
+    public Map<String, Object> readOnlyTree(Desired desired) {
+        Settings settings = desired.settings();
+        return tree(
+                new Desired(desired.proxies(), settings.withCommands(Secrets.withoutArguments(settings.commands()))));
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.weir.config.edn.Secrets;
 import io.weir.model.Change;
 import io.weir.model.Desired;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,7 +34,15 @@ public record RunningConfig(Desired desired, boolean showsSecrets) {
     }
 
     public List<Change> changesTo(Desired wanted) {
-        return Changes.between(desired, wanted).stream()
+        // The read-only key is not shown the arguments of programs, so they cannot be compared.
+        Map<String, List<String>> commands =
+                new LinkedHashMap<>(wanted.settings().commands());
+        commands.replaceAll((name, words) -> {
+            List<String> hidden = Secrets.withoutArguments(words);
+            return hidden.equals(desired.settings().commands().get(name)) ? hidden : words;
+        });
+        Desired comparable = new Desired(wanted.proxies(), wanted.settings().withCommands(commands));
+        return Changes.between(desired, showsSecrets ? wanted : comparable).stream()
                 .filter(change -> showsSecrets || !Secrets.PATHS.contains(change.path()))
                 .toList();
     }

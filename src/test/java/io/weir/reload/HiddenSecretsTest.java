@@ -1,10 +1,13 @@
 package io.weir.reload;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.weir.config.Changes;
 import io.weir.config.ConfigFile;
 import io.weir.config.ConfigParts;
 import io.weir.config.schema.Keyword;
+import io.weir.model.Change;
 import io.weir.model.Desired;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -62,5 +65,35 @@ class HiddenSecretsTest {
                         .adminApi()
                         .apiKey())
                 .isEmpty();
+    }
+
+    private static Desired withCommands(String commands) {
+        return ConfigFile.parse("{:proxies [] :settings {:commands {" + commands + "}}}", "weir.edn");
+    }
+
+    @Test
+    void changes_and_errors_do_not_show_the_arguments_of_programs() {
+        Desired one = withCommands("\"db\" [\"/bin/check\" \"-p\" \"s3cret\"]");
+        Desired other = withCommands("\"db\" [\"/bin/check\" \"-p\" \"new-s3cret\"]");
+
+        assertThat(Changes.between(one, other))
+                .extracting(Change::line)
+                .containsExactly("settings.commands.db: [\"/bin/check\" \"***\"] -> [\"/bin/check\" \"***\"]");
+        assertThat(Changes.between(one, withCommands("")).toString())
+                .contains("/bin/check")
+                .doesNotContain("s3cret");
+        assertThatThrownBy(() -> withCommands("\"db\" \"/bin/check -p s3cret\""))
+                .hasMessageContaining("settings.commands")
+                .hasMessageNotContaining("s3cret");
+    }
+
+    @Test
+    void hidden_arguments_are_no_difference() {
+        Desired one = withCommands("\"db\" [\"/bin/check\" \"s3cret\"]");
+        RunningConfig shown = RunningConfig.fromAdminApi(asInJson(new FileCodec().readOnlyTree(one)));
+
+        assertThat(shown.changesTo(one)).isEmpty();
+        assertThat(shown.changesTo(withCommands("\"db\" [\"/bin/other\" \"s3cret\"]")))
+                .hasSize(1);
     }
 }

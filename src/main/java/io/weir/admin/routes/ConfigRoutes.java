@@ -41,7 +41,10 @@ final class ConfigRoutes {
         List<Route> routes = new ArrayList<>();
         routes.add(Route.get("config", "What is configured now, under the keys of the file; without secrets")
                 .answers(Shape.config("Configuration"))
-                .by(request -> Answer.ok(new Json.Tree(node.config().tree(desired())))));
+                .by(request -> Answer.ok(new Json.Tree(
+                        request.may(Route.Access.WRITE)
+                                ? node.config().tree(desired())
+                                : node.config().readOnlyTree(desired())))));
         node.reload().ifPresent(reload -> routes.addAll(of(reload)));
         return routes;
     }

@@ -1,5 +1,8 @@
 package io.weir.config.edn;
 
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -9,6 +12,9 @@ public final class Secrets {
     /** The settings whose values are secret. */
     public static final Set<String> PATHS = Set.of("settings.admin-api.api-key", "settings.hash-seed");
 
+    /** The setting whose programs may have passwords among their arguments. */
+    public static final String COMMANDS = "settings.commands";
+
     private static final Set<String> KEYS = PATHS.stream()
             .map(path -> path.substring(path.lastIndexOf('.') + 1))
             .collect(Collectors.toUnmodifiableSet());
@@ -17,5 +23,18 @@ public final class Secrets {
 
     static boolean isKey(String name) {
         return KEYS.contains(name);
+    }
+
+    /** A program, with one placeholder for all its arguments. */
+    public static List<String> withoutArguments(List<?> words) {
+        String program = String.valueOf(words.getFirst());
+        return words.size() == 1 ? List.of(program) : List.of(program, "***");
+    }
+
+    /** The same for programs by name. */
+    public static Map<String, List<String>> withoutArguments(Map<?, ?> commands) {
+        Map<String, List<String>> hidden = new LinkedHashMap<>();
+        commands.forEach((name, words) -> hidden.put(String.valueOf(name), withoutArguments((List<?>) words)));
+        return hidden;
     }
 }

@@ -3,6 +3,7 @@ package io.weir.config.schema;
 import io.weir.config.edn.Edn;
 import io.weir.config.edn.Findings;
 import io.weir.config.edn.Paths;
+import io.weir.config.edn.Secrets;
 import java.util.AbstractList;
 import java.util.List;
 import java.util.Optional;
@@ -21,9 +22,10 @@ public record Value(Edn edn, String path, Findings findings) {
         return refuse("found " + description(edn) + "; " + allowed);
     }
 
-    /** Describes this value, or a part of it. A string in the section of the API key can be the key, and is not quoted. */
+    /** Describes this value, or a part of it. A string that can be the API key or a program's argument is not quoted. */
     String description(Edn part) {
-        return path.equals("settings.admin-api") && part instanceof Edn.Text ? "a string" : part.description();
+        boolean mayBeSecret = path.equals("settings.admin-api") || path.startsWith(Secrets.COMMANDS);
+        return mayBeSecret && part instanceof Edn.Text ? "a string" : part.description();
     }
 
     /** The name of a keyword. JSON has no keywords, so there it is a string. */

@@ -341,4 +341,17 @@ class AccessTest {
                     .startsWith("HTTP/1.1 431");
         }
     }
+
+    @Test
+    void only_the_full_key_sees_the_arguments_of_programs() throws IOException {
+        Path readOnly = file("read-only", "only-for-reading\n");
+        String config = "{:proxies [] :settings {:commands {\"db\" [\"/bin/check\" \"-p\" \"s3cret\"]}}}";
+        try (Rig rig =
+                new Rig(settings(Optional.of(KEY), Optional.empty(), Optional.of(readOnly), List.of()), config)) {
+            assertThat(Rig.json(rig.get("/api/v1/config", "X-API-Key", "only-for-reading"))
+                            .at("/settings/commands/db"))
+                    .hasToString("[\"/bin/check\",\"***\"]");
+            assertThat(rig.get("/api/v1/config", "X-API-Key", KEY).body()).contains("s3cret");
+        }
+    }
 }
