@@ -245,8 +245,11 @@ public final class FakeCommandServices implements CommandServices {
         return ConfigFile.text(file);
     }
 
+    public String token = "";
+
     @Override
     public String join(String node, String token) {
+        this.token = token;
         throw new CommandFailure(ExitCode.FAILED, "cannot reach " + node);
     }
 }

@@ -117,8 +117,8 @@ final class SetupCommand implements Callable<Integer> {
             description = "Take all options and the keyring from this node, as 'weir cluster invite' says there")
     private @Nullable String join;
 
-    @Option(names = "--token", paramLabel = "TOKEN", description = "Of that invitation")
-    private @Nullable String token;
+    @Mixin
+    private final TokenOptions token = new TokenOptions();
 
     @Option(
             names = "--from",
@@ -157,7 +157,7 @@ final class SetupCommand implements Callable<Integer> {
         if (undo) {
             return undo(out);
         }
-        if (join != null || token != null) {
+        if (join != null || token.isGiven()) {
             return join(out);
         }
         if (from != null) {
@@ -262,12 +262,12 @@ final class SetupCommand implements Callable<Integer> {
     }
 
     private int join(PrintWriter out) {
-        if (join == null || token == null || hasOptionsBesides("join|token|interface")) {
+        if (join == null || !token.isGiven() || hasOptionsBesides("join|token|token-file|interface")) {
             throw new CommandFailure(
                     ExitCode.USAGE,
-                    "--join needs --token, and takes all else but --interface from the cluster: 'weir cluster invite' on one of its nodes prints the command");
+                    "--join needs --token or --token-file, and takes all else but --interface from the cluster: 'weir cluster invite' on one of its nodes prints the command");
         }
-        String[] welcome = services.join(join, token).split("\0", 2);
+        String[] welcome = services.join(join, token.read()).split("\0", 2);
         Optional<Setup> setup = Setup.optionsIn(welcome[1]).flatMap(options -> setupBy(options, out));
         SetupFiles files = new SetupFiles(
                 etc, setup.map(own -> own.configuration(welcome[1])).orElse(welcome[1]), setup, welcome[0]);
