@@ -1,5 +1,7 @@
 package io.weir.cli;
 
+import java.io.PrintWriter;
+import java.util.HexFormat;
 import java.util.regex.Pattern;
 
 /** Replaces control characters in foreign text, so that it cannot send escape sequences to the terminal. */
@@ -22,5 +24,45 @@ public final class ControlCharacters {
 
     public static String replaceInLines(String text) {
         return CONTROL_IN_LINES.matcher(text).replaceAll(REPLACEMENT);
+    }
+
+    /**
+     * Writes control characters other than line feeds and tabs as Unicode escapes. In a string of EDN or JSON these mean the same, so
+     * printed configurations can be read back.
+     */
+    public static String escape(String text) {
+        StringBuilder escaped = new StringBuilder();
+        int copied = 0;
+        for (int i = 0; i < text.length(); i++) {
+            char next = text.charAt(i);
+            if (Character.isISOControl(next) && next != '\n' && next != '\t') {
+                escaped.append(text, copied, i)
+                        .append("\\u")
+                        .append(HexFormat.of().toHexDigits(next));
+                copied = i + 1;
+            }
+        }
+        return copied == 0 ? text : escaped.append(text, copied, text.length()).toString();
+    }
+
+    /** A writer that applies {@link #escape} to all that is written. */
+    public static PrintWriter escaping(PrintWriter out) {
+        return new PrintWriter(out, true) {
+            @Override
+            public void write(int character) {
+                write(String.valueOf((char) character));
+            }
+
+            @Override
+            public void write(char[] text, int offset, int length) {
+                write(new String(text, offset, length));
+            }
+
+            @Override
+            public void write(String text, int offset, int length) {
+                String escaped = escape(text.substring(offset, offset + length));
+                super.write(escaped, 0, escaped.length());
+            }
+        };
     }
 }

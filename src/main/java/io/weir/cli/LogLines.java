@@ -29,8 +29,8 @@ public final class LogLines extends LayoutBase<ILoggingEvent> {
 
     @Override
     public String doLayout(ILoggingEvent event) {
-        String text = event.getFormattedMessage() + "\n"
-                + (withExceptions ? ThrowableProxyUtil.asString(event.getThrowableProxy()) : "");
+        String text = ControlCharacters.escape(event.getFormattedMessage() + "\n"
+                + (withExceptions ? ThrowableProxyUtil.asString(event.getThrowableProxy()) : ""));
         return JOURNAL
                 ? withPriority(event.getLevel(), text)
                 : String.format("%s %-5s ", TIME.format(event.getInstant()), event.getLevel()) + text;

@@ -28,6 +28,8 @@ public final class CannedConfigurations implements Configurations, Revisions {
     private final Supplier<Desired> present;
     public volatile Desired changed;
     public volatile String author;
+    public volatile Revision stored = FIRST;
+    public volatile Draft applied;
     public volatile boolean differs;
 
     CannedConfigurations(Supplier<Desired> present) {
@@ -73,11 +75,12 @@ public final class CannedConfigurations implements Configurations, Revisions {
 
     @Override
     public Revision read(Optional<String> name) {
-        return FIRST;
+        return stored;
     }
 
     @Override
     public Result apply(Draft draft, boolean isDryRun) {
+        applied = draft;
         return RESULT;
     }
 

@@ -52,4 +52,12 @@ class LogLinesTest {
                         + getClass().getName())
                 .endsWith("\n");
     }
+
+    @Test
+    void control_characters_are_logged_as_text() {
+        LoggingEvent event = new LoggingEvent(
+                "", new LoggerContext().getLogger("any"), Level.INFO, "{}", null, new Object[] {"a\033[2J\r\233b"});
+
+        assertThat(new LogLines(false).doLayout(event)).endsWith(" a\\u001b[2J\\u000d\\u009bb\n");
+    }
 }

@@ -1,5 +1,6 @@
 package io.weir.cli.render;
 
+import io.weir.cli.ControlCharacters;
 import java.io.Console;
 import java.io.IOException;
 import java.io.InputStream;
@@ -100,7 +101,7 @@ public final class Terminal implements AutoCloseable {
         StringBuilder page =
                 new StringBuilder(TOP_LEFT); // what was on a line goes first: behind a full one, its end would
         for (int i = 0; i < lines.size(); i++) {
-            page.append(i == 0 ? "" : "\r\n").append(REST_OF_LINE).append(lines.get(i));
+            page.append(i == 0 ? "" : "\r\n").append(REST_OF_LINE).append(ControlCharacters.replaceAll(lines.get(i)));
         }
         out.print(page.append(REST_OF_PAGE));
         out.flush();

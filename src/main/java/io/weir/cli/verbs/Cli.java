@@ -148,7 +148,18 @@ public final class Cli {
         if (!unknown.isEmpty()) {
             throw new UnmatchedArgumentException(parsed.commandSpec().commandLine(), unknown);
         }
+        if (parsed.hasSubcommand() && !asksForHelp(parsed)) { // the help has colours, and no foreign text
+            CommandLine line = parsed.commandSpec().commandLine();
+            line.setOut(ControlCharacters.escaping(line.getOut()));
+            line.setErr(ControlCharacters.escaping(line.getErr()));
+        }
         return new CommandLine.RunLast().execute(parsed);
+    }
+
+    private static boolean asksForHelp(ParseResult parsed) {
+        return parsed.asCommandLineList().stream()
+                .anyMatch(line ->
+                        line.isUsageHelpRequested() || line.getCommandSpec().helpCommand());
     }
 
     /** All errors of a command line. picocli throws only the first one. */
@@ -168,7 +179,7 @@ public final class Cli {
 
     private int failed(Exception exception, boolean verbose) {
         if (verbose) {
-            exception.printStackTrace(err);
+            exception.printStackTrace(ControlCharacters.escaping(err));
         }
         if (exception instanceof CommandFailure failure) {
             failure.problems().forEach(this::printProblem);
