@@ -70,6 +70,11 @@ public record History(Map<String, Header> all) {
         Set<String> settled = all.values().stream()
                 .flatMap(header -> header.settles().stream())
                 .collect(Collectors.toSet());
+        // A replaced node makes its first revision again from the same file.
+        Set<String> settledFirstTexts = all.values().stream()
+                .filter(header -> header.parent().isEmpty() && settled.contains(header.id()))
+                .map(Header::content)
+                .collect(Collectors.toSet());
         Set<String> onChain = chain.stream().map(Header::id).collect(Collectors.toSet());
         return all.values().stream()
                 .filter(header ->
@@ -77,13 +82,33 @@ public record History(Map<String, Header> all) {
                 .filter(header -> chain.stream()
                         .noneMatch(won ->
                                 won.number() >= header.number() && won.content().equals(header.content())))
-                .filter(header -> header.number() >= chain.getLast().number() || isLeaf(header))
+                .filter(header -> !header.parent().isEmpty() || !settledFirstTexts.contains(header.content()))
+                .filter(header -> !mayBeAncestor(header, chain))
                 .sorted(PRECEDENCE.reversed())
                 .toList();
     }
 
-    private boolean isLeaf(Header header) {
-        return all.values().stream().noneMatch(other -> other.parent().equals(header.id()));
+    /**
+     * The chain ends at a damaged file, or where old revisions were removed. A revision before that gap is no sign of a split: a node
+     * that was away or replaced has such ones. The exception is a change that is newer than the oldest revision of a full chain.
+     */
+    private static boolean mayBeAncestor(Header header, List<Header> chain) {
+        Header oldest = chain.getLast();
+        boolean isNewerChange = chain.size() >= KEPT
+                && !header.parent().isEmpty()
+                && header.origin().time() > oldest.origin().time();
+        return header.number() < oldest.number() && !isNewerChange;
+    }
+
+    /** The chain, followed by the revisions before a gap in it, the newest first. */
+    public List<Header> ancestry() {
+        List<Header> chain = chain();
+        Map<String, Header> earlier = new HashMap<>(all);
+        earlier.values().removeIf(header -> !mayBeAncestor(header, chain));
+        return earlier.isEmpty()
+                ? chain
+                : Stream.concat(chain.stream(), new History(earlier).ancestry().stream())
+                        .toList();
     }
 
     /** Revisions up to this number are forgotten, but none while it is lost. */
@@ -97,7 +122,7 @@ public record History(Map<String, Header> all) {
     /** What operators call a revision: its number, or its id if it was left aside. */
     public Optional<Header> called(String name) {
         return get(name)
-                .or(() -> chain().stream()
+                .or(() -> ancestry().stream()
                         .filter(header -> name.equals(String.valueOf(header.number())))
                         .findFirst());
     }

@@ -121,7 +121,7 @@ record RevisionRoutes(ManagedNode node) {
         Agreement.View view = of(node).view();
         History history = view.history();
         Map<String, String> states = new HashMap<>();
-        history.chain().forEach(header -> states.put(header.id(), "earlier"));
+        history.ancestry().forEach(header -> states.put(header.id(), "earlier"));
         history.lost().forEach(header -> states.put(header.id(), "lost"));
         view.refusal().ifPresent(refusal -> states.put(refusal.id(), "refused"));
         states.put(view.running(), "running");
