@@ -3,6 +3,7 @@ package io.weir;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.weir.admin.Refusal;
 import io.weir.config.ConfigException;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.Snapshot;
@@ -10,8 +11,11 @@ import io.weir.metrics.Metrics.Format;
 import io.weir.metrics.ReloadCounts;
 import io.weir.model.Endpoint;
 import io.weir.peers.ClusterReload;
+import io.weir.reload.AdminReload;
+import io.weir.reload.ConfigSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -121,5 +125,18 @@ class RefusedReloadTest extends ReloadFixture {
         };
         assertThatThrownBy(this::reload).hasMessageContaining("open to everyone");
         assertThat(taken).hasSize(1);
+    }
+
+    @Test
+    void a_refused_request_is_counted_but_only_a_refused_file_raises_the_alarm() {
+        AdminReload admin = new AdminReload(reload, new ConfigSource(file, false));
+
+        assertThatThrownBy(() -> admin.sent(Map.of("proxies", 5), false)).isInstanceOf(Refusal.class);
+        assertThat(count(ReloadCounts.Result.REFUSED)).isEqualTo("1");
+        assertThat(metrics.text(Format.PROMETHEUS)).contains("lb_config_last_reload_successful 1\n");
+
+        write(WEB, ":max-conections 5");
+        assertThatThrownBy(() -> admin.file(false)).isInstanceOf(Refusal.class);
+        assertThat(metrics.text(Format.PROMETHEUS)).contains("lb_config_last_reload_successful 0\n");
     }
 }

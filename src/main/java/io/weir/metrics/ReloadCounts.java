@@ -56,6 +56,11 @@ public final class ReloadCounts {
                 + (result == Result.REFUSED ? "; correct the file" : "; remove the cause") + ", then 'weir reload'");
     }
 
+    /** Counts a failure that leaves nothing to correct on this node. */
+    public synchronized void failedForCaller(Result result) {
+        counts.merge(result, 1L, Long::sum);
+    }
+
     /** Why the last reload failed, in one line; empty if it did not. */
     public synchronized Optional<String> failure() {
         return failure;

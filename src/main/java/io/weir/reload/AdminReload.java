@@ -12,6 +12,7 @@ import io.weir.model.Settings;
 import io.weir.reload.ConfigSource.Wanted;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Reloads for callers of the admin API, who wait for the result. */
@@ -19,15 +20,15 @@ public record AdminReload(Reload reload, ConfigSource source) implements Managed
 
     @Override
     public ManagedNode.Outcome file(boolean dry) {
-        return outcome("admin API", source::read, dry);
+        return outcome(source::read, dry, reading -> reload.run("admin API", reading));
     }
 
     @Override
     public ManagedNode.Outcome sent(Object tree, boolean dry) {
         return outcome(
-                "sent to the admin API",
                 () -> withOwnFiles(Wanted.of(ConfigParts.file(HiddenSecrets.keep(tree, reload.running())))),
-                dry);
+                dry,
+                reading -> reload.runSent("sent to the admin API", reading));
     }
 
     /** A caller may change everything but the files that this host reads and writes. */
@@ -42,9 +43,10 @@ public record AdminReload(Reload reload, ConfigSource source) implements Managed
         return wanted;
     }
 
-    private ManagedNode.Outcome outcome(String why, Supplier<Wanted> reading, boolean dry) {
+    private ManagedNode.Outcome outcome(
+            Supplier<Wanted> reading, boolean dry, Function<Supplier<Wanted>, List<Change>> run) {
         try {
-            List<Change> changes = dry ? reload.preview(reading.get()) : reload.run(why, reading);
+            List<Change> changes = dry ? reload.preview(reading.get()) : run.apply(reading);
             return new ManagedNode.Outcome(Reload.summary(changes), changes);
         } catch (ConfigException refused) {
             throw FileCodec.refusal(refused);

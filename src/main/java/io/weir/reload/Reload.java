@@ -18,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -78,7 +79,17 @@ public final class Reload {
      * @throws DataplaneException if the data path refused; the previous configuration is then restored
      * @throws IllegalStateException if a port or a file cannot be used
      */
-    public synchronized List<Change> run(String why, Supplier<Wanted> reading) {
+    public List<Change> run(String why, Supplier<Wanted> reading) {
+        return run(why, reading, counts::failed);
+    }
+
+    /** The same for a configuration in a request. A failure is no outage: the caller gets the error, and the file is not at fault. */
+    List<Change> runSent(String why, Supplier<Wanted> reading) {
+        return run(why, reading, (result, _) -> counts.failedForCaller(result));
+    }
+
+    private synchronized List<Change> run(
+            String why, Supplier<Wanted> reading, BiConsumer<Result, List<String>> count) {
         record.begin();
         try {
             Wanted wanted = reading.get();
@@ -90,13 +101,13 @@ public final class Reload {
             wanted.file().warnings().forEach(LOG::warn);
             return changes;
         } catch (ConfigException refused) {
-            refused(Result.REFUSED, why, refused.lines());
+            refused(count, Result.REFUSED, why, refused.lines());
             throw refused;
         } catch (RefusedException refused) {
-            refused(Result.REFUSED, why, List.of(String.valueOf(refused.getMessage())));
+            refused(count, Result.REFUSED, why, List.of(String.valueOf(refused.getMessage())));
             throw refused;
         } catch (RuntimeException failed) {
-            refused(Result.FAILED, why, List.of(String.valueOf(failed.getMessage())));
+            refused(count, Result.FAILED, why, List.of(String.valueOf(failed.getMessage())));
             throw failed;
         }
     }
@@ -111,9 +122,9 @@ public final class Reload {
         lines(changes).forEach(line -> LOG.info("  {}", line));
     }
 
-    private void refused(Result result, String why, List<String> reasons) {
+    private void refused(BiConsumer<Result, List<String>> count, Result result, String why, List<String> reasons) {
         unsaved.reloading(false);
-        counts.failed(result, reasons);
+        count.accept(result, reasons);
         ended.run();
         record.fail(result, reasons);
         LOG.error("reload ({}): {}; what ran before goes on", why, result.word());
