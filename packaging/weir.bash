@@ -27,7 +27,7 @@ _weir() {
     *\|drain\ 1 | *\|undrain\ 1) offered=$(_weir_names '\(target-id\|name\)') ;;
     *\|health\ 2 | *\|target\ 3) offered=$(_weir_names target-id "${arguments[-1]}") ;;
     *\|target\ 1) offered=$'add\nremove\nweight' ;;
-    *\|cluster\ 1) offered=$'status\nnodes\nsync\ndiff\ninvite' ;;
+    *\|cluster\ 1) offered=$'status\nnodes\nsync\ndiff\ninvite\nforget' ;;
     esac
     if [[ -z $offered || $current == -* || $previous =~ ^(-c|--(config|url|key-file|ca-file|timeout|force))$ ]]; then
         _complete_weir

@@ -86,7 +86,8 @@ final class NodeOutages {
                         Kind.PEER_DEAD,
                         peer.node().toString(),
                         "the peer " + peers.nameOf(peer.node()) + " at " + peer.address()
-                                + " is dead: start it, or open its port in the firewall"))
+                                + " is dead: start it, or open its port in the firewall; if it is gone for good, run 'weir cluster forget "
+                                + peer.node() + "'"))
                 .toList();
         Optional<String> alone = cluster.trouble().filter(_ -> cluster.nodes().size() <= 1);
         return alone.map(why -> List.of(new Outage(Kind.PEER_DEAD, "", why))).orElse(dead);

@@ -1,6 +1,7 @@
 package io.weir.api;
 
 import io.weir.engine.Notice.MemberNotice;
+import io.weir.engine.RefusedException;
 import io.weir.model.NodeId;
 import io.weir.model.Subscription;
 import io.weir.policy.Decision;
@@ -77,6 +78,16 @@ public interface Cluster {
      * targets that are not configured here are known already.
      */
     void broadcast(Decision decision);
+
+    /**
+     * Removes a node that is dead or has left from the lists of this node and its living peers, which ends the outage about it.
+     * Refused with NOT_NOW for any other node. The default is for programs that implemented an earlier version of this interface:
+     * it refuses with UNSUPPORTED.
+     */
+    default void forget(NodeId node) {
+        throw new RefusedException(
+                RefusedException.Reason.UNSUPPORTED, getClass().getName() + " does not implement forget");
+    }
 
     /** Subscribes to changes of other nodes. */
     Subscription<MemberNotice> subscribe(int capacity);

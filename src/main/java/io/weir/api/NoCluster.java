@@ -3,6 +3,7 @@ package io.weir.api;
 import io.weir.engine.Notice.MemberNotice;
 import io.weir.engine.RefusedException;
 import io.weir.model.Feed;
+import io.weir.model.NodeId;
 import io.weir.model.Subscription;
 import io.weir.policy.Decision;
 
@@ -21,6 +22,11 @@ final class NoCluster implements Cluster {
 
     @Override
     public void broadcast(Decision decision) {
+        throw refused();
+    }
+
+    @Override
+    public void forget(NodeId node) {
         throw refused();
     }
 

@@ -58,6 +58,11 @@ final class Aliases {
                 .orElse(called);
     }
 
+    /** The own address of the node that answered at this address last, even if it is dead; otherwise the same. */
+    synchronized PeerAddress lastOwner(PeerAddress called) {
+        return Optional.ofNullable(aliases.get(called)).map(Alias::own).orElse(called);
+    }
+
     /** Whether this address leads to a member or to this node. */
     boolean leadsToMember(PeerAddress called, long now) {
         return isKnown(resolve(called, now));

@@ -273,6 +273,19 @@ public final class Membership implements AutoCloseable {
         missing.seeds(others(seeds));
     }
 
+    /** Stops listing and expecting a node that is dead or has left. Returns false for any other. It can join again. */
+    public boolean forget(NodeId node) {
+        Optional<PeerAddress> gone;
+        synchronized (peers) {
+            gone = peers.forget(node);
+        }
+        gone.filter(own -> !isPresent(own)) // a replacement may have the address
+                .ifPresent(
+                        own -> missing.forget(there -> aliases.lastOwner(there).equals(own)));
+        gone.ifPresent(own -> LOG.info("cluster: {} at {} is forgotten", nameOf(node), own));
+        return gone.isPresent();
+    }
+
     /** Number of refused connections and frames for a reason. */
     public long refused(LinkRefusal refusal) {
         return links.refused(refusal);
@@ -323,7 +336,7 @@ public final class Membership implements AutoCloseable {
                         .map(seed -> seed + " ("
                                 + links.failure(seed, LinkKind.CONTROL).orElse("no answer") + ")")
                         .collect(Collectors.joining(", ")))
-                .filter(_ -> isolation.isRaised())
+                .filter(seeds -> isolation.isRaised() && !seeds.isEmpty())
                 .map(seeds -> "no seed answers: " + seeds + "; this node is alone until one does");
     }
 
@@ -456,6 +469,7 @@ public final class Membership implements AutoCloseable {
             names.met(peer);
             configs.met(peer);
             missing.met(peer.address());
+            missing.expect(there -> aliases.lastOwner(there).equals(peer.address()));
             synchronized (peers) {
                 peers.met(peer.node(), peer.boot(), peer.address());
             }

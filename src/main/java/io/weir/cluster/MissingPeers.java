@@ -3,9 +3,11 @@ package io.weir.cluster;
 import io.weir.cluster.link.PeerAddress;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.SequencedSet;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -20,6 +22,7 @@ final class MissingPeers {
 
     private SequencedSet<PeerAddress> seeds;
     private final SequencedSet<PeerAddress> met = new LinkedHashSet<>();
+    private final Set<PeerAddress> forgottenSeeds = new HashSet<>();
     private final PeerAddress self;
     private int turn;
 
@@ -31,11 +34,25 @@ final class MissingPeers {
     synchronized void seeds(Collection<PeerAddress> other) {
         seeds = new LinkedHashSet<>(other);
         met.removeAll(seeds);
+        forgottenSeeds.retainAll(seeds);
     }
 
-    /** The seeds without this node. */
+    /** The seeds that should answer: all but this node and forgotten ones. */
     synchronized List<PeerAddress> seeds() {
-        return seeds.stream().filter(address -> !address.equals(self)).toList();
+        return seeds.stream()
+                .filter(address -> !address.equals(self) && !forgottenSeeds.contains(address))
+                .toList();
+    }
+
+    /** Stops expecting a peer at these addresses. Seeds are still tried, so that a replacement is found. */
+    synchronized void forget(Predicate<PeerAddress> isOfPeer) {
+        met.removeIf(isOfPeer);
+        seeds.stream().filter(isOfPeer).forEach(forgottenSeeds::add);
+    }
+
+    /** Expects forgotten seeds again, because a peer has them. */
+    synchronized void expect(Predicate<PeerAddress> isOfPeer) {
+        forgottenSeeds.removeIf(isOfPeer);
     }
 
     synchronized void met(PeerAddress address) {

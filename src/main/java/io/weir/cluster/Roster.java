@@ -156,6 +156,13 @@ final class Roster {
                 .findFirst();
     }
 
+    /** Removes a node that is dead or has left, and returns its address. Empty for a member or an unknown node. */
+    Optional<PeerAddress> forget(NodeId node) {
+        Optional<Start> gone = Optional.ofNullable(holders.get(node)).filter(start -> !start.state.isPresent());
+        gone.ifPresent(_ -> holders.remove(node));
+        return gone.map(start -> start.address);
+    }
+
     private void forgetOldest() {
         List<Start> gone = holders.values().stream()
                 .filter(start -> !start.state.isPresent())

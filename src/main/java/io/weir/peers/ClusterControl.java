@@ -17,6 +17,7 @@ import io.weir.model.Cluster.Seed;
 import io.weir.model.NodeId;
 import io.weir.model.Subscription;
 import io.weir.policy.Decision;
+import io.weir.revision.ConfigFrame;
 import io.weir.stats.DataPathCounts;
 import io.weir.stats.DataPathCounts.Verdict;
 import java.util.Arrays;
@@ -135,6 +136,18 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
                             + ": its kind is not shared (:sync-… of :cluster), or too much is known of targets that are"
                             + " not configured here");
         }
+    }
+
+    @Override
+    public void forget(NodeId node) {
+        Membership membership = service.membership();
+        if (!membership.forget(node)) {
+            throw new RefusedException(
+                    RefusedException.Reason.NOT_NOW,
+                    nameOf(node) + " is not a dead node: stop it first, and see 'weir cluster nodes'");
+        }
+        byte[] frame = new ConfigFrame.Forget(node).bytes();
+        membership.configs().peers().forEach(peer -> membership.configs().send(peer, frame));
     }
 
     @Override

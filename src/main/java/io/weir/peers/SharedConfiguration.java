@@ -72,6 +72,9 @@ public final class SharedConfiguration implements AutoCloseable {
 
     private void received(NodeId from, byte[] bytes) {
         ConfigFrame.read(bytes).ifPresent(frame -> {
+            if (frame instanceof ConfigFrame.Forget(NodeId dead)) {
+                membership.ifPresent(members -> members.forget(dead));
+            }
             comparison.ifPresent(present -> present.received(from, frame));
             revisions.ifPresent(present -> present.received(from, frame));
         });

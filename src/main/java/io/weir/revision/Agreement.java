@@ -160,7 +160,7 @@ public final class Agreement {
                 }
             }
             case ConfigFrame.Copy(Revision revision) -> take(revision, now);
-            case ConfigFrame.Serves _, ConfigFrame.Show _, ConfigFrame.Served _ -> {}
+            case ConfigFrame.Serves _, ConfigFrame.Show _, ConfigFrame.Served _, ConfigFrame.Forget _ -> {}
         }
         step(now);
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.revision;
 
+import io.weir.model.NodeId;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -96,6 +97,14 @@ public sealed interface ConfigFrame {
         }
     }
 
+    /** Asks a peer to forget a dead node. */
+    record Forget(NodeId node) implements ConfigFrame {
+        @Override
+        public List<String> texts() {
+            return List.of("forget", node.name());
+        }
+    }
+
     default byte[] bytes() {
         List<byte[]> parts = texts().stream()
                 .map(text -> text.getBytes(StandardCharsets.UTF_8))
@@ -147,6 +156,7 @@ public sealed interface ConfigFrame {
             case "serves" -> new Serves(texts.get(1), Boolean.parseBoolean(texts.get(2)));
             case "show" -> new Show();
             case "served" -> new Served(texts.get(1));
+            case "forget" -> new Forget(new NodeId(texts.get(1)));
             default -> null;
         };
     }

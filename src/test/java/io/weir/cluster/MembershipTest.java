@@ -249,4 +249,23 @@ class MembershipTest {
             assertThat(heard).isEqualTo(wanted);
         }
     }
+
+    @Test
+    void a_forgotten_node_is_neither_listed_nor_missed_and_can_join_again() throws IOException {
+        try (Fabric fabric = new Fabric(2)) {
+            Membership first = fabric.start(1);
+            fabric.start(2);
+            Await.until("both have joined", () -> fabric.agree(1, 2));
+            assertThat(first.forget(Fabric.name(2))).isFalse();
+            fabric.kill(2);
+            Await.until("its seed is missed", () -> first.alone().isPresent());
+
+            assertThat(first.forget(Fabric.name(2))).isTrue();
+
+            assertThat(first.members()).extracting(Member::node).containsExactly(Fabric.name(1));
+            assertThat(first.alone()).isEmpty();
+            fabric.start(2);
+            Await.until("it is back", () -> fabric.agree(1, 2));
+        }
+    }
 }

@@ -58,4 +58,16 @@ class MissingPeersTest {
         }
         assertThat(all).hasSize(2 + 256).contains(new PeerAddress("192.0.2.9", 1000));
     }
+
+    @Test
+    void a_forgotten_seed_is_still_tried_but_not_expected_until_a_node_answers_there() {
+        missing.met(address(9));
+
+        missing.forget(Set.of(address(3), address(9))::contains);
+
+        assertThat(asked(Set.of())).containsExactlyInAnyOrder(address(2), address(3));
+        assertThat(missing.seeds()).containsExactly(address(2));
+        missing.expect(address(3)::equals);
+        assertThat(missing.seeds()).containsExactly(address(2), address(3));
+    }
 }

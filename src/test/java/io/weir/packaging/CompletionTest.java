@@ -24,7 +24,7 @@ class CompletionTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            'weir cluster '                     | status nodes sync diff invite
+            'weir cluster '                     | status nodes sync diff invite forget
             'weir -c my.edn cluster s'          | status sync
             'weir health '                      | db web
             'weir health db '                   | [fd00::1]:5432

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -130,6 +131,13 @@ public final class CannedCluster implements Cluster {
                 .map(ClusterNode::node)
                 .filter(node -> !node.equals(SELF) && which.test(node))
                 .collect(Collectors.toUnmodifiableSet());
+    }
+
+    public final List<NodeId> forgotten = new CopyOnWriteArrayList<>();
+
+    @Override
+    public void forget(NodeId node) {
+        forgotten.add(node);
     }
 
     @Override

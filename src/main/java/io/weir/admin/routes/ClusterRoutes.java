@@ -1,6 +1,7 @@
 package io.weir.admin.routes;
 
 import io.weir.admin.ManagedNode;
+import io.weir.admin.Refusal;
 import io.weir.admin.views.ClusterViews;
 import io.weir.admin.views.ClusterViews.ClusterNodeView;
 import io.weir.admin.views.ClusterViews.ClusterSyncView;
@@ -42,6 +43,11 @@ final class ClusterRoutes {
                 Route.get("cluster/nodes", "All nodes of the cluster, by id")
                         .answers(new Shape.MapOf(Shape.of(ClusterNodeView.class)))
                         .by(request -> Answer.ok(ClusterViews.nodes(cluster))),
+                Route.delete(
+                                "cluster/nodes/{node}",
+                                "Forget a node that is dead or has left, here and on the living peers")
+                        .with("node", "its name or id")
+                        .by(this::forget),
                 Route.get("cluster/sync", "Whether facts and connections of the peers are known here")
                         .answers(Shape.of(ClusterSyncView.class))
                         .by(request -> Answer.ok(ClusterViews.sync(cluster.status()))),
@@ -52,6 +58,27 @@ final class ClusterRoutes {
                 Route.post("cluster/broadcast", "Say something about a target to all nodes, whatever their checks find")
                         .takes(Shape.config("FactRequest"))
                         .by(this::broadcast));
+    }
+
+    private Answer forget(Request request) {
+        String name = request.path("node");
+        List<ClusterNode> named = cluster.status().nodes().stream()
+                // A replacement has the same host name, and both are then shown with their ids.
+                .filter(one -> one.node().name().equals(name)
+                        || Set.of(name, name + " (" + one.node() + ")").contains(cluster.nameOf(one.node())))
+                .toList();
+        if (named.isEmpty()) {
+            throw new Refusal(
+                    404,
+                    "unknown-node",
+                    "'weir cluster nodes' lists no node " + name
+                            + "; if a seed does not answer, take it out of :seeds and run 'weir reload'");
+        }
+        List<ClusterNode> gone =
+                named.stream().filter(one -> !one.state().isPresent()).toList();
+        (gone.isEmpty() ? named : gone).forEach(one -> cluster.forget(one.node()));
+        return Answer.done(name
+                + " is forgotten; if it is among the :seeds and will not be replaced, take it out of each node's file");
     }
 
     private Answer broadcast(Request request) {

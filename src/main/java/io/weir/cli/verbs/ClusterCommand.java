@@ -19,16 +19,23 @@ import picocli.CommandLine.Parameters;
         description = {
             "Show how the node stands among its peers (status), all nodes of the cluster (nodes), or where they serve"
                     + " something else (diff). Have it exchange facts with all of them now and wait until connections and facts"
-                    + " agree (sync). Print the command with which a new node joins (invite).",
+                    + " agree (sync). Print the command with which a new node joins (invite). Remove a dead node (forget NODE).",
             "",
             "Exit codes: 0 done; 1 sync ended before all agreed, or found no cluster, or diff found differences; 3 no node answers."
         })
 final class ClusterCommand extends NodeCommand {
 
-    private static final List<String> ACTIONS = List.of("status", "nodes", "sync", "diff", "invite");
+    private static final List<String> ACTIONS = List.of("status", "nodes", "sync", "diff", "invite", "forget");
 
-    @Parameters(arity = "0..1", paramLabel = "WHAT", description = "status (default), nodes, sync, diff or invite")
+    @Parameters(
+            index = "0",
+            arity = "0..1",
+            paramLabel = "WHAT",
+            description = "status (default), nodes, sync, diff, invite or forget")
     private String what = ACTIONS.getFirst();
+
+    @Parameters(index = "1", arity = "0..1", paramLabel = "NODE", description = "For forget: its name or id")
+    private String peer = "";
 
     ClusterCommand(CommandServices services) {
         super(services);
@@ -37,7 +44,13 @@ final class ClusterCommand extends NodeCommand {
     @Override
     void validateOptions() {
         if (!ACTIONS.contains(what)) {
-            throw misuse("'weir cluster' takes status, nodes, sync, diff or invite, not '" + what + "'");
+            throw misuse("'weir cluster' takes status, nodes, sync, diff, invite or forget, not '" + what + "'");
+        }
+        if (what.equals("forget") == peer.isEmpty()) {
+            throw misuse(
+                    peer.isEmpty()
+                            ? "name the node to forget; 'weir cluster nodes' lists them"
+                            : "'weir cluster " + what + "' takes no argument, but got '" + peer + "'");
         }
     }
 
@@ -48,6 +61,7 @@ final class ClusterCommand extends NodeCommand {
             case "sync" -> sync(node);
             case "diff" -> diff(node);
             case "invite" -> invite(node);
+            case "forget" -> forget(node);
             default -> status(node);
         };
     }
@@ -175,6 +189,12 @@ final class ClusterCommand extends NodeCommand {
         JsonNode answer = node.post("cluster/invite");
         show(answer, () -> out().println(answer.path("command").asText()));
         note("run this on the new node within ten minutes; it works once, and whoever has it gets the cluster's key");
+        return ExitCode.DONE;
+    }
+
+    private int forget(NodeClient node) {
+        JsonNode done = node.delete(NodeClient.path("cluster", "nodes", peer));
+        show(done, () -> out().println(done.path("message").asText()));
         return ExitCode.DONE;
     }
 

@@ -133,6 +133,7 @@ class ContractTest {
                 new Call("POST", api + "lb/update", api + "lb/update", "", 200),
                 new Call("GET", api + "cluster/status", api + "cluster/status", "", 200),
                 new Call("GET", api + "cluster/nodes", api + "cluster/nodes", "", 200),
+                new Call("DELETE", api + "cluster/nodes/{node}", api + "cluster/nodes/lb-3", "", 200),
                 new Call("GET", api + "cluster/sync", api + "cluster/sync", "", 200),
                 new Call("POST", api + "cluster/sync", api + "cluster/sync", "", 200),
                 new Call(

@@ -22,7 +22,7 @@ class ClusterCommandTest extends NodeCommandFixture {
         assertThat(err.toString()).startsWith("weir: this node is in no cluster: write :cluster {:enabled true}");
         assertThat(run("cluster", "stauts")).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString())
-                .isEqualTo("weir: 'weir cluster' takes status, nodes, sync, diff or invite, not 'stauts'\n");
+                .isEqualTo("weir: 'weir cluster' takes status, nodes, sync, diff, invite or forget, not 'stauts'\n");
     }
 
     @Test
@@ -80,5 +80,18 @@ class ClusterCommandTest extends NodeCommandFixture {
         assertThat(out.toString())
                 .isEqualTo("no peer is alive, so there is nothing to compare" + dead
                         + "; 'weir cluster nodes' names those that were met\n");
+    }
+
+    @Test
+    void a_node_is_forgotten_by_its_name() {
+        rig.cluster.become(CannedCluster.of(ClusterNode.State.DEAD));
+
+        assertThat(run("cluster", "forget")).isEqualTo(ExitCode.USAGE);
+        assertThat(run("cluster", "nodes", "lb-3")).isEqualTo(ExitCode.USAGE);
+        assertThat(run("cluster", "forget", "lb-9")).isEqualTo(ExitCode.FAILED);
+        assertThat(rig.cluster.forgotten).isEmpty();
+
+        assertThat(run("cluster", "forget", "lb-3")).isEqualTo(ExitCode.DONE);
+        assertThat(rig.cluster.forgotten).containsExactly(CannedCluster.THIRD);
     }
 }
