@@ -23,6 +23,7 @@ class ImportCommandsTest {
                 }
             }
             virtual_server 192.0.2.80 80 {
+                protocol TCP
                 real_server 10.0.0.1 80
             }
             """;

@@ -144,15 +144,12 @@ final class Draft {
     /** The times and counts of a check, within Weir's ranges. */
     Map<String, String> timing(Directive origin, long intervalMs, long timeoutMs, int rise, int fall) {
         long interval = Math.clamp(intervalMs, 1000, 300_000);
-        long timeout = Math.clamp(timeoutMs, 100, Math.min(interval, 60_000));
+        long timeout = Math.clamp(timeoutMs, 100, 60_000);
         if (interval != intervalMs || timeout != timeoutMs) {
             remarks.differs(
                     origin,
-                    "Weir checks every %d ms and waits %d ms, because its interval is 1 to 300 s and its timeout at most that%s"
-                            .formatted(
-                                    interval,
-                                    timeout,
-                                    timeout < timeoutMs ? "; lengthen both if a sound server may answer later" : ""));
+                    "Weir checks every %d ms and waits %d ms, because its interval is 1 to 300 s and its timeout 0.1 to 60 s"
+                            .formatted(interval, timeout));
         }
         if (rise > 10 || fall > 10) {
             remarks.differs(origin, "at most 10 checks in a row decide; lengthen :interval-ms for more patience");

@@ -31,6 +31,7 @@ final class HaproxyCheck {
     /** Of several options that name a kind of check, the last one holds. */
     private Optional<Directive> kind = Optional.empty();
 
+    private Optional<Directive> connectRule = Optional.empty();
     private Optional<Map<String, String>> understood = Optional.empty();
 
     HaproxyCheck(Draft draft) {
@@ -79,23 +80,49 @@ final class HaproxyCheck {
         Optional.ofNullable(options.get("port"))
                 .ifPresent(port -> keys.putIfAbsent("port", String.valueOf(line.port(port))));
         keys.remove("port", String.valueOf(server.port));
+        proxyHeader(server, options, keys);
         if (!options.getOrDefault("addr", server.host).equalsIgnoreCase(server.host)) {
             remarks.breaks(
                     line, "Weir checks the server's own address; write a check of :type :command for another one");
         }
         long interval = HaproxyReader.millis(line, options.getOrDefault("inter", "2000"));
-        // Without a timeout for the answer, the whole check may take the interval. That timeout begins when the
-        // connection stands, so connecting gets what is left of the interval.
-        long answer = timeouts.getOrDefault("check", interval);
-        long timeout =
-                Math.max(answer, Math.min(answer + timeouts.getOrDefault("connect", 0L), Math.min(interval, 60_000)));
         keys.putAll(draft.timing(
                 line,
                 interval,
-                timeout,
+                timeout(keys, interval, timeouts),
                 line.number(options.getOrDefault("rise", "2")),
                 line.number(options.getOrDefault("fall", "3"))));
         return keys;
+    }
+
+    /**
+     * Without a timeout for the answer, the whole check may take the interval. That timeout begins when the connection stands, so
+     * connecting gets what is left of the interval, and a check that only connects never uses it.
+     */
+    private static long timeout(Map<String, String> keys, long interval, Map<String, Long> timeouts) {
+        Long answer = timeouts.get("check");
+        if (answer == null) {
+            return interval;
+        }
+        boolean onlyConnects = ":tcp".equals(keys.get("type"))
+                && Stream.of("send", "expect", "steps").noneMatch(keys::containsKey);
+        return onlyConnects
+                ? Math.min(timeouts.getOrDefault("connect", interval), interval)
+                : Math.max(answer, Math.min(answer + timeouts.getOrDefault("connect", 0L), Math.min(interval, 60_000)));
+    }
+
+    /** HAProxy's check inherits the server's header only without a port or addr of its own; Weir's does on any served port. */
+    private void proxyHeader(Server server, Map<String, String> options, Map<String, String> keys) {
+        boolean hasHeader = options.containsKey("send-proxy") || options.containsKey("send-proxy-v2");
+        boolean byServer = options.containsKey("check-send-proxy")
+                || (hasHeader && !options.containsKey("port") && !options.containsKey("addr"));
+        boolean sends = connectRule
+                .map(rule -> rule.words.contains("send-proxy") || (byServer && rule.words.contains("default")))
+                .orElse(byServer);
+        boolean mayUseServedPort = !keys.containsKey("port") || server.port == 0;
+        if (sends ? !hasHeader || keys.containsKey("port") : hasHeader && mayUseServedPort) {
+            keys.put("proxy-protocol", String.valueOf(sends));
+        }
     }
 
     private static void withTls(Map<String, String> keys) {
@@ -200,6 +227,7 @@ final class HaproxyCheck {
     }
 
     private void connect(Directive rule, Map<String, String> keys) {
+        connectRule = Optional.of(rule);
         for (int i = 2; i < rule.words.size(); i++) {
             switch (rule.word(i)) {
                 case "port" -> keys.put("port", String.valueOf(rule.port(rule.word(++i))));

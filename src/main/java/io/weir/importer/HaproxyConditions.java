@@ -6,12 +6,10 @@ import io.weir.model.PortRange;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -27,7 +25,7 @@ final class HaproxyConditions {
     /** An ACL is understood only when a rule uses it, because one that no rule uses loses nothing. */
     private final Map<String, List<Directive>> declared = new HashMap<>();
 
-    private final Map<Directive, Predicate<Connection>> understood = new HashMap<>();
+    private final Map<String, Condition> understood = new HashMap<>();
 
     HaproxyConditions(Draft draft) {
         this.draft = draft;
@@ -40,18 +38,18 @@ final class HaproxyConditions {
     }
 
     /** The condition that begins with {@code if} or {@code unless} at a word of a rule. A rule that ends before always holds. */
-    Predicate<Connection> of(Directive rule, int start) {
+    Condition of(Directive rule, int start) {
         if (start >= rule.words.size()) {
-            return _ -> true;
+            return Condition.of(_ -> true);
         }
-        if (!rule.word(start).matches("if|unless")) {
+        if (!Patterns.matches(rule.word(start), "if|unless")) {
             throw rule.refusal("'if' or 'unless' is expected in place of '" + rule.word(start) + "'");
         }
         rule.word(start + 1);
-        List<List<Predicate<Connection>>> alternatives = new ArrayList<>(List.of(new ArrayList<>()));
+        List<List<Condition>> alternatives = new ArrayList<>(List.of(new ArrayList<>()));
         boolean isNegated = false;
         for (int i = start + 1; i < rule.words.size(); i++) {
-            String word = rule.word(i).replaceFirst("^!+", "");
+            String word = Patterns.without(rule.word(i), "^!+");
             isNegated ^= (rule.word(i).length() - word.length()) % 2 == 1;
             if (word.equals("||") || word.equalsIgnoreCase("or")) {
                 alternatives.add(new ArrayList<>());
@@ -60,36 +58,28 @@ final class HaproxyConditions {
                 if (length < 0 || length == 1) {
                     throw rule.refusal("a '{' has no test and '}' after it; both braces stand between blanks");
                 }
-                Predicate<Connection> term =
-                        length == 0 ? named(rule, word) : test(rule, rule.words.subList(i + 1, i + length));
+                Condition term = length == 0 ? named(rule, word) : test(rule, rule.words.subList(i + 1, i + length));
                 alternatives.getLast().add(isNegated ? term.negate() : term);
                 isNegated = false;
                 i += length;
             }
         }
-        Predicate<Connection> condition = any(alternatives.stream()
-                .map(terms ->
-                        any(terms.stream().map(Predicate::negate).toList()).negate())
-                .toList());
+        Condition condition =
+                Condition.any(alternatives.stream().map(Condition::all).toList());
         return rule.word(start).equals("if") ? condition : condition.negate();
     }
 
-    private static Predicate<Connection> any(List<Predicate<Connection>> terms) {
-        return terms.size() == 1
-                ? terms.getFirst()
-                : connection -> terms.stream().anyMatch(term -> term.test(connection));
-    }
-
-    private Predicate<Connection> named(Directive rule, String name) {
+    private Condition named(Directive rule, String name) {
         List<Directive> lines = declared.get(name);
         if (lines != null && lines.getFirst().line.number() < rule.line.number()) {
-            return any(lines.stream()
-                    .map(acl -> understood.computeIfAbsent(acl, _ -> test(acl, acl.from(2))))
-                    .toList());
+            return understood.computeIfAbsent(
+                    name,
+                    _ -> Condition.any(
+                            lines.stream().map(acl -> test(acl, acl.from(2))).toList()));
         }
         return switch (name) {
-            case "TRUE", "WAIT_END" -> _ -> true;
-            case "FALSE" -> _ -> false;
+            case "TRUE", "WAIT_END" -> Condition.of(_ -> true);
+            case "FALSE" -> Condition.of(_ -> false);
             case "LOCALHOST" -> test(rule, List.of("src", "127.0.0.0/8", "::1"));
             default ->
                 throw name.matches("HTTP.*|METH_.*|RDP_COOKIE|REQ_CONTENT")
@@ -108,30 +98,31 @@ final class HaproxyConditions {
     }
 
     /** @param words what is fetched, then flags, then patterns */
-    private Predicate<Connection> test(Directive origin, List<String> words) {
+    private Condition test(Directive origin, List<String> words) {
         String fetch = words.getFirst();
         String method = "";
         List<String> patterns = new ArrayList<>();
         for (int i = 1; i < words.size(); i++) {
             String word = words.get(i);
-            if (word.matches("-[mfu]") && ++i == words.size()) {
+            if (Patterns.matches(word, "-[mfu]") && ++i == words.size()) {
                 throw origin.refusal("a value is missing after '" + word + "'");
             } else if (word.equals("-m")) {
                 method = words.get(i);
             } else if (word.equals("-f")) {
                 patterns.addAll(fetch.equals("src") ? clients(origin, words.get(i)) : patterns(origin, words.get(i)));
-            } else if (!word.matches("-[inu-]")) {
+            } else if (!Patterns.matches(word, "-[inu-]")) {
                 patterns.add(word);
             }
         }
-        if (fetch.matches("src|dst") && method.matches("|ip")) {
+        if (Patterns.matches(fetch, "src|dst") && Patterns.matches(method, "|ip")) {
             Set<Cidr> prefixes = new LinkedHashSet<>();
             patterns.forEach(pattern -> prefixes.add(MatchKeys.prefix(origin, pattern)));
             if (fetch.equals("dst")) {
-                return connection -> prefixes.stream().anyMatch(prefix -> prefix.contains(connection.vip()));
+                return Condition.of(
+                        connection -> prefixes.stream().anyMatch(prefix -> prefix.contains(connection.vip())));
             }
             matchKeys.prefixes.addAll(prefixes);
-            return connection -> connection.within(prefixes).isPresent();
+            return Condition.of(connection -> connection.within(prefixes).isPresent(), prefixes);
         }
         if (fetch.equals("dst_port")
                 && patterns.stream().allMatch(pattern -> pattern.matches("eq|[0-9]+([:-][0-9]+)?"))) {
@@ -139,32 +130,31 @@ final class HaproxyConditions {
                     .filter(pattern -> !pattern.equals("eq"))
                     .map(pattern -> origin.ports(pattern.replace(':', '-')))
                     .toList();
-            return connection -> ranges.stream()
-                    .anyMatch(range -> range.first() <= connection.port() && connection.port() <= range.last());
+            return Condition.of(connection -> ranges.stream()
+                    .anyMatch(range -> range.first() <= connection.port() && connection.port() <= range.last()));
         }
         if (HAS_HELLO.matcher(String.join(" ", words)).matches()
                 || (SERVER_NAME.matcher(fetch).matches() && method.equals("found"))) {
-            return connection -> !connection.name().equals(Connection.NO_HELLO);
+            return Condition.of(connection -> !connection.name().equals(Connection.NO_HELLO));
         }
         if (SERVER_NAME.matcher(fetch).matches()) {
             return names(origin, method, patterns);
         }
-        if (fetch.matches("always_(true|false)")) {
-            return _ -> fetch.equals("always_true");
+        if (Patterns.matches(fetch, "always_(true|false)")) {
+            return Condition.of(_ -> fetch.equals("always_true"));
         }
         throw cannotAsk(origin, fetch);
     }
 
-    private Predicate<Connection> names(Directive origin, String method, List<String> patterns) {
-        Set<String> exact = new HashSet<>();
-        List<NamePattern> ends = new ArrayList<>();
+    private Condition names(Directive origin, String method, List<String> patterns) {
+        List<Condition> names = new ArrayList<>();
         for (String text : patterns) {
             NamePattern pattern = switch (method) {
                 case "", "str" -> NamePattern.exact(text);
                 case "reg" -> NamePattern.regex(text, why -> draft.remarks.differs(origin, why));
                 case "end" -> NamePattern.suffix(text);
                 default -> {
-                    if (!method.matches("sub|dom") || !text.matches(".*\\w\\.\\w.*\\w")) {
+                    if (!Patterns.matches(method, "sub|dom") || !Patterns.matches(text, ".*\\w\\.\\w.*\\w")) {
                         throw cannotAsk(origin, "a part of that name");
                     }
                     draft.remarks.differs(origin, NamePattern.TAKEN_AS_END);
@@ -174,13 +164,10 @@ final class HaproxyConditions {
             matchKeys.add(pattern);
             if (pattern.below()) {
                 draft.remarks.differs(origin, NamePattern.ONE_LABEL);
-                ends.add(pattern);
-            } else {
-                exact.add(pattern.domain());
             }
+            names.add(Condition.of(pattern));
         }
-        return connection -> exact.contains(connection.name())
-                || (!ends.isEmpty() && ends.stream().anyMatch(end -> end.matches(connection.name())));
+        return Condition.any(names);
     }
 
     /** In place of a missing list stands an address that no client has, so that the proxy is written and its list can be filled in. */

@@ -3,9 +3,11 @@ package io.weir.importer;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -61,7 +63,7 @@ final class HaproxyFile {
                 sections.stream().filter(effective::containsKey).toList();
         Map<Boolean, List<Directive>> pages =
                 proxies.stream().collect(Collectors.partitioningBy(section -> isStatistics(section, 0)));
-        pages.getOrDefault(true, List.of()).forEach(remarks::meaningless);
+        pages.getOrDefault(true, List.of()).forEach(this::ownPage);
         List<Directive> services = pages.getOrDefault(false, List.of());
         remarks.each(
                 services.stream()
@@ -115,15 +117,40 @@ final class HaproxyFile {
         effective.put(section, all);
     }
 
+    /** Other hosts may decide by a monitor page whether this one gets clients. */
+    private void ownPage(Directive section) {
+        effective.getOrDefault(section, List.of()).stream()
+                .filter(line -> line.keyword().equals("monitor-uri") || line.words.equals(List.of("mode", "health")))
+                .findFirst()
+                .ifPresentOrElse(
+                        line -> remarks.differs(line, "nothing answers on this port any more; " + Remarks.USE_READY),
+                        () -> remarks.meaningless(section));
+    }
+
+    /** Whether a directive answers clients with something else than HAProxy's own pages. */
+    private static boolean servesClients(Directive line, Set<String> ownPaths) {
+        int action = line.keyword().equals("http-request") ? 1 : 0;
+        return switch (line.wordOr(action, "")) {
+            case "server", "server-template", "dispatch" -> true;
+            case "redirect" -> !ownPaths.contains(line.wordOr(action + 2, ""));
+            // A bare error status only closes the paths beside the pages.
+            case "return" ->
+                !line.wordOr(2, "").equals("status") || !line.wordOr(3, "").startsWith("4");
+            default -> false;
+        };
+    }
+
     /** Whether a section only serves pages of HAProxy's own. */
     private boolean isStatistics(Directive section, int depth) {
-        if (section.block.stream()
-                .anyMatch(line -> Patterns.matches(line.keyword(), "server(-template)?|dispatch|redirect")
-                        || (line.keyword().equals("http-request")
-                                && line.wordOr(1, "").matches("redirect|return")))) {
+        List<Directive> all = effective.getOrDefault(section, List.of());
+        Set<String> ownPaths = new HashSet<>(Set.of("/metrics", "/haproxy?stats"));
+        all.stream()
+                .filter(line ->
+                        line.keyword().equals("stats") && line.wordOr(1, "").equals("uri"))
+                .forEach(line -> ownPaths.add(line.wordOr(2, "")));
+        if (section.block.stream().anyMatch(line -> servesClients(line, ownPaths))) {
             return false;
         }
-        List<Directive> all = effective.getOrDefault(section, List.of());
         List<Directive> onward = all.stream()
                 .filter(line -> depth == 0 && Patterns.matches(line.keyword(), "(use|default)_backend"))
                 .toList();
@@ -134,6 +161,7 @@ final class HaproxyFile {
                                 || line.words.equals(List.of("mode", "health")))
                 : onward.stream()
                         .map(line -> backends.get(line.wordOr(1, "")))
+                        .distinct()
                         .allMatch(backend -> backend != null && isStatistics(backend, 1));
     }
 

@@ -22,13 +22,13 @@ final class HaproxyPool {
             ciphers ciphersuites ssl-min-ver ssl-max-ver agent-port agent-inter agent-send agent-addr redir namespace socks4 interface log-proto""");
 
     private static final Set<String> MEANINGLESS = Remarks.keywords("""
-            id guid maxqueue minconn resolvers resolve-prefer resolve-opts resolve-net init-addr init-state pool-max-conn pool-purge-delay pool-low-conn
+            id guid maxqueue minconn resolvers resolve-prefer resolve-opts resolve-net init-state pool-max-conn pool-purge-delay pool-low-conn
             max-reuse tcp-ut cookie sni verifyhost crt alpn check-alpn check-proto ciphers ciphersuites ssl-min-ver ssl-max-ver agent-port
             agent-inter agent-send agent-addr on-error error-limit tfo enabled stick non-stick""");
     /** Those that {@link HaproxyCheck} or this class reads. */
     private static final Set<String> CARRIED = Remarks.keywords("""
             weight maxconn backup check inter rise fall port addr check-ssl check-sni check-send-proxy verify ca-file send-proxy send-proxy-v2 source usesrc
-            on-marked-down track""");
+            on-marked-down track init-addr""");
 
     private final Draft draft;
     private final Remarks remarks;
@@ -36,6 +36,7 @@ final class HaproxyPool {
     private final HaproxyCheck check;
     private final Map<String, String> defaults = new LinkedHashMap<>();
     private final Map<Server, Map<String, String>> servers = new LinkedHashMap<>();
+    private final Map<String, Server> byName = new HashMap<>();
     private final Map<String, Optional<Pool>> alone = new HashMap<>();
     private Optional<Directive> balance = Optional.empty();
     private Optional<Directive> stickTable = Optional.empty();
@@ -172,9 +173,24 @@ final class HaproxyPool {
                 ? 0
                 : line.number(options.getOrDefault("weight", "1"));
         server.isBackup = options.containsKey("backup");
+        if (server.isNamed()) {
+            initialAddress(server, options.getOrDefault("init-addr", "libc"));
+        }
         server.maxConnections = line.number(options.getOrDefault("maxconn", "0"));
         servers.put(server, options);
+        byName.putIfAbsent(name, server);
         pool.servers.add(server);
+    }
+
+    private void initialAddress(Server server, String methods) {
+        for (String method : methods.split(",", -1)) {
+            server.isOptional |= !Patterns.matches(method, "last|libc");
+            if (!Patterns.matches(method, "last|libc|none")) {
+                remarks.differs(
+                        server.origin,
+                        "while its name has no address it gets no clients, and the address of init-addr is not used; add that as a :backup");
+            }
+        }
     }
 
     /** Called after the last directive, because most of them also hold for the servers above them. */
@@ -200,7 +216,8 @@ final class HaproxyPool {
         }
         if (pool.servers.stream().anyMatch(server -> server.maxConnections > 0)) {
             remarks.differs(
-                    pool.origin, "Weir has no queue: while all servers have their maxconn, new clients are not served");
+                    pool.origin,
+                    "Weir has no queue: while all servers have their maxconn, new clients are not served. Idle connections count too, because Weir does not close them");
         }
         if (pool.servers.size() > 1 || pool.servers.stream().anyMatch(Server::isNamed)) {
             pool.options.put("algorithm", ":round-robin");
@@ -296,14 +313,11 @@ final class HaproxyPool {
     Optional<Pool> alone(String name) {
         return alone.computeIfAbsent(
                 name,
-                _ -> pool.servers.stream()
-                        .filter(server -> server.name.equals(name))
-                        .findFirst()
-                        .map(server -> {
-                            Pool one = new Pool(pool.origin);
-                            one.options.putAll(pool.options);
-                            one.servers.add(server.alone());
-                            return one;
-                        }));
+                _ -> Optional.ofNullable(byName.get(name)).map(server -> {
+                    Pool one = new Pool(pool.origin);
+                    one.options.putAll(pool.options);
+                    one.servers.add(server.alone());
+                    return one;
+                }));
     }
 }

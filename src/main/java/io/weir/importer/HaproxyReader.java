@@ -37,22 +37,27 @@ final class HaproxyReader {
         SKIPPED
     }
 
+    private final InputFiles files;
     private final Remarks remarks;
     private final Function<String, Optional<String>> environment;
     private final Map<String, String> assigned = new HashMap<>();
     private final Deque<Branch> branches = new ArrayDeque<>();
     private final List<String> unset = new ArrayList<>();
 
-    HaproxyReader(Remarks remarks, Function<String, Optional<String>> environment) {
-        this.remarks = remarks;
+    HaproxyReader(Draft draft, Function<String, Optional<String>> environment) {
+        this.files = draft.files;
+        this.remarks = draft.remarks;
         this.environment = environment;
     }
 
     List<Directive> sections(Path file, List<String> lines) {
         List<Directive> sections = new ArrayList<>();
         for (int i = 0; i < lines.size(); i++) {
+            Line line = new Line(file, i + 1);
+            if (!Patterns.matches(lines.get(i), "(?s)\\s*(#.*)?")) {
+                files.countDirective(line);
+            }
             try {
-                Line line = new Line(file, i + 1);
                 List<String> words = words(line, lines.get(i));
                 if (!words.isEmpty()) {
                     take(new Directive(line, words), sections);

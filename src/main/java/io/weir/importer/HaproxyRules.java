@@ -1,25 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.importer;
 
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** The rules of one section of HAProxy that refuse a connection or choose its backend or server. */
 final class HaproxyRules {
 
-    private record Rule<T>(Predicate<Connection> condition, T result) {}
-
     /** HAProxy runs these lists one after the other, and an accept ends only its own. */
-    private final Map<String, List<Rule<Boolean>>> refusals = new LinkedHashMap<>();
+    private final Map<String, RuleList<Boolean>> refusals = new LinkedHashMap<>();
 
-    private final List<Rule<Directive>> backends = new ArrayList<>();
-    private final List<Rule<String>> servers = new ArrayList<>();
+    private final RuleList<Directive> backends = new RuleList<>();
+    private final RuleList<String> servers = new RuleList<>();
 
     /** By list, the accepts whose conditions Weir cannot decide. They matter only if a refusal follows. */
     private final Map<String, Map<Directive, String>> undecided = new LinkedHashMap<>();
@@ -47,10 +43,10 @@ final class HaproxyRules {
             case "default_backend" -> defaultBackend = Optional.of(file.declared(line, line.word(1)));
             case "use_backend" -> {
                 Directive backend = file.declared(line, line.word(1));
-                backends.add(new Rule<>(conditions.of(line, 2), backend));
+                backends.add(conditions.of(line, 2), backend);
             }
             case "use-server" -> {
-                servers.add(new Rule<>(conditions.of(line, 2), line.word(1)));
+                servers.add(conditions.of(line, 2), line.word(1));
                 remarks.differs(
                         line,
                         "while this server is down, its clients are refused and not balanced; give its route a :backup if you want that");
@@ -84,13 +80,13 @@ final class HaproxyRules {
             inspectDelay = OptionalLong.of(HaproxyReader.millis(line, line.word(2)));
             return;
         }
-        if (!line.word(1).matches("connection|session|content")) {
+        if (!Patterns.matches(line.word(1), "connection|session|content")) {
             throw line.refusal("tcp-request is followed by connection, session, content or inspect-delay");
         }
         String action = line.word(2);
-        if (action.matches("accept|reject|silent-drop")) {
+        if (Patterns.matches(action, "accept|reject|silent-drop")) {
             access(line.word(1), line, 3, !action.equals("accept"));
-        } else if (action.matches("track-sc.*|capture|set-var.*|set-log-level|sc-.*")) {
+        } else if (Patterns.matches(action, "track-sc.*|capture|set-var.*|set-log-level|sc-.*")) {
             remarks.meaningless(line); // A rule that asks for what these store is named itself.
         } else {
             remarks.unknown(line);
@@ -98,13 +94,13 @@ final class HaproxyRules {
     }
 
     private void ofHttp(Directive line, String action, boolean isHttp) {
-        if (action.matches("track-sc.*|capture|set-var.*|set-log-level")
-                || (!isHttp && !action.matches("deny|reject|tarpit|silent-drop|auth"))) {
+        if (Patterns.matches(action, "track-sc.*|capture|set-var.*|set-log-level")
+                || (!isHttp && !Patterns.matches(action, "deny|reject|tarpit|silent-drop|auth"))) {
             remarks.meaningless(line);
         } else if (!isHttp) {
             throw new Unsupported(
                     "HAProxy ignores this in mode tcp, though it is meant to keep clients out; write :allow or :deny, or remove it");
-        } else if (action.matches("allow|deny|reject|tarpit|silent-drop")) {
+        } else if (Patterns.matches(action, "allow|deny|reject|tarpit|silent-drop")) {
             int condition = Math.max(line.words.indexOf("if"), line.words.indexOf("unless"));
             access("http", line, condition < 0 ? line.words.size() : condition, !action.equals("allow"));
         } else {
@@ -119,8 +115,7 @@ final class HaproxyRules {
             before.clear();
         }
         try {
-            Rule<Boolean> rule = new Rule<>(conditions.of(line, condition), refuses);
-            refusals.computeIfAbsent(list, _ -> new ArrayList<>()).add(rule);
+            refusals.computeIfAbsent(list, _ -> new RuleList<>()).add(conditions.of(line, condition), refuses);
         } catch (Unsupported unsupported) {
             if (refuses) {
                 throw unsupported;
@@ -134,30 +129,21 @@ final class HaproxyRules {
         undecided.values().forEach(accepts -> accepts.keySet().forEach(remarks::meaningless));
     }
 
-    private static <T> Optional<T> first(List<Rule<T>> rules, Connection connection) {
-        for (Rule<T> rule : rules) {
-            if (rule.condition().test(connection)) {
-                return Optional.of(rule.result());
-            }
-        }
-        return Optional.empty();
-    }
-
     boolean refuses(Connection connection) {
         return refusals.values().stream()
-                .anyMatch(list -> first(list, connection).orElse(false));
+                .anyMatch(list -> list.first(connection).orElse(false));
     }
 
     Optional<Directive> backendOf(Connection connection) {
-        return first(backends, connection).or(() -> defaultBackend);
+        return backends.first(connection).or(() -> defaultBackend);
     }
 
     Optional<String> serverOf(Connection connection) {
-        return first(servers, connection);
+        return servers.first(connection);
     }
 
     Stream<Directive> backends() {
-        return Stream.concat(backends.stream().map(Rule::result), defaultBackend.stream());
+        return Stream.concat(backends.results().stream(), defaultBackend.stream());
     }
 
     MatchKeys matchKeys() {

@@ -127,7 +127,9 @@ final class HaproxySection {
 
     /** In mode tcp HAProxy ignores these too. */
     private void ofHttp(Directive line) {
-        if (isHttp) {
+        if (isHttp && line.keyword().equals("monitor-uri")) {
+            remarks.breaks(line, "the servers would get this request; " + Remarks.USE_READY);
+        } else if (isHttp) {
             remarks.breaks(
                     line,
                     Remarks.NO_HTTP
@@ -164,13 +166,13 @@ final class HaproxySection {
 
     private void bind(Directive line, int first) {
         String device = "";
-        boolean isDual = false;
+        boolean isDual = true; // as with Linux's default, net.ipv6.bindv6only = 0
         for (int i = first + 1; i < line.words.size(); i++) {
             String option = line.word(i);
             switch (option) {
                 case "interface" -> device = line.word(++i);
-                case "v4v6" -> isDual = true;
-                case "v6only", "transparent", "tfo", "defer-accept" -> {}
+                case "v6only" -> isDual = false;
+                case "v4v6", "transparent", "tfo", "defer-accept" -> {}
                 case "name",
                         "id",
                         "process",

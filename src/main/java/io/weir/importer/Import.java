@@ -43,6 +43,9 @@ public final class Import {
             Function<String, Optional<String>> environment,
             Function<String, Map<Integer, String>> check) {}
 
+    /** The comments in the new file name all lines. */
+    private static final int MAX_LINES_NAMED = 12;
+
     private final Dialect dialect;
     private final Draft draft;
     private final ImportedText text;
@@ -89,8 +92,7 @@ public final class Import {
     private static Optional<VrrpFile> read(Dialect dialect, Path file, List<String> lines, Host host, Draft draft) {
         switch (dialect) {
             case HAPROXY ->
-                new HaproxyFile(draft, new HaproxyReader(draft.remarks, host.environment()).sections(file, lines))
-                        .read();
+                new HaproxyFile(draft, new HaproxyReader(draft, host.environment()).sections(file, lines)).read();
             case NGINX -> new NginxFile(draft, new NginxReader(draft, file).directives(lines)).read();
             case KEEPALIVED -> {
                 KeepalivedReader reader = new KeepalivedReader(draft, host.name());
@@ -156,13 +158,10 @@ public final class Import {
         return draft.remarks.anyBreaks();
     }
 
-    /** A line for each directive that is not carried over as it is, and a last one for all that have no meaning here. */
+    /** A line for each remark, with all places in a file that it is about, and a last one for what has no meaning here. */
     public List<String> remarks() {
         List<String> lines = new ArrayList<>();
-        draft.remarks
-                .all()
-                .forEach(remark ->
-                        lines.add(remark.about().line + ": " + remark.severity().word() + ": " + remark.message()));
+        Remarks.grouped(draft.remarks.all()).forEach(same -> lines.add(line(same)));
         List<String> meaningless = draft.remarks.meaningless().stream()
                 .map(Import::title)
                 .distinct()
@@ -171,6 +170,18 @@ public final class Import {
             lines.add("without meaning here: " + String.join(", ", meaningless));
         }
         return lines.stream().map(Forms::printable).toList();
+    }
+
+    private static String line(List<Remarks.Remark> same) {
+        Remarks.Remark first = same.getFirst();
+        List<String> numbers = Remarks.lineNumbers(same);
+        List<String> named = numbers.subList(1, Math.min(numbers.size(), MAX_LINES_NAMED));
+        String rest = numbers.size() > MAX_LINES_NAMED ? " and " + (numbers.size() - MAX_LINES_NAMED) + " more" : "";
+        return first.about().line + ": " + first.severity().word() + ": " + first.message()
+                + (named.isEmpty()
+                        ? ""
+                        : (named.size() == 1 ? " (also line " : " (also lines ") + String.join(", ", named) + rest
+                                + ")");
     }
 
     /** Values are left out, because some are passwords. */

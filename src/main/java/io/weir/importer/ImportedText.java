@@ -10,12 +10,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** The text of Weir's file, with each remark as a comment above the proxy that it is about. */
+/** The text of Weir's file, with each remark as a comment above the proxy that it is about, or at the top. */
 final class ImportedText {
 
     private static final int WIDTH = 116;
@@ -74,9 +75,15 @@ final class ImportedText {
     String text(Map<String, String> further) {
         List<Remarks.Remark> general = new ArrayList<>();
         Map<Draft.Service, List<Remarks.Remark>> remarks = new IdentityHashMap<>();
-        for (Remarks.Remark remark : draft.remarks.all()) {
-            Draft.Service place = places.get(remark.about());
-            (place == null ? general : remarks.computeIfAbsent(place, _ -> new ArrayList<>())).add(remark);
+        for (List<Remarks.Remark> same : Remarks.grouped(draft.remarks.all())) {
+            // What breaks stands at each proxy, because each needs an edit.
+            boolean isGeneral = same.getFirst().severity() == Remarks.Severity.DIFFERS
+                    && same.stream().anyMatch(remark -> !isInSameProxy(remark, same.getFirst()));
+            for (Remarks.Remark remark : same) {
+                Draft.Service place = places.get(remark.about());
+                (isGeneral || place == null ? general : remarks.computeIfAbsent(place, _ -> new ArrayList<>()))
+                        .add(remark);
+            }
         }
         List<String> text = new ArrayList<>(
                 List.of(
@@ -106,6 +113,13 @@ final class ImportedText {
         return String.join("\n", text) + (endsInComment ? "\n  ]" : "]") + settings(further) + "}\n";
     }
 
+    /** By name, which is unique: comparing two proxies would compare all their routes. */
+    private boolean isInSameProxy(Remarks.Remark one, Remarks.Remark other) {
+        return Optional.ofNullable(places.get(one.about()))
+                .map(Draft.Service::name)
+                .equals(Optional.ofNullable(places.get(other.about())).map(Draft.Service::name));
+    }
+
     private String settings(Map<String, String> further) {
         Map<String, String> settings = new LinkedHashMap<>(draft.settings);
         if (!draft.commands.isEmpty()) {
@@ -125,23 +139,11 @@ final class ImportedText {
 
     /** What is said of several lines stands once, with the first of them as the example. */
     private List<String> comments(List<Remarks.Remark> remarks, String indent) {
-        Map<List<Object>, List<Remarks.Remark>> alike = new LinkedHashMap<>();
-        remarks.forEach(remark -> alike.computeIfAbsent(
-                        List.of(
-                                remark.severity(),
-                                remark.about().line.file(),
-                                remark.about().keyword(),
-                                remark.text()),
-                        _ -> new ArrayList<>())
-                .add(remark));
         List<String> comments = new ArrayList<>();
-        for (List<Remarks.Remark> same : alike.values()) {
+        for (List<Remarks.Remark> same : Remarks.grouped(remarks)) {
             Remarks.Remark first = same.getFirst();
             Path file = first.about().line.file();
-            String numbers = same.stream()
-                    .map(remark -> String.valueOf(remark.about().line.number()))
-                    .distinct()
-                    .collect(Collectors.joining(", "));
+            String numbers = String.join(", ", Remarks.lineNumbers(same));
             String severity = first.severity() == Remarks.Severity.BREAKS ? "BREAKS" : "Differs";
             wrap(
                     severity + ", " + (file.equals(source) ? "" : file + " ")

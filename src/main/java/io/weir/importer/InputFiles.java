@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.importer;
 
+import io.weir.model.Prefixes;
 import io.weir.model.SavedText;
 import java.io.IOException;
 import java.io.InputStream;
@@ -14,6 +15,7 @@ import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.regex.PatternSyntaxException;
 import java.util.stream.Stream;
@@ -25,11 +27,20 @@ final class InputFiles {
 
     private static final int MAX_BYTES = 32 << 20;
     private static final int MAX_FILES = 20_000;
+    /** A directive takes about a kilobyte until the import ends. The largest configuration that Weir can run needs fewer. */
+    private static final int MAX_DIRECTIVES = 250_000;
+    /** There is room for two full lists of clients. */
+    private static final int MAX_LINES = 2 * Prefixes.MAX + MAX_DIRECTIVES;
+
+    private static final int MAX_WORDS = 3_000_000;
     /** Text that was copied from a web page has other blanks than ASCII's, and files that were joined have marks inside. */
     private static final String ODD_BLANKS = "\u00a0\u2002\u2003\u2009\u200b\u202f\u3000\ufeff\u001a\f\u000b";
 
     private int bytesLeft = MAX_BYTES;
     private int filesLeft = MAX_FILES;
+    private int directivesLeft = MAX_DIRECTIVES;
+    private int linesLeft = MAX_LINES;
+    private int wordsLeft = MAX_WORDS;
 
     /** Comments may be in any encoding, so bytes that are no UTF-8 are replaced and not refused. */
     List<String> lines(Path file) throws IOException {
@@ -51,7 +62,38 @@ final class InputFiles {
         for (char blank : ODD_BLANKS.toCharArray()) {
             text = text.replace(blank, ' ');
         }
+        countLinesAndWords(file, text);
         return text.lines().toList();
+    }
+
+    /** Before the text is split, because each part then takes many times its own size. */
+    private void countLinesAndWords(Path file, String text) {
+        char before = ' ';
+        for (int i = 0; i < text.length(); i++) {
+            char next = text.charAt(i);
+            linesLeft -= next == '\r' || (next == '\n' && before != '\r') ? 1 : 0;
+            wordsLeft -= (next > ' ' && before <= ' ') || next == '{' || next == '}' ? 1 : 0;
+            before = next;
+        }
+        if (linesLeft < 0 || wordsLeft < 0) {
+            throw tooLarge(new Line(file, 1), linesLeft < 0 ? MAX_LINES : MAX_WORDS, linesLeft < 0 ? "lines" : "words");
+        }
+    }
+
+    void countDirective(Line line) {
+        if (--directivesLeft < 0) {
+            throw tooLarge(line, MAX_DIRECTIVES, "directives");
+        }
+    }
+
+    private static Refusal tooLarge(Line line, int limit, String unit) {
+        return new Refusal(
+                line,
+                String.format(
+                        Locale.ROOT,
+                        "with all that it includes, the input has more than %,d %s; split it, and import each part",
+                        limit,
+                        unit));
     }
 
     /** @throws Unsupported if it cannot be read; the file may be on the host that the input comes from */

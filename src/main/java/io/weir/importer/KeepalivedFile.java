@@ -68,7 +68,12 @@ final class KeepalivedFile {
         String name = server.all("protocol")
                 .reduce((_, last) -> last)
                 .map(protocol -> protocol.word(1).toUpperCase(Locale.ROOT))
-                .orElse("TCP");
+                .orElse("UDP");
+        if (server.all("protocol").findAny().isEmpty()) {
+            remarks.differs(
+                    server,
+                    "it names no protocol, so it is UDP, as in keepalived; write 'protocol TCP' if that is meant");
+        }
         if (name.equals("SCTP")) {
             throw new Unsupported("Weir balances TCP and UDP; leave this service where it is");
         }

@@ -96,6 +96,11 @@ final class KeepalivedReader {
     private void take(Line line, List<String> tokens) {
         List<String> words = new ArrayList<>();
         for (String token : tokens) {
+            // A first value, such as a path, may begin with two slashes.
+            if (token.equals("//") || (token.startsWith("//") && words.size() != 1)) {
+                slashComment(line, words, tokens.getLast());
+                return;
+            }
             boolean isBrace = token.equals("{") || token.equals("}");
             if (isBrace || (words.size() > 1 && INLINE.contains(words.getFirst()) && INLINE.contains(token))) {
                 add(line, words);
@@ -109,8 +114,21 @@ final class KeepalivedReader {
         add(line, words);
     }
 
+    /** keepalived skips a line with an unknown keyword, and surplus values. But a brace behind them still opens the block. */
+    private void slashComment(Line line, List<String> before, String lastToken) {
+        draft.remarks.differs(
+                new Directive(line, List.of("//")),
+                "this is skipped as a comment, which keepalived does not know and only logs; begin comments with #");
+        boolean opensBlock = !before.isEmpty() && lastToken.equals("{");
+        add(line, before);
+        if (opensBlock) {
+            brace(new Directive(line, List.of(lastToken)));
+        }
+    }
+
     private void add(Line line, List<String> words) {
         if (!words.isEmpty()) {
+            draft.files.countDirective(line);
             Directive directive = new Directive(line, words);
             siblings().add(directive);
             spans.put(directive, new Span(text.size() - 1, text.size() - 1));

@@ -19,12 +19,7 @@ final class MatchKeys {
     final Map<Path, Set<Cidr>> files = new LinkedHashMap<>();
 
     void add(NamePattern pattern) {
-        if (pattern.itself()) {
-            names.add(pattern.domain());
-        }
-        if (pattern.below()) {
-            names.add("*." + pattern.domain());
-        }
+        names.addAll(pattern.keys());
     }
 
     void addAll(MatchKeys other) {
@@ -36,7 +31,7 @@ final class MatchKeys {
     /** Takes an address, a prefix, or an address with a dotted mask. */
     static Cidr prefix(Directive origin, String text) {
         String[] parts = text.split("/", 2);
-        if (parts[0].matches("[\\w.-]*[g-zG-Z][\\w.-]*")) {
+        if (Patterns.matches(parts[0], "[\\w.-]*[g-zG-Z][\\w.-]*")) {
             throw new Unsupported(
                     "lists of clients hold addresses, not names; write the addresses of " + parts[0] + " in its place");
         }

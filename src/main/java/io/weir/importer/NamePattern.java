@@ -2,6 +2,7 @@
 package io.weir.importer;
 
 import io.weir.model.SniRoute;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -29,7 +30,7 @@ record NamePattern(String domain, boolean itself, boolean below) {
 
     /** A leading dot leaves the domain itself out. */
     static NamePattern suffix(String end) {
-        return new NamePattern(normalised(end.replaceFirst("^\\.", "")), !end.startsWith("."), true);
+        return new NamePattern(normalised(Patterns.without(end, "^\\.")), !end.startsWith("."), true);
     }
 
     /** Most regular expressions in such rules only spell a name or its end. */
@@ -57,6 +58,11 @@ record NamePattern(String domain, boolean itself, boolean below) {
         }
         throw new Unsupported("'" + name
                 + "' is no name that a client sends; write whole names, or the end of names in the program's way");
+    }
+
+    /** The domain, {@code *.domain}, or both. */
+    List<String> keys() {
+        return !below ? List.of(domain) : itself ? List.of(domain, "*." + domain) : List.of("*." + domain);
     }
 
     boolean matches(String name) {

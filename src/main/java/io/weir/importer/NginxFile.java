@@ -15,7 +15,8 @@ final class NginxFile {
             "user|worker_.*|pid|error_log|events|load_module|daemon|master_process|env|pcre_jit|lock_file|thread_pool|timer_resolution|working_directory|ssl_engine");
     /** What a server needs to show nginx's own figures. */
     private static final Pattern OF_A_STATUS_PAGE = Pattern.compile(
-            "listen|server_name|location|stub_status|vhost_traffic_status.*|check_status|access_log|error_log|allow|deny");
+            "listen|server_name|location|stub_status|vhost_traffic_status.*|check_status|access_log|error_log|allow|deny"
+                    + "|auth_basic.*|satisfy|ssl_.*|default_type|server_tokens|log_not_found|keepalive_timeout|add_header");
 
     private final Draft draft;
     private final Remarks remarks;
@@ -71,7 +72,9 @@ final class NginxFile {
         return all.stream().anyMatch(inner -> inner.keyword().contains("_status"))
                 && all.stream()
                         .allMatch(inner ->
-                                OF_A_STATUS_PAGE.matcher(inner.keyword()).matches());
+                                OF_A_STATUS_PAGE.matcher(inner.keyword()).matches()
+                                        || (inner.keyword().equals("return")
+                                                && inner.wordOr(1, "").startsWith("4")));
     }
 
     private void stream(List<Directive> body) {

@@ -97,6 +97,7 @@ final class NginxReader {
         /** Reads up to the semicolon or the opening brace. */
         private Directive directive() {
             Line start = new Line(file, line);
+            draft.files.countDirective(start);
             List<String> words = new ArrayList<>();
             while (skipBlanks() && ";{}".indexOf(text.charAt(at)) < 0) {
                 words.add(word());

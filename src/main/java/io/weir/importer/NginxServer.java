@@ -279,14 +279,13 @@ final class NginxServer {
         // An exact name wins, and then the longest wildcard.
         byName.sort(Comparator.comparingInt(
                 named -> named.getKey().below() ? -named.getKey().domain().length() : Integer.MIN_VALUE));
+        RuleList<NginxServer> servers = new RuleList<>();
+        byName.forEach(named -> servers.add(Condition.of(named.getKey()), named.getValue()));
         // nginx applies the default server's access rules before it reads the hello.
         return Routing.of(
                 listener,
                 keys,
-                connection -> byName.stream()
-                        .filter(named -> named.getKey().matches(connection.name()))
-                        .findFirst()
-                        .map(Map.Entry::getValue)
+                connection -> servers.first(connection)
                         .orElse(this)
                         .rules
                         .poolOf(connection)

@@ -58,6 +58,9 @@ final class NginxUpstreams {
             pool.options.put("mode", ":full-nat");
             if (upstream == null) {
                 remarks.read(pass, () -> pool.servers.add(server(pass, destination)));
+                // nginx looks up a computed name for each connection, and not when it starts.
+                pool.servers.forEach(server ->
+                        server.isOptional = server.isNamed() && pass.word(1).contains("$"));
             } else {
                 used.add(upstream);
                 read(upstream, pool, use);
@@ -148,7 +151,8 @@ final class NginxUpstreams {
                 case "fail_timeout=" -> failTimeout = NginxReader.millis(line, value);
                 case "slow_start=" -> draft.slowStart(line, NginxReader.millis(line, value));
                 case "backup" -> server.isBackup = true;
-                case "down", "resolve" -> {}
+                case "resolve" -> server.isOptional = server.isNamed();
+                case "down" -> {}
                 default -> throw line.refusal("'" + parameter + "' is no parameter of a server; is a ';' missing?");
             }
         }

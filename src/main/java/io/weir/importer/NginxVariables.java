@@ -114,7 +114,7 @@ final class NginxVariables {
             if (entry.keyword().equals("default")) {
                 Stream.of(Listener.ANY_V4, Listener.ANY_V6)
                         .forEach(all -> values.putIfAbsent(new Cidr(all, 0), entry.word(1)));
-            } else if (entry.keyword().matches("ranges|delete|.*-.*")) {
+            } else if (Patterns.matches(entry.keyword(), "ranges|delete|.*-.*")) {
                 throw new Unsupported("Weir takes prefixes of clients, not ranges; write them so");
             } else {
                 Cidr prefix = MatchKeys.prefix(entry, entry.keyword());
@@ -135,11 +135,12 @@ final class NginxVariables {
         boolean hasWildcards = map.all("hostnames").findAny().isPresent();
         Map<String, Function<Connection, String>> exact = new HashMap<>();
         // The longest wildcard wins, and after those the first regular expression.
-        List<Map.Entry<NamePattern, Function<Connection, String>>> patterns = new ArrayList<>();
+        RuleList<Function<Connection, String>> patterns = new RuleList<>();
         List<Directive> entries = map.block.stream()
-                .filter(entry -> !entry.keyword().matches("hostnames|volatile"))
-                .sorted(Comparator.comparingInt(entry ->
-                        entry.keyword().matches("\\*?\\..*") ? -entry.keyword().length() : 0))
+                .filter(entry -> !Patterns.matches(entry.keyword(), "hostnames|volatile"))
+                .sorted(Comparator.comparingInt(entry -> Patterns.matches(entry.keyword(), "\\*?\\..*")
+                        ? -entry.keyword().length()
+                        : 0))
                 .toList();
         remarks.each(entries, entry -> {
             String text = entry.keyword();
@@ -150,7 +151,7 @@ final class NginxVariables {
                 NamePattern pattern = pattern(entry, text, hasWildcards);
                 matchKeys.add(pattern);
                 if (pattern.below()) {
-                    patterns.add(Map.entry(pattern, value));
+                    patterns.add(Condition.of(pattern), value);
                 } else {
                     exact.putIfAbsent(pattern.domain(), value);
                 }
@@ -166,10 +167,7 @@ final class NginxVariables {
         return connection -> {
             String value = key.apply(connection).toLowerCase(Locale.ROOT);
             return Optional.ofNullable(exact.get(value))
-                    .or(() -> patterns.stream()
-                            .filter(pattern -> pattern.getKey().matches(value))
-                            .findFirst()
-                            .map(Map.Entry::getValue))
+                    .or(() -> patterns.first(connection).filter(_ -> !value.isEmpty()))
                     .orElse(exact.getOrDefault("default", _ -> ""))
                     .apply(connection);
         };
@@ -178,7 +176,7 @@ final class NginxVariables {
     NamePattern pattern(Directive entry, String text, boolean hasWildcards) {
         NamePattern pattern = text.startsWith("~")
                 ? NamePattern.regex(text.replaceFirst("^~\\*?", ""), why -> remarks.differs(entry, why))
-                : hasWildcards && text.matches("\\*?\\..*")
+                : hasWildcards && Patterns.matches(text, "\\*?\\..*")
                         ? NamePattern.suffix(text.substring(1))
                         : NamePattern.exact(text);
         if (pattern.below()) {

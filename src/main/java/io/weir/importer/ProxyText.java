@@ -40,6 +40,7 @@ final class ProxyText {
 
     private final Draft.Service service;
     private final Routing routing;
+    private final List<Pool> pools;
     private final Remarks remarks;
     private final List<PortRange> ports;
     private final Map<String, String> commonCheck;
@@ -48,10 +49,11 @@ final class ProxyText {
     ProxyText(Draft.Service service, Remarks remarks) {
         this.service = service;
         this.routing = service.routing();
+        this.pools = routing.pools();
         this.remarks = remarks;
         this.ports =
                 service.listeners().stream().map(Listener::ports).distinct().toList();
-        List<Map<String, String>> checks = routing.pools().stream()
+        List<Map<String, String>> checks = pools.stream()
                 .flatMap(pool -> pool.servers.stream())
                 .map(server -> server.check)
                 .filter(check -> !check.isEmpty())
@@ -85,6 +87,9 @@ final class ProxyText {
         keys.put("name", Forms.string(service.name()));
         keys.put("listen", listen());
         keys.putAll(options());
+        if (":full-nat".equals(keys.get("mode"))) {
+            pools.forEach(pool -> pool.servers.forEach(this::remarkLoopback));
+        }
         clients("allow", routing.allow(), keys);
         clients("deny", denied(), keys);
         if (routing.needsHello()) {
@@ -109,6 +114,14 @@ final class ProxyText {
         return keys.entrySet().stream()
                 .map(key -> ":" + key.getKey() + (key.getValue().startsWith("\n") ? "" : " ") + key.getValue())
                 .collect(Collectors.joining(INDENT, "{", "}"));
+    }
+
+    private void remarkLoopback(Server server) {
+        if (!server.isNamed() && IpAddress.parse(server.host).isLoopback()) {
+            remarks.differs(
+                    server.origin,
+                    "a server on this host sees the client's address, and no longer a loopback address; change its access rules and trusted proxies if they rely on that");
+        }
     }
 
     private String listen() {
@@ -148,7 +161,7 @@ final class ProxyText {
         if (denied.contains(allOfIpv6)
                 || !service.listeners().stream()
                         .allMatch(listener -> listener.address().equals(Listener.ANY_V4))
-                || routing.pools().stream()
+                || pools.stream()
                         .flatMap(pool -> pool.servers.stream())
                         .noneMatch(server -> server.isNamed() || server.host.contains(":"))) {
             return denied;
@@ -168,7 +181,6 @@ final class ProxyText {
 
     /** Weir has most keys once for a proxy, where the other programs have them for each pool. */
     private Map<String, String> options() {
-        List<Pool> pools = routing.pools();
         Pool leading = routing.defaultPool()
                 .filter(pool -> pool.servers.size() > 1)
                 .orElseGet(() -> Collections.max(pools, Comparator.comparingInt(pool -> pool.servers.size())));
@@ -269,8 +281,7 @@ final class ProxyText {
     private String targets(Optional<Pool> pool, String lineBreak) {
         if (pool.isEmpty()) {
             // A group cannot be empty.
-            Map<String, String> keys =
-                    address(routing.pools().getFirst().servers.getFirst());
+            Map<String, String> keys = address(pools.getFirst().servers.getFirst());
             keys.put("weight", "0");
             return "; These clients are refused, because the target has no weight."
                     + lineBreak.substring(0, lineBreak.length() - 1) + "[" + Forms.map(keys) + "]";
@@ -312,6 +323,9 @@ final class ProxyText {
         keys.put(server.isNamed() ? "host" : "ip", Forms.string(server.host));
         if (port(server) != 0) {
             keys.put("port", String.valueOf(port(server)));
+        }
+        if (server.isOptional) {
+            keys.put("optional", "true");
         }
         if (isChecked) {
             Map<String, String> own =

@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.importer;
 
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 
@@ -29,6 +33,8 @@ final class Remarks {
 
     static final String NO_MATCH = "no file on this host matches; import on the host that has them, if there are any";
     static final String NO_HTTP = "Weir does not read HTTP; do this on the servers, or leave this service where it is";
+    static final String USE_READY =
+            "let its monitors ask for /ready of Weir's :admin-api, which needs a :bind that they can reach";
     static final String NO_TLS =
             "Weir neither ends nor begins TLS; let the servers do that, or leave this service where it is";
 
@@ -79,6 +85,22 @@ final class Remarks {
                 .sorted(Comparator.comparing(
                                 (Remark remark) -> remark.about().line.file())
                         .thenComparingInt(remark -> remark.about().line.number()))
+                .toList();
+    }
+
+    /** The remarks that say the same about lines of one file, in the order of each one's first line. */
+    static Collection<List<Remark>> grouped(List<Remark> remarks) {
+        Map<List<Object>, List<Remark>> alike = new LinkedHashMap<>();
+        remarks.forEach(remark -> alike.computeIfAbsent(
+                        List.of(remark.severity(), remark.about().line.file(), remark.text()), _ -> new ArrayList<>())
+                .add(remark));
+        return alike.values();
+    }
+
+    static List<String> lineNumbers(List<Remark> remarks) {
+        return remarks.stream()
+                .map(remark -> String.valueOf(remark.about().line.number()))
+                .distinct()
                 .toList();
     }
 

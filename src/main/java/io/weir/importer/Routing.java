@@ -129,7 +129,7 @@ record Routing(
             Set<String> known = Set.copyOf(names);
             Map<String, Optional<Pool>> byName = new LinkedHashMap<>();
             for (String name : names) {
-                String wildcard = name.replaceFirst("^[^.*]*", "*");
+                String wildcard = "*" + Patterns.without(name, "^[^.*]*");
                 String otherwise = known.contains(wildcard) ? wildcard : Connection.OTHER_NAME;
                 if (served.stream().anyMatch(prefix -> !pool(prefix, name).equals(pool(prefix, otherwise)))) {
                     List<Optional<Pool>> pools = served.stream()

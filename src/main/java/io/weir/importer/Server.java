@@ -21,6 +21,9 @@ final class Server {
     int portOffset;
     int weight = 1;
     boolean isBackup;
+    /** Whether its program starts although the name has no address. */
+    boolean isOptional;
+
     int maxConnections;
     /** The keys of its health check; none if it is not checked. */
     Map<String, String> check = Map.of();
@@ -64,6 +67,7 @@ final class Server {
         copy.port = port;
         copy.portOffset = portOffset;
         copy.maxConnections = maxConnections;
+        copy.isOptional = isOptional;
         copy.check = check;
         return copy;
     }

@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -76,9 +78,9 @@ class ImportTest {
             N listen 80 udp; proxy_timeout 1m; => :protocols [:tcp :udp]
             N allow 10.0.0.0/8; deny 10.1.0.0/16; deny all; => :allow ["10.0.0.0/8"] :default
             - stream{deny 10.0.0.1;server{listen 1;proxy_pass a:1;}} => :deny ["10.0.0.1" "::/0"]
-            - map $server_port $to { 1 a:1; default "b:${server_port}"; } server { listen 1; listen 2; proxy_pass $to; } => :port 2 :protocols [:tcp]} :mode :full-nat :default-target ["b:2"]
-            - map $ssl_preread_server_name $to { ~^a\\.example\\.com$ a:1; default b:1; } server { listen 1; ssl_preread on; proxy_pass $to; } => {:sni-hostname "a.example.com" :targets ["a:1"]}
-            - map $ssl_preread_server_name $to { a.example.com a:1; default b:1; } server { listen 1; proxy_pass $to; } => :full-nat :default-target ["b:1"]
+            - map $server_port $to { 1 a:1; default "b:${server_port}"; } server { listen 1; listen 2; proxy_pass $to; } => :port 2 :protocols [:tcp]} :mode :full-nat :default-target [{:host "b" :port 2 :optional true}]
+            - map $ssl_preread_server_name $to { ~^a\\.example\\.com$ a:1; default b:1; } server { listen 1; ssl_preread on; proxy_pass $to; } => {:sni-hostname "a.example.com" :targets [{:host "a" :port 1 :optional true}]}
+            - map $ssl_preread_server_name $to { a.example.com a:1; default b:1; } server { listen 1; proxy_pass $to; } => :full-nat :default-target [{:host "b" :port 1 :optional true}]
             - ssl_preread on; server { listen 1; server_name a.example.com; proxy_pass a:1; } server { listen 1 default_server; proxy_pass b:1; } => :sni-routes [{:sni-hostname "a.example.com" :targets ["a:1"]}] :default-target ["b:1"]
             - ssl_preread on; server { listen 1; proxy_pass b:1; } server { listen 1; server_name .example.com; proxy_pass a:1; } server { listen 1; server_name c.example.com; proxy_pass c:1; } => {:sni-hostname "*.example.com" :targets ["a:1"]} {:sni-hostname "c.example.com" :targets ["c:1"]}
             K TCP_CHECK {¶} => :mode :nat :algorithm :least-connections :when-no-target :reject :health-check {:type :tcp :interval-ms 60000 :timeout-ms 5000 :healthy-threshold 1 :unhealthy-threshold 2}
@@ -88,6 +90,24 @@ class ImportTest {
             K TCP_CHECK {¶nb_get_retry 4¶} => :unhealthy-threshold 2
             H timeout check 1s¶timeout connect 5s¶default-server inter 3s => :interval-ms 3000 :timeout-ms 3000
             H tcp-request content reject if { src 10.0.0.1 }¶tcp-request content accept if HTTP => :deny ["10.0.0.1"]
+            H option httpchk¶timeout check 10s => :interval-ms 2000 :timeout-ms 10000
+            H timeout check 10s¶timeout connect 1s => :interval-ms 2000 :timeout-ms 1000
+            K TCP_CHECK {¶delay_loop 2¶} => :interval-ms 2000 :timeout-ms 5000
+            H default-server send-proxy port 82 check-send-proxy => :port 82 :proxy-protocol true :interval-ms
+            H default-server send-proxy port 82 => :port 82 :interval-ms
+            H default-server send-proxy port 81 => {:type :tcp :proxy-protocol false
+            H default-server send-proxy => {:type :tcp :interval-ms
+            H default-server check-send-proxy => {:type :tcp :proxy-protocol true
+            H default-server send-proxy¶option tcp-check¶tcp-check connect => {:type :tcp :proxy-protocol false
+            H option httpchk¶http-check connect send-proxy => :proxy-protocol true
+            H default-server init-addr last,libc,none¶server c c.example.com:81 check => :port 81 :optional true} {:name "a" :ip "10.0.0.1" :port 81}
+            H server c c.example.com:81 check init-addr last,libc => :host "c.example.com" :port 81}
+            - upstream u { server a.example.com:1 resolve; } server { listen 1; proxy_pass u; } => {:host "a.example.com" :port 1 :optional true}
+            V alpha => :protocols [:udp]
+            V protocol TCP // not UDP¶// real_server 10.0.0.3 80 { => :protocols [:tcp]} :mode :nat :algorithm :least-connections :default-target ["10.0.0.1:80" "10.0.0.2:80"]
+            K HTTP_GET { //web¶url // page {¶path //a¶status_code 200 // or 204¶}¶} => :path "//a" :expected-codes [200]
+            - listen p¶bind :9¶mode http¶stats uri /s¶http-request redirect location /s if { path / }¶listen s¶bind :80¶server a 10.0.0.1 => [{:name "s"
+            - http { server { listen 9; auth_basic a; location /s { stub_status; } location / { return 404; } } } stream { server { listen 1; proxy_pass a:1; } } => :port 1
             K uthreshold 7 => :max-connections 7
             V lvs_method TUN type gue port 6000 => :mode :dsr :encapsulation :gue :gue-port 6000
             V lb_kind dr => :mode :nat
@@ -110,6 +130,7 @@ class ImportTest {
             H bind [2001:db8::1]:80 => IPv6 servers
             H bind ":$OTHER" => OTHER is not set
             H option forwardfor¶mode http => HTTP
+            H monitor-uri /up¶mode http => /ready
             H http-request deny => mode tcp
             H tcp-request content accept if HTTP¶tcp-request content reject if { src 10.0.0.1 } => not by HTTP
             H tcp-request connection reject if { src_conn_rate gt 9 } => :rate-limits
@@ -207,11 +228,16 @@ class ImportTest {
     @ParameterizedTest
     @CsvSource(delimiterString = " => ", quoteCharacter = '`', textBlock = """
             H use-server b if { req.ssl_sni -m reg ^a\\.example\\.com } => names that go on after it
-            H timeout check 10s => waits 2000 ms
+            H option httpchk¶timeout check 90s => waits 60000 ms
+            H server c 127.0.0.1:81 => sees the client's address
+            H server c 10.0.0.3:81 maxconn 1 => Idle connections count too
+            H server c c.example.com:81 init-addr libc,10.0.0.3 => init-addr is not used
+            - frontend p¶bind :9¶mode http¶monitor-uri /up¶listen s¶bind :80¶server a 10.0.0.1 => /ready
+            V alpha => it is UDP
+            V // web => begin comments with #
             - listen s¶bind :::80¶server a app.example.com:80 => only if the servers' names have IPv6 addresses
             - frontend f¶bind :1¶default_backend b¶backend b¶mode http¶server a 10.0.0.1 => connections, not requests
             - frontend f¶bind :1¶default_backend b¶backend b¶use_backend b if { hdr(a) b }¶server a 10.0.0.1 => ignores this in a backend
-            K TCP_CHECK {¶delay_loop 2¶} => waits 2000 ms
             K TCP_CHECK {¶bindto 10.0.0.9¶} => let the server accept
             K MISC_CHECK {¶} => keepalived skips it
             K weigth 3 => 'weight' may be meant
@@ -222,6 +248,48 @@ class ImportTest {
 
         assertThat(imported.remarks()).anySatisfy(line -> assertThat(line).contains("differs: ", cause));
         assertThat(imported.breaks()).as("%s", imported.remarks()).isFalse();
+    }
+
+    @Test
+    void the_ipv4_half_of_a_dual_stack_bind_is_kept() throws Exception {
+        Import imported = imported("- listen s¶bind :::80¶server a 10.0.0.1");
+
+        assertThat(Imports.desired(imported).proxies()).hasSize(1);
+        assertThat(imported.remarks()).singleElement().asString().contains("breaks", "IPv6 servers");
+        assertThat(Imports.desired(imported("- listen s¶bind :::80 v6only¶server a 10.0.0.1"))
+                        .proxies())
+                .isEmpty();
+    }
+
+    @Test
+    void a_remark_about_several_proxies_appears_once_with_their_lines() throws Exception {
+        Import imported = imported("- "
+                + IntStream.rangeClosed(1, 14)
+                        .mapToObj(port -> "listen s%d¶bind :%<d¶server a 10.0.0.1 check fastinter 1s¶".formatted(port))
+                        .collect(Collectors.joining()));
+
+        assertThat(imported.remarks())
+                .singleElement()
+                .asString()
+                .contains("in:3: differs: ")
+                .endsWith("(also lines 6, 9, 12, 15, 18, 21, 24, 27, 30, 33, 36 and 2 more)");
+        assertThat(imported.configuration(Map.of()))
+                .containsOnlyOnce(";; Differs")
+                .contains("36, 39, 42: ");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "H, log a¶, 250000, directives",
+        "N, a;, 250000, directives",
+        "V, alpha¶, 250000, directives",
+        "H, ¶, 1250000, lines",
+        "H, 'a ', 3000000, words"
+    })
+    void a_huge_file_is_refused(String dialect, String part, int count, String unit) {
+        assertThatThrownBy(() -> imported(dialect + " " + part.repeat(count)))
+                .isInstanceOf(Import.UnreadableException.class)
+                .hasMessageContaining(unit + "; split it");
     }
 
     @Test
