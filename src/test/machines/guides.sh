@@ -63,7 +63,8 @@ office "$PACKAGE"
 
 follow getting-started 1
 says '^web-[12]$'
-in_machine lb-1 sh -ec 'apt-get purge -y -q weir; ip address del 192.0.2.80/32 dev eth0' >/dev/null
+type_on lb-1 "sudo weir setup --undo; ! ip address | grep -F 192.0.2.80/ && weir check | grep 'no proxy'"
+in_machine lb-1 apt-get purge -y -q weir >/dev/null
 follow getting-started 2
 await "the pair serves" serves
 await_command lb-2 "weir cluster | grep '2 alive in the cluster'"

@@ -69,16 +69,45 @@ public final class Setup {
                 .map(peering -> BirdDraft.of(peering, place.routerId().orElseThrow()));
     }
 
-    /** The VIPs and source addresses that this host lacks and nobody gives it. */
+    /**
+     * The VIPs and source addresses that the service must add to this host at each start, as {@code ADDRESS/BITS dev INTERFACE}. They
+     * are in one of its networks, and nothing else configures them.
+     *
+     * @param added those that an earlier setup has let the service add, so that the host has them now
+     */
+    public List<String> addressesToAdd(List<String> added) {
+        return ownAddresses()
+                .filter(address -> isOnLink(address.getKey()))
+                .filter(address -> !isHeld(address.getKey()) || added.contains(withInterface(address)))
+                .map(Setup::withInterface)
+                .toList();
+    }
+
+    /** The same for addresses outside this host's networks. The host needs them only if no router leads them here. */
     public List<String> missingAddresses() {
+        return ownAddresses()
+                .filter(address -> !isOnLink(address.getKey()) && !isHeld(address.getKey()))
+                .map(Setup::withInterface)
+                .toList();
+    }
+
+    /** With their interfaces. A pair has none, because keepalived moves its addresses. */
+    private Stream<Map.Entry<IpAddress, String>> ownAddresses() {
         Map<IpAddress, String> wanted = new LinkedHashMap<>(wish.peering().isPresent() ? Map.of() : place.clients());
         place.sources().forEach((source, beside) -> wanted.put(source, beside.interfaceName()));
-        network.addresses().forEach(held -> wanted.remove(held.address()));
-        return wanted.entrySet().stream()
-                .filter(_ -> !wish.isPair())
-                .map(address ->
-                        address.getKey() + "/" + address.getKey().family().bits() + " dev " + address.getValue())
-                .toList();
+        return wanted.entrySet().stream().filter(_ -> !wish.isPair());
+    }
+
+    private boolean isHeld(IpAddress address) {
+        return network.addresses().stream().anyMatch(held -> held.address().equals(address));
+    }
+
+    private boolean isOnLink(IpAddress address) {
+        return network.addresses().stream().anyMatch(held -> held.network().contains(address));
+    }
+
+    private static String withInterface(Map.Entry<IpAddress, String> address) {
+        return address.getKey() + "/" + address.getKey().family().bits() + " dev " + address.getValue();
     }
 
     /** The options that set up the peer in the same way. Its interfaces may have other names. */

@@ -306,6 +306,14 @@ class SetupTest {
     }
 
     @Test
+    void an_address_that_the_host_has_is_added_by_the_service_only_if_it_was_before() {
+        Setup setup = Setup.of(single(Protocol.TCP, List.of("80"), "192.0.2.251", "10.0.0.1:80"), new FirstHost());
+        assertThat(setup.addressesToAdd(List.of())).isEmpty();
+        assertThat(setup.addressesToAdd(List.of("192.0.2.251/32 dev eth0", "192.0.2.99/32 dev eth0")))
+                .containsExactly("192.0.2.251/32 dev eth0");
+    }
+
+    @Test
     void a_single_load_balancer_has_no_keepalived_and_must_have_the_VIP() throws IOException {
         Setup setup = Setup.of(
                 single(Protocol.UDP, List.of("53", "5000-5010"), "198.51.100.7", "10.0.0.1:53"), new FirstHost() {

@@ -81,6 +81,13 @@ public final class SetupFiles {
                 keys,
                 serviceGroup);
         setup.flatMap(Setup::bird).ifPresent(text -> drafts.add(new Draft(etc.resolve("bird/bird.conf"), text)));
+        setup.ifPresent(own -> {
+            Path file = AddressFile.in(etc);
+            List<String> addresses = own.addressesToAdd(AddressFile.read(file));
+            if (!addresses.isEmpty() || Files.exists(file)) {
+                drafts.add(new Draft(file, AddressFile.text(addresses)));
+            }
+        });
     }
 
     private SetupFiles(
@@ -158,12 +165,28 @@ public final class SetupFiles {
         return needsKey || isWithheld || drafts.stream().anyMatch(Draft::isChanged);
     }
 
-    /** What {@code diff -u} says. */
+    /** A line for each file that changes. */
+    public List<String> summary() {
+        List<String> lines = new ArrayList<>();
+        drafts.stream()
+                .filter(Draft::isChanged)
+                .forEach(draft -> lines.add(draft.futureCopy()
+                        .map(copy -> "replace " + draft.path() + ", and keep the present file as " + copy.getFileName())
+                        .orElse("create " + draft.path())));
+        return withKeyring("write ", lines);
+    }
+
+    /** The output of {@code diff -u}. */
     public List<String> difference() {
         List<String> lines = new ArrayList<>();
         drafts.stream().filter(Draft::isChanged).forEach(draft -> lines.addAll(difference(draft)));
+        return withKeyring("+++ ", lines);
+    }
+
+    private List<String> withKeyring(String prefix, List<String> lines) {
         if (needsKey) {
-            lines.add("+++ " + keyring
+            lines.add(prefix
+                    + keyring
                     + (keys.isPresent() ? ": the keys of the cluster" : ": a new key, which all load balancers need"));
         }
         if (isWithheld) {

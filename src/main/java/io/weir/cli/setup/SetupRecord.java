@@ -32,7 +32,8 @@ final class SetupRecord {
     private static final String HEADER = "weir-setup 1";
 
     /** Root acts on these lines, so they can name only the files and services that setup knows. */
-    private static final String FILES = "(weir/weir\\.edn|weir/keyring|keepalived/keepalived\\.conf|bird/bird\\.conf)";
+    private static final String FILES =
+            "(weir/weir\\.edn|weir/keyring|weir/addresses|keepalived/keepalived\\.conf|bird/bird\\.conf)";
 
     private static final Pattern REPLACED = Pattern.compile("replaced " + FILES + " ([a-z.]+\\.old(?:\\.[0-9]+)?)");
     private static final Pattern CREATED = Pattern.compile("created " + FILES);

@@ -60,6 +60,15 @@ public final class SetupUndo {
         } else {
             after.add(List.of("systemctl", "restart", "weir"));
         }
+        Path addresses = AddressFile.in(etc);
+        List<String> kept = record.copies()
+                .getOrDefault(addresses, Optional.of(addresses))
+                .map(AddressFile::read)
+                .orElse(List.of());
+        // A flush succeeds also if the service has never added the address.
+        AddressFile.read(addresses).stream()
+                .filter(address -> !kept.contains(address))
+                .forEach(address -> before.add(List.of(("ip address flush to " + address).split(" "))));
         record.program().ifPresent(program -> after.add(List.of("systemctl", "enable", "--now", program)));
         daemons.stream()
                 .filter(daemon -> hasCopy(fileOf(daemon)))

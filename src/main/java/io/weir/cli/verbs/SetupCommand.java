@@ -32,8 +32,8 @@ import picocli.CommandLine.Spec;
         description = {
             "Write the configuration of this host: of a single load balancer, of one of a pair, or of one of many with BGP.",
             "",
-            "What the options leave out is asked, or found by this host's addresses and routes. The files are shown as a"
-                    + " difference before they are written: weir.edn, keepalived.conf or bird.conf, and with a peer a keyring. What was"
+            "What the options leave out is asked, or found by this host's addresses and routes. The files are listed"
+                    + " before they are written: weir.edn, and as needed addresses, keepalived.conf, bird.conf and a keyring. What was"
                     + " there is kept beside them, with the ending .old, or .old.2 and so on if there is one.",
             "",
             "Examples:",
@@ -135,6 +135,9 @@ final class SetupCommand implements Callable<Integer> {
     @Option(names = "--etc", paramLabel = "DIR", description = "Where weir/, keepalived/ and bird/ are (default: /etc)")
     private Path etc = Path.of("/etc");
 
+    @Option(names = "--diff", description = "Show every line that changes, in place of the summary")
+    private boolean diff;
+
     @Option(names = "--dry-run", description = "Show the difference, and write nothing")
     private boolean dryRun;
 
@@ -183,7 +186,10 @@ final class SetupCommand implements Callable<Integer> {
     }
 
     private int write(SetupFiles files, List<String> nextSteps, PrintWriter out) {
-        files.difference().forEach(out::println);
+        (diff || dryRun ? files.difference() : files.summary()).forEach(out::println);
+        if (!diff && !dryRun && !yes && files.isChanged()) {
+            out.println("--diff shows every line that changes.");
+        }
         out.flush();
         if (dryRun) {
             return ExitCode.DONE;
@@ -258,7 +264,7 @@ final class SetupCommand implements Callable<Integer> {
 
     private boolean hasOptionsBesides(String names) {
         return spec.commandLine().getParseResult().matchedOptions().stream()
-                .anyMatch(option -> !option.longestName().matches("--(" + names + "|etc|yes|dry-run|verbose)"));
+                .anyMatch(option -> !option.longestName().matches("--(" + names + "|etc|yes|diff|dry-run|verbose)"));
     }
 
     private int join(PrintWriter out) {

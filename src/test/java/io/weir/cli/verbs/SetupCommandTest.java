@@ -125,6 +125,30 @@ class SetupCommandTest {
     }
 
     @Test
+    void a_summary_is_shown_unless_the_difference_is_requested() {
+        assertThat(setup("--yes")).isZero();
+        assertThat(out.toString())
+                .contains("create " + etc.resolve("weir/weir.edn"))
+                .doesNotContain(":listen");
+        assertThat(setup("--yes", "--diff")).isZero();
+        assertThat(out.toString()).contains("+   :listen");
+    }
+
+    @Test
+    void the_service_adds_the_VIP_of_a_single_node_but_not_once_that_becomes_one_of_a_pair() throws Exception {
+        Path addresses = etc.resolve("weir/addresses");
+        assertThat(setup("--yes")).isZero();
+        assertThat(services.written.get(addresses)).endsWith("\naddress replace 192.0.2.80/32 dev eth0\n");
+        assertThat(out.toString()).doesNotContain("ip address add");
+
+        Files.createDirectories(addresses.getParent());
+        Files.writeString(addresses, services.written.get(addresses));
+        assertThat(setup("--yes", "--peer", "10.0.0.252", "--gateway", "10.0.0.254"))
+                .isZero();
+        assertThat(services.written.get(addresses)).doesNotContain("address replace");
+    }
+
+    @Test
     void nothing_is_written_without_a_yes() {
         services.answer = Optional.of("n");
         assertThat(setup()).isZero();

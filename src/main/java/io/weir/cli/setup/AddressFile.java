@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cli.setup;
+
+import io.weir.cli.CommandFailure;
+import io.weir.cli.ExitCode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** {@code /etc/weir/addresses}: the addresses of a single node. Its systemd unit passes the file to {@code ip -batch} before each start. */
+final class AddressFile {
+
+    private static final Pattern LINE = Pattern.compile("address replace (\\S+ dev \\S+).*");
+
+    private AddressFile() {}
+
+    static Path in(Path etc) {
+        return etc.resolve("weir/addresses");
+    }
+
+    /** Returns each address as {@code ADDRESS/BITS dev INTERFACE}; none if the file does not exist. */
+    static List<String> read(Path file) {
+        try {
+            return !Files.exists(file)
+                    ? List.of()
+                    : Files.readAllLines(file).stream()
+                            .map(LINE::matcher)
+                            .filter(Matcher::matches)
+                            .map(line -> line.group(1))
+                            .toList();
+        } catch (IOException unreadable) {
+            throw new CommandFailure(
+                    ExitCode.FAILED,
+                    "cannot read " + file + ": run the command as root, or remove the file if it is damaged",
+                    unreadable);
+        }
+    }
+
+    /** A deprecated IPv6 address is not chosen for the host's own connections. */
+    static String text(List<String> addresses) {
+        return "# Written by `weir setup`. weir.service runs these lines with `ip -batch` before each start.\n"
+                + addresses.stream()
+                        .map(address -> "address replace " + address
+                                + (address.contains("/128 ") ? " nodad preferred_lft 0\n" : "\n"))
+                        .collect(Collectors.joining());
+    }
+}
