@@ -136,6 +136,19 @@ class DashboardTest {
     }
 
     @Test
+    void a_target_is_shown_as_not_checked_until_a_check_has_passed() {
+        openPage();
+        assertThat(browser.run("return " + row("10.0.0.2") + ".innerText").asText())
+                .contains("Serving, not checked");
+
+        rig.engine.tell(new HealthChanged(Map.of(
+                new ProxyTarget("web", Endpoint.parse("10.0.0.2:8080")),
+                Optional.of(new Checked(Status.HEALTHY, "")))));
+
+        browser.await("the target is checked", "!" + row("10.0.0.2") + ".innerText.includes('not checked')");
+    }
+
+    @Test
     void the_first_screen_has_the_host_its_problems_and_seven_targets_with_their_errors_and_buttons() {
         restart(new Rig(Rig.OPEN, """
                 {:proxies [{:name "web" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 443 :protocols [:tcp]}

@@ -15,6 +15,7 @@ const STATES = {
   heldOpen: ['note', '◌', 'Circuit forced open'],
   down: ['note', '◌', 'Forced down'],
   serving: ['good', '●', 'Serving'],
+  unchecked: ['good', '?', 'Serving, not checked'],
   spare: ['good', '○', 'Standing by'],
 };
 
@@ -38,7 +39,8 @@ function stateOf(target, drain, circuit) {
   if (isFailing) return state('heldUp');
   if (target.reason.startsWith('unresolved')) return state('unresolved');
   if (target.reason.startsWith('no interface')) return state('unreachable');
-  return state(target['effective-weight'] === 0 ? 'spare' : 'serving');
+  if (target['effective-weight'] === 0) return state('spare');
+  return state(target.status === 'unknown' ? 'unchecked' : 'serving');
 }
 
 const pair = (proxy, target) => `${proxy}|${target}`;

@@ -161,6 +161,8 @@ function headline(problems, rows) {
   if (warn) return ['warn', `${plural(warn, 'warning')}, nothing is down`];
   const aside = rows.filter((row) => row.state.tone === 'note').length;
   if (aside) return ['good', `No problems; ${plural(aside, 'target is', 'targets are')} in maintenance`];
+  const unchecked = rows.filter((row) => row.status === 'unknown').length;
+  if (unchecked) return ['good', `No known problems; ${plural(unchecked, 'target is', 'targets are')} not checked`];
   return ['good', rows.length === 1 ? 'No problems: the target is up' : `No problems: all ${plural(rows.length, 'target')} are up`];
 }
 
