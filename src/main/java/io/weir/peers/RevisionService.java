@@ -124,9 +124,10 @@ public final class RevisionService implements Revisions, AutoCloseable {
                     .filter(parent -> history.called(parent).isEmpty()
                             || !history.called(parent).equals(history.head()))
                     .isPresent()) {
-                throw refused(draft.name() + " was made from an earlier revision than "
-                        + history.head().map(Header::number).orElse(0)
-                        + ": see 'weir history', and make the change again");
+                throw refused(
+                        draft.name() + " was made from an earlier revision than "
+                                + history.head().map(Header::number).orElse(0)
+                                + ": see 'weir history', and make the change again; 'weir apply --restore' replaces the later changes");
             }
             if (draft.confirmSeconds() > 0) {
                 // The way back must be readable.

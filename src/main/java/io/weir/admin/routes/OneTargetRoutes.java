@@ -5,6 +5,7 @@ import io.weir.admin.ManagedNode;
 import io.weir.admin.Refusal;
 import io.weir.model.Desired;
 import io.weir.model.Destination;
+import io.weir.model.Endpoint;
 import io.weir.model.Group;
 import io.weir.model.Proxy;
 import io.weir.model.Target;
@@ -116,9 +117,10 @@ record OneTargetRoutes(ManagedNode node) {
 
     private static Target named(Request request, Proxy proxy) {
         String text = request.path("target");
+        String canonical = canonical(text);
         Group group = proxy.defaultGroup();
         return group.targets().stream()
-                .filter(target -> target.destination().text().equalsIgnoreCase(text)
+                .filter(target -> target.destination().text().equalsIgnoreCase(canonical)
                         || group.options(target).name().equals(Optional.of(text)))
                 .findFirst()
                 .orElseThrow(() -> new Refusal(
@@ -126,5 +128,14 @@ record OneTargetRoutes(ManagedNode node) {
                         "unknown-target",
                         "the :default-target of '" + proxy.name() + "' has no " + text
                                 + ": write it as 'weir history current' does"));
+    }
+
+    /** An IPv6 address has many spellings, and a caller must not be told that a target is gone because of one. */
+    private static String canonical(String text) {
+        try {
+            return Endpoint.parseTarget(text).toString();
+        } catch (IllegalArgumentException name) {
+            return text;
+        }
     }
 }

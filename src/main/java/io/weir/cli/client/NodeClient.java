@@ -125,10 +125,18 @@ public final class NodeClient {
 
     /** Returns empty if the node answers that this is done already. A full table has the same status, but another code. */
     public Optional<JsonNode> postUnlessDone(String path, Map<String, ?> body) {
-        Response response = send("POST", API + path, Optional.of(body));
-        boolean isDone = response.status() == 409
-                && parsed(response).path("code").asText().equals("not-now");
-        return isDone ? Optional.empty() : Optional.of(answer(response));
+        return unless("not-now", send("POST", API + path, Optional.of(body)));
+    }
+
+    /** Sends a request without a body. Returns empty if the node refuses it with this code. */
+    public Optional<JsonNode> callUnless(String code, String method, String path) {
+        return unless(code, send(method, API + path, Optional.empty()));
+    }
+
+    private Optional<JsonNode> unless(String code, Response response) {
+        boolean isExpected = response.status() >= 400
+                && parsed(response).path("code").asText().equals(code);
+        return isExpected ? Optional.empty() : Optional.of(answer(response));
     }
 
     public JsonNode put(String path) {

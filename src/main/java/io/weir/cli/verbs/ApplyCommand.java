@@ -6,6 +6,7 @@ import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
 import java.nio.file.Path;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code weir apply}: makes a revision of a file. */
@@ -21,8 +22,16 @@ final class ApplyCommand extends TextCommand {
     @Parameters(paramLabel = "FILE", description = "The new configuration; -c names the node's own file")
     private Path file = Path.of("");
 
+    @Option(names = "--restore", description = "Apply a saved 'weir history current', whatever has changed since")
+    private boolean restore;
+
     ApplyCommand(CommandServices services) {
         super(services);
+    }
+
+    @Override
+    boolean isRestore() {
+        return restore;
     }
 
     @Override

@@ -58,6 +58,9 @@ final class DrainCommand extends NodeCommand {
             description = "When the drain is over although connections are left (default: as configured)")
     private @Nullable Integer timeout;
 
+    @Option(names = "--if-needed", description = "Exit with 0 if the target is drained already")
+    private boolean ifNeeded;
+
     DrainCommand(CommandServices services) {
         super(services);
     }
@@ -79,13 +82,13 @@ final class DrainCommand extends NodeCommand {
         if (timeout != null) {
             request.put("timeout-ms", timeout * 1000L);
         }
+        JsonNode begun = wait || ifNeeded
+                ? node.postUnlessDone("drains", request).map(this::ofProxy).orElseGet(() -> drains(node))
+                : ofProxy(node.post("drains", request));
         if (!wait) {
-            JsonNode begun = ofProxy(node.post("drains", request));
             show(begun, () -> DrainRows.print(begun, out()));
             return ExitCode.DONE;
         }
-        JsonNode begun =
-                node.postUnlessDone("drains", request).map(this::ofProxy).orElseGet(() -> drains(node));
         if (!isJson()) {
             out().println(target + " gets no new connections; " + DrainRows.remaining(begun));
         }

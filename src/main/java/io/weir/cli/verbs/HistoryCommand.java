@@ -14,7 +14,8 @@ import picocli.CommandLine.Parameters;
 /** {@code weir history}: lists the revisions, or prints one. */
 @Command(
         name = "history",
-        description = {"List the revisions, or print the text of one.", "", "Example: weir history current > new.edn"})
+        description = {"List the revisions, or print the text of one.", "", "Example: weir history current > backup.edn"
+        })
 final class HistoryCommand extends NodeCommand {
 
     @Parameters(arity = "0..1", paramLabel = "N", description = "The number or id of a revision, or current")

@@ -1,5 +1,7 @@
 package io.weir.cli.verbs;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
@@ -61,6 +63,15 @@ abstract class NodeCommand extends PrintingCommand {
         } catch (IllegalArgumentException none) {
             return false;
         }
+    }
+
+    /** The result of a command with {@code --if-needed} that had nothing to do. */
+    static JsonNode unchanged(String why) {
+        return JsonNodeFactory.instance
+                .objectNode()
+                .put("success", true)
+                .put("message", "nothing has changed: " + why)
+                .put("changed", false);
     }
 
     static CommandFailure misuse(String problem) {

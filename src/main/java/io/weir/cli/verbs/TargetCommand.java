@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.verbs;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.cli.CommandServices;
 import io.weir.cli.client.NodeClient;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code weir target}: changes one target. */
@@ -33,6 +35,11 @@ final class TargetCommand extends RevisingCommand {
             description = "0 to 65535 (default of add: that of the others)")
     private @Nullable Integer weight;
 
+    @Option(
+            names = "--if-needed",
+            description = "Exit with 0 if the target is added or removed already; add still sets a given weight")
+    private boolean ifNeeded;
+
     TargetCommand(CommandServices services) {
         super(services);
     }
@@ -50,9 +57,19 @@ final class TargetCommand extends RevisingCommand {
                 NodeClient.path("proxies", proxy, "targets", target) + (weight == null ? "" : "?weight=" + weight);
         return report(
                 switch (what) {
-                    case "add" -> node.post(path);
+                    case "add" -> ifNeeded ? addIfNeeded(node, path) : node.post(path);
                     case "weight" -> node.put(path);
-                    default -> node.delete(path);
+                    default -> ifNeeded ? removeIfNeeded(node, path) : node.delete(path);
                 });
+    }
+
+    private JsonNode addIfNeeded(NodeClient node, String path) {
+        return node.callUnless("duplicate-name", "POST", path)
+                .orElseGet(() -> weight == null ? unchanged(proxy + " has " + target + " already") : node.put(path));
+    }
+
+    private JsonNode removeIfNeeded(NodeClient node, String path) {
+        return node.callUnless("unknown-target", "DELETE", path)
+                .orElseGet(() -> unchanged("the :default-target of " + proxy + " has no " + target));
     }
 }

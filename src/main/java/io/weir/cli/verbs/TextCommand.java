@@ -46,11 +46,16 @@ abstract class TextCommand extends RevisingCommand {
                 + revision.path("id").asText() + "\n";
     }
 
+    /** Whether the text replaces all revisions that came after the one it was made from. */
+    boolean isRestore() {
+        return false;
+    }
+
     /** @return whether nothing is left to apply */
     final boolean apply(NodeClient node, Path file, String name) {
         Matcher mark = MARKED.matcher(services.text(file));
         Map<String, Object> body = new HashMap<>(Map.of("name", name));
-        if (mark.find()) {
+        if (mark.find() && !isRestore()) {
             body.put("parent", mark.group(1));
         }
         body.put("text", mark.replaceAll(""));

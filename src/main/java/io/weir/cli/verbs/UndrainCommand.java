@@ -24,6 +24,9 @@ final class UndrainCommand extends NodeCommand {
     @Option(names = "--proxy", paramLabel = "NAME", description = "Only there (default: wherever it is drained)")
     private @Nullable String proxy;
 
+    @Option(names = "--if-needed", description = "Exit with 0 if the target is not drained")
+    private boolean ifNeeded;
+
     UndrainCommand(CommandServices services) {
         super(services);
     }
@@ -35,8 +38,10 @@ final class UndrainCommand extends NodeCommand {
 
     @Override
     int call(NodeClient node) {
-        JsonNode done = node.delete(
-                NodeClient.path(NodeClient.path("drains", target), Map.of("proxy", Optional.ofNullable(proxy))));
+        String path = NodeClient.path(NodeClient.path("drains", target), Map.of("proxy", Optional.ofNullable(proxy)));
+        JsonNode done = ifNeeded
+                ? node.callUnless("not-now", "DELETE", path).orElseGet(() -> unchanged(target + " is not drained"))
+                : node.delete(path);
         show(done, () -> out().println(done.path("message").asText()));
         return ExitCode.DONE;
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.admin.Rig;
 import io.weir.cli.ExitCode;
 import io.weir.config.ConfigFile;
+import io.weir.model.Target;
 import io.weir.revision.Revision;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Printing revisions, and making them. */
@@ -45,5 +47,56 @@ class RevisionCommandsTest extends NodeCommandFixture {
                 .isEqualTo(ExitCode.USAGE);
         assertThat(run("setup", "--join", "192.0.2.1", "--token-file", file + ".none"))
                 .isEqualTo(ExitCode.USAGE);
+    }
+
+    @Test
+    void a_restore_does_not_depend_on_the_revision_that_was_saved() throws IOException {
+        run("history", "current");
+        String backup = Files.writeString(directory.resolve("backup.edn"), out.toString())
+                .toString();
+
+        assertThat(run("apply", backup, "--dry-run")).isEqualTo(ExitCode.DONE);
+        assertThat(rig.configurations.applied.parent()).contains(rig.configurations.stored.id());
+
+        assertThat(run("apply", "--restore", backup, "--dry-run")).isEqualTo(ExitCode.DONE);
+        assertThat(rig.configurations.applied.parent()).isEmpty();
+        assertThat(rig.configurations.applied.text()).isEqualTo("{:proxies []}\n");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "target add web 10.0.0.1:8080,     0",
+        "target remove web 10.0.0.9:80,    0",
+        "undrain 10.0.0.2:8080,            0",
+        "drain 10.0.0.1:8080,              0",
+        "target remove nowhere 10.0.0.9:80, 1",
+        "undrain 10.0.0.9:80,              1",
+        "drain 10.0.0.9:80,                1"
+    })
+    void if_needed_accepts_what_is_done_already_but_no_other_refusal(String command, int exitCode) {
+        assertThat(run("drain", "10.0.0.1:8080")).isEqualTo(ExitCode.DONE);
+
+        assertThat(run(command.split(" "))).isEqualTo(ExitCode.FAILED);
+        assertThat(run((command + " --if-needed").split(" ")))
+                .as(err.toString())
+                .isEqualTo(exitCode);
+        assertThat(rig.configurations.changed).isNull();
+    }
+
+    @Test
+    void if_needed_still_does_what_is_left_to_do() {
+        rig.put("/api/v1/proxies/web/targets", "[\"10.0.0.1:8080\", \"[2001:db8::1]:80\"]");
+
+        assertThat(run("target", "add", "web", "10.0.0.1:8080", "5", "--if-needed"))
+                .isEqualTo(ExitCode.DONE);
+        assertThat(changedTargets()).extracting(Target::weight).containsExactly(5, 100);
+
+        assertThat(run("target", "remove", "web", "[2001:DB8:0::1]:80", "--if-needed"))
+                .isEqualTo(ExitCode.DONE);
+        assertThat(changedTargets()).hasSize(1);
+    }
+
+    private List<Target> changedTargets() {
+        return rig.configurations.changed.proxies().getFirst().defaultGroup().targets();
     }
 }
