@@ -6,6 +6,7 @@ import io.weir.admin.server.AdminServer;
 import io.weir.cli.CommandServices;
 import io.weir.cli.RunRequest;
 import io.weir.config.ConfigException;
+import io.weir.config.StoredList;
 import io.weir.host.ConfigOutages;
 import io.weir.host.HeapWatch;
 import io.weir.host.HostObstacles;
@@ -16,6 +17,7 @@ import io.weir.metrics.ReloadCounts.Result;
 import io.weir.model.Desired;
 import io.weir.model.Outage;
 import io.weir.model.Settings;
+import io.weir.peers.KeptLists;
 import io.weir.reload.AdminReload;
 import io.weir.reload.ConfigSource;
 import io.weir.reload.ConfigWatch;
@@ -91,6 +93,7 @@ final class Daemon implements CommandServices.RunningNode {
         participation.start();
         this.heap = HeapWatch.start();
         record.recordConfiguration(configuration().orElseThrow());
+        keepLists();
         loadBalancer
                 .outages()
                 .addSingle(Outage.Kind.CONFIG_UNSAVED, reload.unsaved()::warning)
@@ -107,7 +110,16 @@ final class Daemon implements CommandServices.RunningNode {
         systemd = SystemdNotifier.ofThisProcess(() -> NodeSummary.of(loadBalancer.status()), loadBalancer::works);
     }
 
+    /** Revisions store their own lists. */
+    private void keepLists() {
+        configuration()
+                .filter(desired -> source.isPresent() && !desired.settings().revisions())
+                .ifPresent(desired -> KeptLists.of(desired.settings().pinPath())
+                        .write(StoredList.usedBy(desired).values()));
+    }
+
     private void reloadEnded() {
+        keepLists();
         loadBalancer.outages().look();
         systemd.ifPresent(SystemdNotifier::refresh);
     }
@@ -120,10 +132,11 @@ final class Daemon implements CommandServices.RunningNode {
         requests.request("the file has changed");
     }
 
-    /** Requests a reload if the file has changed during the start. */
+    /** Requests a reload if the file has changed during the start. A list that differs from its file is no such change. */
     private void reloadIfChanged(ConfigSource from) {
         try {
-            if (reload.preview(from.read()).isEmpty()) {
+            if (reload.preview(from.read()).stream()
+                    .allMatch(change -> change.path().endsWith(".checksum"))) {
                 return;
             }
         } catch (ConfigException wrong) {

@@ -123,8 +123,12 @@ public final class LoadBalancer implements Operations {
     private final ReloadCounts reloads = new ReloadCounts(System.currentTimeMillis() / 1e3);
     private final AtomicBoolean closed = new AtomicBoolean();
 
-    /** @param resources gets everything that is opened, also if this constructor fails */
-    private LoadBalancer(PinOwnership pins, OpenResources resources, Desired desired, Optional<Path> file) {
+    /**
+     * @param resources gets everything that is opened, also if this constructor fails
+     * @param excused host names that need no address
+     */
+    private LoadBalancer(
+            PinOwnership pins, OpenResources resources, Desired desired, Optional<Path> file, Set<String> excused) {
         this.pins = pins;
         this.resources = resources;
         this.clusterService = ClusterService.of(desired.settings());
@@ -198,7 +202,8 @@ public final class LoadBalancer implements Operations {
                 () -> cluster().status(),
                 Version.text());
         dataplane.awaitPrograms();
-        probes.start(desired);
+        local.allowUnresolved(excused);
+        probes.start(desired, excused);
         keeper.restore(desired, inherited, probes::resolve);
     }
 
@@ -230,10 +235,18 @@ public final class LoadBalancer implements Operations {
         OpenResources resources = new OpenResources();
         try {
             ReadyFile.removeUnlessAttached(own.settings().pinPath());
+            if (!pins.isAdopted() || !own.settings().revisions()) {
+                StoredRevisions.removeCopy(own.settings().pinPath());
+            }
             Optional<StoredRevisions> stored =
                     own.settings().revisions() ? Optional.of(StoredRevisions.of(own, file)) : Optional.empty();
             Desired desired = stored.map(StoredRevisions::desired).orElse(own);
-            LoadBalancer loadBalancer = new LoadBalancer(pins, resources, desired, file);
+            LoadBalancer loadBalancer = new LoadBalancer(
+                    pins,
+                    resources,
+                    desired,
+                    file,
+                    stored.map(StoredRevisions::excused).orElse(Set.of()));
             loadBalancer.apply(desired);
             loadBalancer.requireListening();
             loadBalancer.statistics.start();
@@ -370,7 +383,7 @@ public final class LoadBalancer implements Operations {
 
     /** Why a restart would forget something, or why the last one has. */
     Optional<String> stateTrouble() {
-        return keeper.trouble();
+        return keeper.trouble().or(() -> revisions().flatMap(RevisionService::storageTrouble));
     }
 
     /** The targets whose checks have other results on peers than here. */

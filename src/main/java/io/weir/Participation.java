@@ -23,9 +23,13 @@ import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Whether a node takes part in serving the VIPs. keepalived asks its {@link ReadyFile}, BIRD its {@link Announcer}, and an operator may take it out. */
 final class Participation implements ManagedNode.Standby, AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Participation.class);
 
     /** For a peer that has just joined, and for keepalived, which needs three answers of weir-ready. */
     private static final Duration PATIENCE = Duration.ofSeconds(10);
@@ -118,12 +122,12 @@ final class Participation implements ManagedNode.Standby, AutoCloseable {
                             RefusedException.Reason.NOT_NOW,
                             "this node stays, because " + why + "; --force takes it out all the same");
                 });
-                set(true);
+                set(true, false);
             } finally {
                 isLeaving = false;
             }
         } else {
-            set(true);
+            set(true, force);
         }
         return await(this::stillServes);
     }
@@ -166,12 +170,27 @@ final class Participation implements ManagedNode.Standby, AutoCloseable {
 
     @Override
     public synchronized void end() {
-        set(false);
+        set(false, false);
     }
 
-    private void set(boolean standby) {
+    private void store(boolean standby, boolean force) throws IOException {
         try {
             file.set(standby);
+        } catch (IOException failed) {
+            if (!force) {
+                throw failed;
+            }
+            file.setUntilReboot();
+            LOG.warn(
+                    "the standby ends with the next reboot, because {} cannot be written: {}",
+                    file.path(),
+                    failed.getMessage());
+        }
+    }
+
+    private void set(boolean standby, boolean force) {
+        try {
+            store(standby, force);
         } catch (IOException failed) {
             throw new RefusedException(
                     RefusedException.Reason.NOT_NOW,

@@ -15,6 +15,7 @@ import io.weir.cluster.link.PeerAddress;
 import io.weir.config.ConfigException;
 import io.weir.config.ConfigFile;
 import io.weir.config.Flags;
+import io.weir.config.StoredList;
 import io.weir.config.keys.ClusterKeys;
 import io.weir.dataplane.PinnedDataplane;
 import io.weir.dataplane.TrialLoad;
@@ -45,6 +46,7 @@ import io.weir.model.NodeLocation;
 import io.weir.model.TranslatedSource;
 import io.weir.outage.VipHoldings;
 import io.weir.peers.StoredRevisions;
+import io.weir.reload.NodeFile;
 import io.weir.reload.NodeRecord;
 import io.weir.reload.ReloadRecord;
 import io.weir.reload.ReloadSignal;
@@ -52,6 +54,7 @@ import io.weir.reload.RunningConfig;
 import io.weir.setup.Network;
 import io.weir.state.StateKeeper;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -76,6 +79,9 @@ final class Wiring implements CommandServices {
     private final WarmUp warmUp = new WarmUp();
     private final Map<Desired, TrialLoad> trials = new IdentityHashMap<>();
 
+    /** Why the start has not taken lists of clients from their files. */
+    private List<String> keptLists = List.of();
+
     @Override
     public void expectStart() {
         warmUp.begin();
@@ -83,17 +89,56 @@ final class Wiring implements CommandServices {
 
     @Override
     public Configuration load(Path file) {
-        return checked(() -> {
-            ConfigFile read = ConfigFile.read(file);
-            warmUp.await();
-            return new Configuration(
-                    read.desired(), refusals(read), read.warnings(), read.notes(), () -> unusableFiles(read));
-        });
+        return checked(() -> configuration(NodeFile.read(file), List.of()));
+    }
+
+    @Override
+    public Configuration loadForStart(Path file) {
+        NodeFile read = checked(() -> NodeFile.atStart(file));
+        keptLists = read.keptLists();
+        return configuration(read.content(), read.keptLists());
+    }
+
+    private Configuration configuration(ConfigFile read, List<String> moreWarnings) {
+        warmUp.await();
+        return new Configuration(
+                read.desired(),
+                refusals(read),
+                Stream.concat(read.warnings().stream(), moreWarnings.stream()).toList(),
+                read.notes(),
+                () -> unusableFiles(read));
+    }
+
+    /** Replaces the proxies of a file with those that a start would serve. */
+    private Configuration asStarted(Configuration own, Path file) {
+        Desired desired = own.desired();
+        List<String> warnings = new ArrayList<>(own.warnings());
+        List<String> notes = new ArrayList<>(own.notes());
+        if (!desired.settings().revisions()) {
+            if (Files.isRegularFile(file) && !StoredList.usedBy(desired).isEmpty()) {
+                warnings.addAll(checked(() -> NodeFile.atStart(file)).keptLists());
+            }
+        } else if (StoredRevisions.exist(desired.settings().pinPath())) {
+            try {
+                StoredRevisions stored = checked(() -> StoredRevisions.of(own.desired(), Optional.of(file)));
+                desired = stored.desired();
+                warnings.addAll(stored.listWarnings());
+                stored.revision()
+                        .ifPresent(revision -> notes.add("the node starts with revision "
+                                + revision.header().number() + ", which was checked"));
+            } catch (IllegalStateException unusable) {
+                if (!(unusable.getCause() instanceof AccessDeniedException)) {
+                    throw new CommandFailure(ExitCode.USAGE, String.valueOf(unusable.getMessage()), unusable);
+                }
+                warnings.add("only the file was checked: " + unusable.getMessage());
+            }
+        }
+        return new Configuration(desired, own.refusals(), warnings, notes, own.unusableFiles());
     }
 
     @Override
     public Configuration check(Path file) {
-        Configuration read = load(file);
+        Configuration read = asStarted(load(file), file);
         Optional<String> shortage = TrialPlan.shortage(read.desired());
         if (shortage.isPresent()) {
             throw new CommandFailure(
@@ -117,9 +162,7 @@ final class Wiring implements CommandServices {
 
     /** As {@link #check}, but a shortage of room is only a refusal, so that the doctor goes on. */
     Configuration loadForDoctor(Path file) {
-        Configuration own = load(file);
-        Configuration read = new Configuration(
-                served(own.desired(), file), own.refusals(), own.warnings(), own.notes(), own.unusableFiles());
+        Configuration read = asStarted(load(file), file);
         return TrialPlan.shortage(read.desired())
                 .map(shortage -> refusedFor(shortage, read))
                 .orElseGet(() -> warnedOfNames(read));
@@ -238,6 +281,9 @@ final class Wiring implements CommandServices {
                             : CompletableFuture.completedFuture(null);
             LoadBalancer loadBalancer = started(request);
             classes.exceptionally(_ -> null).join(); // the server's own start reports what fails
+            if (!keptLists.isEmpty()) {
+                loadBalancer.reloads().failed(ReloadCounts.Result.REFUSED, keptLists);
+            }
             Daemon daemon = new Daemon(loadBalancer, request);
             NodeRecord.write(request.file(), NodeLocation.of(desired.settings()));
             return daemon;
@@ -253,7 +299,7 @@ final class Wiring implements CommandServices {
             if (refused.hosts().isEmpty() || again.isEmpty()) {
                 throw refused;
             }
-            ConfigFile file = ConfigFile.read(again.get());
+            ConfigFile file = NodeFile.atStart(again.get()).content();
             Map<String, String> wrong = new LinkedHashMap<>();
             file.hosts().forEach((path, host) -> {
                 if (refused.hosts().containsKey(host)) {
@@ -323,6 +369,7 @@ final class Wiring implements CommandServices {
                 VipFile.remove(pinPath);
                 new ConfigOutages(pinPath).write(List.of());
                 StateKeeper.forgetHealth(pinPath);
+                StoredRevisions.removeCopy(pinPath);
                 VipHoldings.remove(HeldVips.holdings(pinPath));
                 return done;
             }

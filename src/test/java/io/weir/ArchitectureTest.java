@@ -210,6 +210,8 @@ class ArchitectureTest {
                     "peers",
                     List.of(
                             "config",
+                            "config.keys",
+                            "files",
                             "operations",
                             "revision",
                             "engine.plan",
@@ -253,6 +255,7 @@ class ArchitectureTest {
                             "host",
                             "peers",
                             "admin.server",
+                            "config.keys",
                             "config.edn",
                             "config.schema")));
 

@@ -59,9 +59,10 @@ final class NameLookups implements AutoCloseable {
     /**
      * Resolves the names of the first configuration, and waits for the results.
      *
+     * @param excused required names that need no address this time
      * @throws RefusedException if a required name has no address, neither from a server nor from the cache file
      */
-    void start(Desired desired) {
+    void start(Desired desired, Set<String> excused) {
         watch.start().setRoom(AddressRoom.of(desired, Heap.LIMIT));
         watch.keep(desired.proxies().stream()
                 .flatMap(proxy -> proxy.sourceRoutes().stream())
@@ -87,6 +88,7 @@ final class NameLookups implements AutoCloseable {
             }
         });
         unresolved.keySet().retainAll(required);
+        unresolved.keySet().removeAll(excused);
         if (!unresolved.isEmpty()) {
             throw RefusedException.unresolved(unresolved);
         }

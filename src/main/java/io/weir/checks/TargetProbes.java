@@ -73,7 +73,12 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
      * @throws RefusedException if a name has no address, neither from a server nor from the cache file
      */
     public TargetProbes start(Desired desired) {
-        names.start(desired);
+        return start(desired, Set.of());
+    }
+
+    /** @param excused names that need no address */
+    public TargetProbes start(Desired desired, Set<String> excused) {
+        names.start(desired, excused);
         checks.start();
         follower.start();
         return this;

@@ -46,7 +46,12 @@ public interface CommandServices {
     /** Reads and validates a configuration file. */
     Configuration load(Path file);
 
-    /** As {@link #load}, but also fails as a start would if the data path has no room for it. That takes longer. */
+    /** As {@link #load}, but a list of clients whose file is missing, wrong or empty keeps the content that was in force. */
+    default Configuration loadForStart(Path file) {
+        return load(file);
+    }
+
+    /** As {@link #load}, but for what the node would serve, which may be a stored revision. It also fails as a start would if the data path has no room for it. That takes longer. */
     default Configuration check(Path file) {
         return load(file);
     }

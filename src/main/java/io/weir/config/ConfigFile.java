@@ -9,6 +9,7 @@ import io.weir.config.edn.Mistyped;
 import io.weir.config.edn.OtherFormat;
 import io.weir.config.edn.Paths;
 import io.weir.config.keys.ListenKeys;
+import io.weir.config.keys.PrefixFiles;
 import io.weir.config.keys.ProxyKeys;
 import io.weir.config.keys.SettingsKeys;
 import io.weir.config.lint.Contradictions;
@@ -68,13 +69,13 @@ public final class ConfigFile {
 
     /**
      * Reads what {@link ConfigText} has written of a running configuration. That has all defaults, so it can be past the limits of
-     * a file.
+     * a file. Its lists of clients have the checksums of that time, and their files are not read.
      *
      * @throws ConfigException with all errors, also if the file cannot be read
      */
     public static Desired loadWritten(Path file) {
         String text = FileText.of(file, (int) Math.min(Heap.LIMIT / 8, 1 << 30));
-        return read(document(text, file.toString(), Integer.MAX_VALUE), file.toString())
+        return PrefixFiles.unread(() -> read(document(text, file.toString(), Integer.MAX_VALUE), file.toString()))
                 .desired();
     }
 

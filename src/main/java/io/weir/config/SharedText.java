@@ -5,11 +5,13 @@ import io.weir.config.edn.Edn;
 import io.weir.config.edn.EdnReader;
 import io.weir.config.edn.Findings;
 import io.weir.config.edn.Span;
+import io.weir.config.keys.PrefixFiles;
 import io.weir.config.keys.SettingsKeys;
 import io.weir.config.schema.Keyword;
 import io.weir.model.Cluster;
 import io.weir.model.Desired;
 import io.weir.model.Heap;
+import io.weir.model.Prefixes;
 import io.weir.model.Settings;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The part of a configuration that revisions hold: the proxies and the common settings. All else is each node's own. */
@@ -84,6 +87,16 @@ public final class SharedText {
      * @throws ConfigException with all errors
      */
     public static ConfigFile read(String text, String name, Settings own, Optional<Path> lists) {
+        return read(text, name, own, lists, Map.of());
+    }
+
+    /**
+     * The same, but a list that the text does not store is read from its file only if it is not known.
+     *
+     * @param known lists that the node has already, by file
+     */
+    public static ConfigFile read(
+            String text, String name, Settings own, Optional<Path> lists, Map<Path, Prefixes> known) {
         if (!(ConfigFile.document(text, name, Heap.MAX_VALUES) instanceof Edn.Table document)) {
             return ConfigFile.read(text, name);
         }
@@ -91,16 +104,36 @@ public final class SharedText {
         if (document.find(PROXIES).isEmpty()) {
             findings.add(PROXIES, document.line(), "is missing; write a vector of proxies");
         }
-        refuseForeignFiles(document, lists, findings);
+        Map<Path, StoredList> stored = StoredList.in(text, name);
+        Set<String> supplied = Stream.concat(stored.keySet().stream(), known.keySet().stream())
+                .map(Path::toString)
+                .collect(Collectors.toSet());
+        refuseForeignFiles(document, lists, supplied, findings);
         if (!findings.errors().isEmpty()) {
             throw ConfigException.of(name, findings.errors());
         }
-        ConfigFile file = ConfigFile.read(completed(document, own), name);
+        ConfigFile file = PrefixFiles.from(
+                path -> content(path, stored, known), () -> ConfigFile.read(completed(document, own), name));
         Map<String, String> moved = ownChanges(own, file.desired().settings());
         if (!moved.isEmpty()) {
             throw file.wrong(moved);
         }
         return file;
+    }
+
+    private static Prefixes content(Path file, Map<Path, StoredList> stored, Map<Path, Prefixes> known) {
+        Optional<Prefixes> present = Optional.ofNullable(known.get(file));
+        return Optional.ofNullable(stored.get(file))
+                .map(list -> present.filter(same -> same.checksum() == list.checksum())
+                        .orElseGet(list::prefixes))
+                .or(() -> present)
+                .orElseGet(() -> PrefixFiles.read(file));
+    }
+
+    /** Whether a revision may make the node read a file. */
+    public static boolean mayRead(String file, Optional<Path> lists) {
+        return !file.contains("..")
+                && lists.filter(directory -> file.startsWith(directory + "/")).isPresent();
     }
 
     /** What is wrong with settings from elsewhere than the node's file, by path. */
@@ -132,15 +165,14 @@ public final class SharedText {
         return new Edn.Table(entries, document.line());
     }
 
-    private static void refuseForeignFiles(Edn value, Optional<Path> lists, Findings findings) {
+    private static void refuseForeignFiles(Edn value, Optional<Path> lists, Set<String> supplied, Findings findings) {
         if (value instanceof Edn.Vector vector) {
-            vector.items().forEach(item -> refuseForeignFiles(item, lists, findings));
+            vector.items().forEach(item -> refuseForeignFiles(item, lists, supplied, findings));
         } else if (value instanceof Edn.Table table) {
-            table.entries().forEach(entry -> refuseForeignFiles(entry.value(), lists, findings));
+            table.entries().forEach(entry -> refuseForeignFiles(entry.value(), lists, supplied, findings));
             if (table.find("file").orElse(table) instanceof Edn.Text(String file, int line)
-                    && (file.contains("..")
-                            || lists.filter(directory -> file.startsWith(directory + "/"))
-                                    .isEmpty())) {
+                    && !supplied.contains(file)
+                    && !mayRead(file, lists)) {
                 findings.add(
                         "",
                         line,

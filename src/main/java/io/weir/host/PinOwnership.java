@@ -20,7 +20,7 @@ public final class PinOwnership {
     }
 
     /** Whether nothing is pinned there. The directory can exist: root may have made it for the service's user. */
-    private static boolean isEmpty(Path path) {
+    public static boolean isEmpty(Path path) {
         if (!Files.isDirectory(path)) {
             return !Files.exists(path);
         }

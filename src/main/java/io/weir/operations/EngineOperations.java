@@ -37,9 +37,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The Java API: each call becomes a command of the engine, and waits for its answer. */
@@ -79,6 +81,26 @@ public final class EngineOperations implements Operations {
     /** Changes one weight in one step, so that a concurrent change of the same group is not undone. See {@link Event.SetWeight}. */
     public void setWeight(String proxy, Optional<Source> source, Optional<String> hostname, String target, int weight) {
         change(Stream.empty(), new Event.SetWeight(proxy, source, hostname, target, weight));
+    }
+
+    /** Accepts source routes with these host names from now on, even if no address is known. Such a route matches no client. */
+    public void allowUnresolved(Set<String> hosts) {
+        engine.tell(withoutAddresses(hosts));
+    }
+
+    /** As {@link #trial(Desired)} after {@link #allowUnresolved} for all its names. Looks no name up. */
+    public Desired trialWithoutDns(Desired desired) {
+        return outcome(
+                withoutAddresses(
+                        desired.proxies().stream().flatMap(Proxy::hosts).collect(Collectors.toSet())),
+                new Event.Replace(desired));
+    }
+
+    private Event.NamesResolved withoutAddresses(Set<String> hosts) {
+        Set<String> known = engine.state().observed().names().keySet();
+        return new Event.NamesResolved(hosts.stream()
+                .filter(host -> !known.contains(host))
+                .collect(Collectors.toMap(host -> host, _ -> List.of())));
     }
 
     private void change(Stream<String> hosts, Event.Command command) {

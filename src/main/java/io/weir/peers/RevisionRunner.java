@@ -3,20 +3,26 @@ package io.weir.peers;
 
 import io.weir.config.Changes;
 import io.weir.config.SharedText;
+import io.weir.config.StoredList;
+import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot;
 import io.weir.engine.plan.TrialPlan;
 import io.weir.model.Desired;
 import io.weir.model.Destination;
+import io.weir.model.Prefixes;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import io.weir.model.Target;
 import io.weir.operations.EngineOperations;
 import io.weir.revision.ConfigFrame.Verdict;
 import io.weir.revision.Revision;
+import io.weir.revision.RevisionFiles;
 import io.weir.revision.Runner;
 import io.weir.stats.DataPathCounts;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -37,7 +43,12 @@ final class RevisionRunner implements Runner {
     private final UnaryOperator<Set<String>> unresolved;
     private final DataPathCounts counts;
     private final Optional<Path> lists;
+    private final RevisionFiles files;
     private Optional<Revision> running;
+
+    /** Host names that a rollback has brought back without an address. */
+    private Set<String> excused;
+
     private Optional<Checked> checked = Optional.empty();
 
     private record Checked(String id, Settings own, Desired desired) {}
@@ -51,7 +62,38 @@ final class RevisionRunner implements Runner {
         this.unresolved = unresolved;
         this.counts = counts;
         this.lists = start.lists();
+        this.files = start.files();
         this.running = start.revision();
+        this.excused = start.excused();
+        running.ifPresent(revision -> record(revision, start.desired()));
+    }
+
+    /** Stores what the next start needs to serve the same. */
+    private void record(Revision revision, Desired desired) {
+        Map<Path, Prefixes> unstored = StoredList.usedBy(desired);
+        unstored.keySet().removeAll(StoredList.in(revision.text(), "").keySet());
+        KeptLists.of(desired.settings().pinPath()).write(unstored.values());
+        Set<String> hosts = hosts(desired);
+        hosts.retainAll(excused);
+        excused = unresolved.apply(hosts);
+        excused.forEach(host -> LOG.warn(
+                "revision {} runs although DNS has no address for {}",
+                revision.header().number(),
+                host));
+        files.markRunning(revision, excused);
+    }
+
+    private static Set<String> hosts(Desired desired) {
+        return desired.proxies().stream().flatMap(Proxy::requiredHosts).collect(Collectors.toCollection(HashSet::new));
+    }
+
+    /** @throws RefusedException if no frame or file could hold it */
+    static void requireSendable(Revision revision) {
+        if (revision.stored().getBytes(StandardCharsets.UTF_8).length > Revision.MAX_BYTES) {
+            throw new RefusedException(
+                    RefusedException.Reason.NO_ROOM,
+                    "a revision can have 16 MiB with its lists of clients, and this one has more: shorten the lists");
+        }
     }
 
     Desired present() {
@@ -64,37 +106,62 @@ final class RevisionRunner implements Runner {
 
     /** @throws ConfigException with all errors */
     Desired read(String text, String name) {
-        return SharedText.read(text, name, present().settings(), lists).runnable();
+        return read(text, name, present().settings());
     }
 
-    /** Gives the node other settings of its own, and reads the lists of clients again. */
+    Desired read(String text, String name, Settings own) {
+        return SharedText.read(text, name, own, lists, StoredList.usedBy(present()))
+                .runnable();
+    }
+
+    private Desired read(Revision revision, Settings own) {
+        return StoredRevisions.read(revision, own, lists, StoredList.usedBy(present()));
+    }
+
+    /** @throws io.weir.config.ConfigException if a file has errors */
+    ListUpdate readLists(String self) {
+        return ListUpdate.read(running.map(Revision::text).orElse(""), StoredList.usedBy(present()), lists, self);
+    }
+
+    /** Why a revision is only in memory. For any thread. */
+    Optional<String> storageTrouble() {
+        return files.trouble();
+    }
+
+    /** Gives the node other settings of its own. */
     void runWith(Desired own) {
         engine.replace(completed(own));
     }
 
     Desired completed(Desired own) {
-        return running.map(revision -> StoredRevisions.read(revision, own.settings(), lists))
-                .orElse(new Desired(List.of(), own.settings()));
+        return running.map(revision -> read(revision, own.settings())).orElse(new Desired(List.of(), own.settings()));
     }
 
     @Override
     public Verdict check(Revision revision, boolean isDryRun) {
         try {
             Desired before = present();
-            Desired desired = StoredRevisions.read(revision, before.settings(), lists);
-            Set<String> hosts =
-                    desired.proxies().stream().flatMap(Proxy::requiredHosts).collect(Collectors.toSet());
-            before.proxies().stream().flatMap(Proxy::requiredHosts).forEach(hosts::remove);
-            Optional<String> refusal = unresolved.apply(hosts).stream()
-                    .sorted()
-                    .findFirst()
-                    .map(host -> "no address is known for " + host + ": correct the name, or tell a DNS server of it")
-                    .or(() -> TrialPlan.shortage(engine.trial(desired)));
+            Desired desired = read(revision, before.settings());
+            // Going back must not depend on DNS. The engine keeps the last addresses of all names.
+            Optional<String> refusal = files.history().goesBack(revision.header())
+                    ? TrialPlan.shortage(engine.trialWithoutDns(desired))
+                    : unresolved.apply(newHosts(before, desired)).stream()
+                            .sorted()
+                            .findFirst()
+                            .map(host -> "no address is known for " + host
+                                    + ": correct the name, or tell a DNS server of it")
+                            .or(() -> TrialPlan.shortage(engine.trial(desired)));
             checked = Optional.of(new Checked(revision.id(), before.settings(), desired));
             return new Verdict(revision.id(), refusal.orElse(""), isDryRun ? stranded(desired) : Map.of());
         } catch (RuntimeException refused) {
             return new Verdict(revision.id(), firstLine(refused), Map.of());
         }
+    }
+
+    private static Set<String> newHosts(Desired before, Desired after) {
+        Set<String> hosts = hosts(after);
+        hosts.removeAll(hosts(before));
+        return hosts;
     }
 
     private Map<String, Long> stranded(Desired next) {
@@ -124,10 +191,14 @@ final class RevisionRunner implements Runner {
             Desired desired = checked.filter(known ->
                             known.id().equals(revision.id()) && known.own().equals(before.settings()))
                     .map(Checked::desired)
-                    .orElseGet(() -> StoredRevisions.read(revision, before.settings(), lists));
+                    .orElseGet(() -> read(revision, before.settings()));
             checked = Optional.empty();
+            Set<String> returning = files.history().goesBack(revision.header()) ? newHosts(before, desired) : Set.of();
+            engine.allowUnresolved(returning);
             engine.replace(desired);
             running = Optional.of(revision);
+            excused = Stream.concat(excused.stream(), returning.stream()).collect(Collectors.toSet());
+            record(revision, desired);
             Revision.Origin origin = revision.header().origin();
             LOG.info("revision {} by {} is in force: {}", revision.header().number(), origin.author(), origin.note());
             Changes.between(before, desired).stream()

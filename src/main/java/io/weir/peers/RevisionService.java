@@ -2,7 +2,7 @@
 package io.weir.peers;
 
 import io.weir.config.Changes;
-import io.weir.config.SharedText;
+import io.weir.config.StoredList;
 import io.weir.engine.RefusedException;
 import io.weir.engine.RefusedException.Reason;
 import io.weir.model.Change;
@@ -27,8 +27,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -45,7 +47,13 @@ public final class RevisionService implements Revisions, AutoCloseable {
     /** The author of a rollback after a change has failed on a node. */
     private static final String AUTOMATIC = "(weir)";
 
+    private static final int RELOAD_ATTEMPTS = 4;
+
+    /** A refusal that takes longer was no collision with another node's change. */
+    private static final long RETRY_WITHIN_MS = 5000;
+
     private final RevisionRunner runner;
+    private final RevisionTexts texts;
     private final Agreement agreement;
     private final Replica replica;
     private final String self;
@@ -61,6 +69,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
     RevisionService(StoredRevisions start, RevisionRunner runner, Agreement.Peers peers, String self) {
         this.runner = runner;
         this.self = self;
+        this.texts = new RevisionTexts(runner, self);
         this.replica = new Replica(
                 start.files(),
                 runner,
@@ -115,6 +124,13 @@ public final class RevisionService implements Revisions, AutoCloseable {
     }
 
     @Override
+    public Parts partsOf(Revision revision) {
+        return new Parts(
+                StoredList.strip(revision.text()),
+                StoredList.attach("", StoredList.in(revision.text(), "").values()));
+    }
+
+    @Override
     public Result apply(Draft draft, boolean isDryRun) {
         return propose(isDryRun, () -> {
             requireConfirmed();
@@ -135,11 +151,12 @@ public final class RevisionService implements Revisions, AutoCloseable {
                         .orElseThrow(() -> refused("the first revision has nothing to go back to: leave --confirm out"))
                         .id()));
             }
-            Desired desired = runner.read(draft.text(), draft.name());
+            RevisionTexts.Made made =
+                    texts.written(draft.text(), draft.name(), history.head().flatMap(head -> replica.read(head.id())));
             return new Request(
-                    SharedText.of(draft.text()),
-                    desired,
-                    draft.name() + ": " + summary(desired),
+                    made.text(),
+                    made.desired(),
+                    draft.name() + ": " + summary(made.desired()),
                     draft.confirmSeconds(),
                     Purpose.CHANGE);
         });
@@ -147,6 +164,10 @@ public final class RevisionService implements Revisions, AutoCloseable {
 
     @Override
     public Result rollback(Optional<String> name, boolean isDryRun) {
+        return rollback(name, isDryRun, 0);
+    }
+
+    private Result rollback(Optional<String> name, boolean isDryRun, int confirmSeconds) {
         return propose(isDryRun, () -> {
             Revision earlier = read(name.or(() -> Optional.of(previous().id())));
             String called = "revision " + earlier.header().number();
@@ -154,7 +175,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
                     earlier.text(),
                     runner.read(earlier.text(), called),
                     "back to " + called,
-                    0,
+                    confirmSeconds,
                     view.history().lost().contains(earlier.header()) ? Purpose.SETTLEMENT : Purpose.ROLLBACK);
         });
     }
@@ -203,20 +224,18 @@ public final class RevisionService implements Revisions, AutoCloseable {
     @Override
     public Result change(UnaryOperator<Desired> change) {
         return propose(false, () -> {
-            requireConfirmed();
-            if (!view.running().equals(view.history().head().map(Header::id).orElse(""))) {
-                throw refused(
-                        "this node does not run the newest revision: make the change on another one, or see 'weir status'");
-            }
-            Desired before = runner.present();
-            Desired after = change.apply(before);
-            String text = SharedText.changed(
-                    runner.running().map(Revision::text).orElse("{:proxies []}\n"),
-                    before,
-                    after,
-                    patched -> runner.read(patched, ""));
-            return new Request(text, after, summary(after), 0, Purpose.CHANGE);
+            requireChangeable();
+            RevisionTexts.Made made = texts.changed(change.apply(runner.present()));
+            return new Request(made.text(), made.desired(), summary(made.desired()), 0, Purpose.CHANGE);
         });
+    }
+
+    private void requireChangeable() {
+        requireConfirmed();
+        if (!view.running().equals(view.history().head().map(Header::id).orElse(""))) {
+            throw refused(
+                    "this node does not run the newest revision: make the change on another one, or see 'weir status'");
+        }
     }
 
     private void requireConfirmed() {
@@ -245,6 +264,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
                 before = runner.present();
                 request = making.get();
                 Revision revision = revision(request);
+                RevisionRunner.requireSendable(revision);
                 if (request.purpose() != Purpose.SETTLEMENT
                         && view.history()
                                 .head()
@@ -290,12 +310,11 @@ public final class RevisionService implements Revisions, AutoCloseable {
 
     private Result result(Agreement.Outcome outcome, Desired before, Request request, boolean isDryRun) {
         Header revision = outcome.revision();
-        if (!outcome.failures().isEmpty()
-                && request.purpose() == Purpose.CHANGE
-                && !revision.parent().isEmpty()) {
-            Author.as(AUTOMATIC, () -> rollback(Optional.of(revision.parent()), false));
-            throw refused("revision " + revision.number() + " is taken back, because it has failed on "
-                    + String.join("; ", outcome.failures()));
+        if (!outcome.failures().isEmpty() && !revision.origin().author().equals(AUTOMATIC)) {
+            view.history()
+                    .get(revision.parent())
+                    .filter(parent -> !parent.content().equals(revision.content()))
+                    .ifPresent(parent -> takeBack(revision, parent, String.join("; ", outcome.failures())));
         }
         String nodes = Plural.of(
                 outcome.nodes() - outcome.silent().size() - outcome.failures().size(), "node");
@@ -323,9 +342,59 @@ public final class RevisionService implements Revisions, AutoCloseable {
                 true);
     }
 
-    /** The node's own settings with the revision that it runs. */
-    public synchronized Desired completed(Desired own) {
-        return runner.completed(own);
+    /** Restores the parent on all nodes, and throws. A parent that was unconfirmed gets its timer again. */
+    private void takeBack(Header failed, Header parent, String failures) {
+        try {
+            Author.as(AUTOMATIC, () -> rollback(Optional.of(parent.id()), false, parent.confirmSeconds()));
+        } catch (RefusedException stays) {
+            throw refused("revision " + failed.number() + " has failed on " + failures
+                    + ", and taking it back has failed too: " + stays.getMessage());
+        }
+        throw refused("revision " + failed.number() + " is taken back, because it has failed on " + failures);
+    }
+
+    /**
+     * Reads this node's files of the lists in force.
+     *
+     * @throws io.weir.config.ConfigException if a file has errors
+     */
+    public synchronized ListUpdate readLists() {
+        return runner.readLists(self);
+    }
+
+    /** The node's own settings with the revision that it runs, and with other contents of lists. */
+    public synchronized Desired completed(Desired own, ListUpdate lists) {
+        return lists.changed().isEmpty()
+                ? runner.completed(own)
+                : runner.read(texts.withLists(lists.changed()), "the running revision", own.settings());
+    }
+
+    /** Makes a revision of changed lists. Nodes that are reloaded at the same moment refuse each other, so it retries. */
+    public void replaceLists(ListUpdate lists) {
+        for (int attempt = 1; !lists.changed().isEmpty(); attempt++) {
+            long began = now();
+            try {
+                Author.as("weir reload", () -> propose(false, () -> listRequest(lists)));
+                return;
+            } catch (RefusedException refused) {
+                if (attempt == RELOAD_ATTEMPTS || now() - began > RETRY_WITHIN_MS) {
+                    throw refused;
+                }
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(
+                        ThreadLocalRandom.current().nextLong(100, 1000)));
+            }
+        }
+    }
+
+    private Request listRequest(ListUpdate lists) {
+        requireChangeable();
+        String text = texts.withLists(lists.changed());
+        return new Request(text, runner.read(text, "the running revision"), lists.summary(), 0, Purpose.CHANGE);
+    }
+
+    /** Why a revision is only in memory. */
+    public Optional<String> storageTrouble() {
+        return runner.storageTrouble();
     }
 
     /** Takes only the node's own settings from a configuration. */
@@ -336,7 +405,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
     /** Why this node leaves the VIPs to others. */
     public Optional<String> yields() {
         Agreement.View seen = view;
-        return seen.history().head().isEmpty()
+        return seen.running().isEmpty()
                 ? Optional.of("this node has no revision yet: it waits for a peer, or for 'weir apply'")
                 : seen.refusal()
                         .filter(_ -> seen.hasFitPeer())

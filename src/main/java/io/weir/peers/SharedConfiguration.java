@@ -6,6 +6,7 @@ import io.weir.cluster.NodeNames;
 import io.weir.cluster.link.PeerAddress;
 import io.weir.config.ConfigFile;
 import io.weir.config.SharedText;
+import io.weir.config.keys.PrefixFiles;
 import io.weir.engine.RefusedException;
 import io.weir.model.Change;
 import io.weir.model.Cluster;
@@ -190,7 +191,8 @@ public final class SharedConfiguration implements AutoCloseable {
         String welcome = ConfigFile.text(keyring) + "\0"
                 + SharedText.forPeer(
                         text,
-                        ConfigFile.parse(text, file.toString()).settings(),
+                        PrefixFiles.unread(() -> ConfigFile.parse(text, file.toString()))
+                                .settings(),
                         new Cluster.Seed(self.host(), self.port()),
                         KEYRING);
         return "--join " + (self.port() == Cluster.DEFAULT.bindPort() ? self.host() : "'" + self + "'") + " --token "

@@ -5,20 +5,32 @@ import io.weir.cluster.NodeNames;
 import io.weir.config.ConfigException;
 import io.weir.config.ConfigFile;
 import io.weir.config.SharedText;
+import io.weir.config.StoredList;
+import io.weir.config.keys.PrefixFiles;
+import io.weir.files.OwnFiles;
+import io.weir.host.PinLock;
+import io.weir.host.PinOwnership;
 import io.weir.host.StateDirectory;
 import io.weir.model.Desired;
+import io.weir.model.Prefixes;
+import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import io.weir.revision.Author;
 import io.weir.revision.Revision;
 import io.weir.revision.Revision.Header;
 import io.weir.revision.Revision.Origin;
 import io.weir.revision.RevisionFiles;
+import io.weir.revision.RunRecord;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,28 +39,63 @@ import org.slf4j.LoggerFactory;
  *
  * @param lists the directory of the node's file
  * @param revision empty if neither the disk nor the file has proxies
+ * @param excused host names without whose addresses the node starts, because it has gone back to a revision that has them
  */
-public record StoredRevisions(RevisionFiles files, Optional<Path> lists, Optional<Revision> revision, Desired desired) {
+public record StoredRevisions(
+        RevisionFiles files, Optional<Path> lists, Optional<Revision> revision, Desired desired, Set<String> excused) {
 
     private static final Logger LOG = LoggerFactory.getLogger(StoredRevisions.class);
 
+    private static Path directory(Path pinPath) {
+        return StateDirectory.file("revisions", pinPath);
+    }
+
+    private static RunRecord record(Path pinPath) {
+        return new RunRecord(
+                StateDirectory.file("running", pinPath),
+                PinLock.directory().resolve("running-%08x".formatted(PinLock.position(pinPath))),
+                !PinOwnership.isEmpty(pinPath));
+    }
+
+    /** Removes the copy of the running revision, which belongs to one pinned data path of a node with revisions. */
+    public static void removeCopy(Path pinPath) {
+        try {
+            OwnFiles.remove(record(pinPath).inRun());
+        } catch (IOException stays) {
+            LOG.warn("cannot remove the copy of the running revision: {}", stays.getMessage());
+        }
+    }
+
+    /** Whether the node has had a revision, so that the proxies of its file have no effect. */
+    public static boolean exist(Path pinPath) {
+        return Files.isDirectory(directory(pinPath)) || !record(pinPath).files().isEmpty();
+    }
+
     /**
-     * Finds the newest revision that this node can run. Without any, the file's proxies are the first one. Nothing is written.
+     * Finds the revision that this node starts with. If it has never had one, the file's proxies are the first. Nothing is written.
      *
-     * @throws ConfigException if it can run none
+     * @throws ConfigException if it cannot run that revision
+     * @throws IllegalStateException if that revision is lost or cannot be read
      */
     public static StoredRevisions of(Desired own, Optional<Path> file) {
-        Path directory = StateDirectory.file("revisions", own.settings().pinPath());
+        Path pinPath = own.settings().pinPath();
+        return of(own, file, directory(pinPath), record(pinPath), KeptLists.of(pinPath));
+    }
+
+    static StoredRevisions of(Desired own, Optional<Path> file, Path directory, RunRecord record, KeptLists kept) {
         Optional<Path> lists =
                 file.map(path -> path.toAbsolutePath().normalize().getParent());
         try {
-            RevisionFiles files = new RevisionFiles(directory);
+            RevisionFiles files = new RevisionFiles(directory, record);
+            List<Header> candidates = files.candidates(System.currentTimeMillis());
+            requireNoLoss(files, candidates.stream().findFirst(), directory, record);
             List<ConfigException> refusals = new ArrayList<>();
-            for (Header header : files.candidates(System.currentTimeMillis())) {
+            for (Header header : candidates) {
                 try {
                     Revision revision = files.read(header);
+                    Desired desired = read(revision, own.settings(), lists, kept.read());
                     return new StoredRevisions(
-                            files, lists, Optional.of(revision), read(revision, own.settings(), lists));
+                            files, lists, Optional.of(revision), desired, excused(files, header, desired));
                 } catch (ConfigException unusable) {
                     refusals.add(unusable);
                 }
@@ -56,24 +103,59 @@ public record StoredRevisions(RevisionFiles files, Optional<Path> lists, Optiona
             if (!refusals.isEmpty()) {
                 throw refusals.getFirst();
             }
-            if (!files.unreadable().isEmpty()) {
-                throw new IllegalStateException(
-                        "the revisions in " + directory
-                                + " are damaged, or of a later version: upgrade weir, or move that directory away to begin with the node's file and its peers");
-            }
             Optional<Revision> first =
                     Optional.of(own).filter(_ -> !own.proxies().isEmpty()).map(_ -> first(own, file));
-            return new StoredRevisions(
-                    files,
-                    lists,
-                    first,
-                    first.map(revision -> read(revision, own.settings(), lists)).orElse(own));
+            Desired desired = first.map(revision -> read(revision, own.settings(), lists, Map.of()))
+                    .orElse(own);
+            // Nodes with equal files must make equal first revisions, so the lists name no node.
+            List<StoredList> stored = StoredList.usedBy(desired).values().stream()
+                    .map(StoredList::of)
+                    .toList();
+            first = first.map(plain -> Revision.of(
+                    Optional.empty(), plain.header().origin(), 0, List.of(), StoredList.attach(plain.text(), stored)));
+            first.ifPresent(RevisionRunner::requireSendable);
+            return new StoredRevisions(files, lists, first, desired, Set.of());
         } catch (IOException unreadable) {
             throw new IllegalStateException(
                     "cannot read the revisions in " + directory + " (" + unreadable.getMessage()
                             + "): run it as root or as the node's user",
                     unreadable);
         }
+    }
+
+    /** Refuses a start with something older than the node has run. Without a record, any damaged file may have been running. */
+    private static void requireNoLoss(RevisionFiles files, Optional<Header> start, Path directory, RunRecord record) {
+        int number = start.map(Header::number).orElse(0);
+        List<Path> damaged = files.unreadableAfter(number);
+        Optional<RunRecord.Entry> lost = files.last()
+                .filter(last -> last.number() >= number
+                        && files.history().get(last.id()).isEmpty());
+        if (lost.isEmpty() && (files.last().isPresent() || damaged.isEmpty())) {
+            return;
+        }
+        Path needed = lost.map(last -> directory.resolve(last.id())).orElseGet(damaged::getLast);
+        throw new IllegalStateException(
+                "this node does not start with an older configuration than it had, and " + needed
+                        + (Files.exists(needed) ? " is damaged or of a later version" : " is missing")
+                        + ": copy that file from a peer or a backup. To start with "
+                        + (number > 0 ? "revision " + number : "the node's file")
+                        + " and fetch the rest from the peers, remove "
+                        + Stream.concat(damaged.stream(), record.files().stream())
+                                .map(Path::toString)
+                                .collect(Collectors.joining(" ")));
+    }
+
+    private static Set<String> excused(RevisionFiles files, Header start, Desired desired) {
+        boolean goesBack = files.history()
+                .head()
+                .filter(head -> files.isOverdue(head, System.currentTimeMillis())
+                        ? head.parent().equals(start.id())
+                        : head.equals(start) && files.history().goesBack(head))
+                .filter(_ -> !files.lastRun().equals(Optional.of(start.id())))
+                .isPresent();
+        return goesBack
+                ? desired.proxies().stream().flatMap(Proxy::hosts).collect(Collectors.toSet())
+                : files.last().map(RunRecord.Entry::unresolved).orElse(Set.of());
     }
 
     private static Revision first(Desired own, Optional<Path> file) {
@@ -89,15 +171,34 @@ public record StoredRevisions(RevisionFiles files, Optional<Path> lists, Optiona
         return Revision.of(Optional.empty(), origin, 0, List.of(), text);
     }
 
-    static Desired read(Revision revision, Settings own, Optional<Path> lists) {
-        return SharedText.read(revision.text(), "revision " + revision.header().number(), own, lists)
+    /** @param known lists that need not be read or decoded again, by file */
+    static Desired read(Revision revision, Settings own, Optional<Path> lists, Map<Path, Prefixes> known) {
+        return SharedText.read(revision.text(), "revision " + revision.header().number(), own, lists, known)
                 .runnable();
+    }
+
+    /** Warnings about files of lists that differ from what the revision stores. */
+    public List<String> listWarnings() {
+        List<String> warnings = new ArrayList<>();
+        StoredList.usedBy(desired).forEach((file, stored) -> {
+            try {
+                if (SharedText.mayRead(file.toString(), lists)
+                        && Files.exists(file)
+                        && !PrefixFiles.read(file).equals(stored)) {
+                    warnings.add(file + " differs from the stored list, which a start uses: 'weir reload' reads it");
+                }
+            } catch (IllegalArgumentException wrong) {
+                warnings.add(wrong.getMessage() + "; a start uses the stored list");
+            }
+        });
+        return warnings;
     }
 
     /** Stores a first revision. That waits until the node runs it, so that a file with which it cannot start can be corrected. */
     void keep(Desired own) {
         try {
             if (revision.isPresent() && files.list().isEmpty()) {
+                files.stage(revision.get());
                 files.add(revision.get());
             } else if (!own.proxies().isEmpty() && !SharedText.isSame(own, desired)) {
                 LOG.info(

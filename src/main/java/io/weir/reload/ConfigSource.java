@@ -44,7 +44,7 @@ public record ConfigSource(Path file, boolean statistics, UnaryOperator<Wanted> 
     /** @throws io.weir.config.ConfigException with everything that is wrong */
     public Wanted read() {
         requireRegular();
-        Wanted wanted = Wanted.of(ConfigFile.read(file));
+        Wanted wanted = Wanted.of(NodeFile.read(file));
         Desired desired = wanted.desired();
         return completion.apply(
                 statistics

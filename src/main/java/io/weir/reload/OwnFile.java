@@ -4,6 +4,7 @@ package io.weir.reload;
 import io.weir.config.SharedText;
 import io.weir.model.Desired;
 import io.weir.model.Settings;
+import io.weir.peers.ListUpdate;
 import io.weir.peers.RevisionService;
 import io.weir.reload.ConfigSource.Wanted;
 import java.util.List;
@@ -12,9 +13,13 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Completes the file of a node with revisions, from which a reload takes only the node's own settings. */
+/** Completes the file of a node with revisions, from which a reload takes only the node's own settings and the files of lists. */
 public final class OwnFile implements UnaryOperator<Wanted> {
+
+    private static final Logger LOG = LoggerFactory.getLogger(OwnFile.class);
 
     private final RevisionService revisions;
     private final Consumer<Desired> installer;
@@ -34,7 +39,8 @@ public final class OwnFile implements UnaryOperator<Wanted> {
         if (!file.settings().revisions()) {
             return read; // which is refused, because that needs a restart
         }
-        Desired whole = revisions.completed(file);
+        ListUpdate lists = revisions.readLists();
+        Desired whole = revisions.completed(file, lists);
         if (Stream.of(known, whole, new Desired(List.of(), Settings.DEFAULT))
                 .noneMatch(other -> SharedText.isSame(file, other))) {
             throw read.file()
@@ -43,6 +49,18 @@ public final class OwnFile implements UnaryOperator<Wanted> {
                                     "proxies",
                                     "with :revisions true, a reload changes no proxy and no common setting: make that change with 'weir edit', and undo it in this file"));
         }
-        return new Wanted(read.file(), whole, Optional.of(installer.andThen(_ -> known = file)));
+        return new Wanted(read.file(), whole, Optional.of(_ -> install(file, lists)));
+    }
+
+    private void install(Desired file, ListUpdate lists) {
+        installer.accept(file);
+        try {
+            revisions.replaceLists(lists);
+        } catch (RuntimeException refused) {
+            installer.accept(known);
+            throw refused;
+        }
+        known = file;
+        lists.ignored().forEach(LOG::warn);
     }
 }

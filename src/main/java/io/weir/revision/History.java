@@ -19,6 +19,11 @@ public record History(Map<String, Header> all) {
     /** So many numbers are kept. */
     static final int KEPT = 200;
 
+    /** Each revision has its own copy of the lists of clients, so fewer are kept if the head is large. */
+    private static final int KEPT_BYTES = 128 << 20;
+
+    private static final int MIN_KEPT = 10;
+
     /** The side of a split with more revisions wins. Of equal numbers, a person's wins over a timer's, and then the earlier one. */
     private static final Comparator<Header> PRECEDENCE = Comparator.comparing(Header::number)
             .thenComparing(header -> !header.isByTimer())
@@ -57,6 +62,21 @@ public record History(Map<String, Header> all) {
                 .toList();
     }
 
+    /** Whether an earlier revision has the same text, as with a rollback or a confirmation. */
+    boolean repeatsText(Header header) {
+        return all.values().stream()
+                .anyMatch(other ->
+                        other.number() < header.number() && other.content().equals(header.content()));
+    }
+
+    /** Whether a revision replaces the text of its parent with an earlier one. */
+    public boolean goesBack(Header header) {
+        return repeatsText(header)
+                && get(header.parent())
+                        .filter(parent -> parent.content().equals(header.content()))
+                        .isEmpty();
+    }
+
     public List<Header> newestFirst() {
         return all.values().stream().sorted(PRECEDENCE.reversed()).toList();
     }
@@ -73,7 +93,7 @@ public record History(Map<String, Header> all) {
         // A replaced node makes its first revision again from the same file.
         Set<String> settledFirstTexts = all.values().stream()
                 .filter(header -> header.parent().isEmpty() && settled.contains(header.id()))
-                .map(Header::content)
+                .map(Header::withoutLists)
                 .collect(Collectors.toSet());
         Set<String> onChain = chain.stream().map(Header::id).collect(Collectors.toSet());
         return all.values().stream()
@@ -82,10 +102,17 @@ public record History(Map<String, Header> all) {
                 .filter(header -> chain.stream()
                         .noneMatch(won ->
                                 won.number() >= header.number() && won.content().equals(header.content())))
-                .filter(header -> !header.parent().isEmpty() || !settledFirstTexts.contains(header.content()))
+                .filter(header -> !header.parent().isEmpty() || !settledFirstTexts.contains(header.withoutLists()))
+                .filter(header -> !header.parent().isEmpty() || !differsOnlyInLists(header, chain))
                 .filter(header -> !mayBeAncestor(header, chain))
                 .sorted(PRECEDENCE.reversed())
                 .toList();
+    }
+
+    /** A replaced node stores today's lists in its first revision. Only nodes that begin together must have equal ones. */
+    private static boolean differsOnlyInLists(Header first, List<Header> chain) {
+        return chain.stream()
+                .anyMatch(won -> first.withoutLists().equals(chain.size() > 1 ? won.withoutLists() : won.content()));
     }
 
     /**
@@ -94,7 +121,7 @@ public record History(Map<String, Header> all) {
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();
-        boolean isNewerChange = chain.size() >= KEPT
+        boolean isNewerChange = chain.size() >= kept(chain.getFirst())
                 && !header.parent().isEmpty()
                 && header.origin().time() > oldest.origin().time();
         return header.number() < oldest.number() && !isNewerChange;
@@ -111,9 +138,13 @@ public record History(Map<String, Header> all) {
                         .toList();
     }
 
+    private static int kept(Header head) {
+        return Math.clamp(KEPT_BYTES / head.size(), MIN_KEPT, KEPT);
+    }
+
     /** Revisions up to this number are forgotten, but none while it is lost. */
     int floor() {
-        int floor = head().map(Header::number).orElse(0) - KEPT;
+        int floor = head().map(head -> head.number() - kept(head)).orElse(0);
         return floor <= 0
                 ? 0
                 : lost().stream().mapToInt(header -> header.number() - 1).reduce(floor, Math::min);

@@ -18,6 +18,8 @@ public final class Replica {
     /** The cause of a refusal may pass, as a missing interface or a host name without an address. */
     private static final long RETRY_MS = 10_000;
 
+    private static final long REPAIR_EVERY_MS = 1000;
+
     /** A revision that this node cannot run or store. */
     public record Refusal(String id, String why) {
         public String text() {
@@ -35,6 +37,7 @@ public final class Replica {
     private Optional<Refusal> runFailure = Optional.empty();
     private Optional<Refusal> storeFailure = Optional.empty();
     private long retryAt;
+    private long repairAt;
 
     /** @param running the id of the revision that the node has started with; empty text without one */
     public Replica(RevisionStore store, Runner runner, String running, long now, long wall) {
@@ -42,6 +45,7 @@ public final class Replica {
         this.runner = runner;
         this.running = running;
         this.history = store.history();
+        this.repairAt = now;
         this.fallback = store.fallback();
         store.unreadable().stream()
                 .filter(id -> Revision.numberOf(id) > Revision.numberOf(running))
@@ -118,8 +122,12 @@ public final class Replica {
         }
     }
 
-    /** Runs the head, or else the newest revision before it that this node can run. */
+    /** Runs the head, or else the newest revision that this node can run and that is newer than the one that it runs. */
     void follow(long now) {
+        if (now >= repairAt) {
+            repairAt = now + REPAIR_EVERY_MS;
+            history = store.repair() ? store.history() : history;
+        }
         List<Header> wanted = wanted(now);
         boolean isRefused = !wanted.isEmpty()
                 && runFailure
@@ -131,9 +139,10 @@ public final class Replica {
         runFailure = attempt(wanted.getFirst())
                 .map(why -> new Refusal(wanted.getFirst().id(), why));
         retryAt = now + RETRY_MS;
-        if (runFailure.isPresent() && !isRefused) {
+        if (runFailure.isPresent() && !isRefused && !running.isEmpty()) {
             for (Header earlier : wanted.subList(1, wanted.size())) {
-                if (attempt(earlier).isEmpty()) {
+                if (earlier.number() <= Revision.numberOf(running)
+                        || attempt(earlier).isEmpty()) {
                     break;
                 }
             }

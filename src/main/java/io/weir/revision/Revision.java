@@ -25,9 +25,15 @@ import java.util.stream.Stream;
  */
 public record Revision(Header header, String stored) {
 
+    /** The limit of the stored form. A frame of 16 MiB must hold it. */
+    public static final int MAX_BYTES = (16 << 20) - 1024;
+
     private static final String VERSION = "weir-revision 1";
     private static final String TIMER = "(timer)";
     private static final Pattern ID = Pattern.compile("[1-9][0-9]{0,8}-[0-9a-f]{16}");
+
+    /** The lines that {@code io.weir.config.StoredList} writes. */
+    private static final Pattern LIST = Pattern.compile("^;; weir-list .*\\R?", Pattern.MULTILINE);
 
     /** @param time milliseconds since 1970, by the clock of that node */
     public record Origin(String author, String node, long time, String note) {}
@@ -35,11 +41,20 @@ public record Revision(Header header, String stored) {
     /**
      * @param parent empty text for a first revision
      * @param content a hash of the text
+     * @param withoutLists for a first revision, a hash of the text without its stored lists of clients; otherwise {@code content}
      * @param confirmSeconds after which it takes itself back; 0: never
      * @param settles revisions that a split has left aside, and that somebody has looked at
+     * @param size of the stored form, in characters
      */
     public record Header(
-            String id, String parent, String content, Origin origin, int confirmSeconds, List<String> settles) {
+            String id,
+            String parent,
+            String content,
+            String withoutLists,
+            Origin origin,
+            int confirmSeconds,
+            List<String> settles,
+            int size) {
 
         public int number() {
             return Integer.parseInt(id, 0, id.indexOf('-'), 10);
@@ -90,10 +105,13 @@ public record Revision(Header header, String stored) {
                 .map(line -> line.split(" ", 2))
                 .forEach(parts -> fields.put(parts[0], parts.length > 1 ? parts[1] : ""));
         UnaryOperator<String> field = name -> fields.getOrDefault(name, "");
+        String text = stored.substring(end + 2);
+        String content = hash(text);
         Header header = new Header(
                 field.apply("number") + "-" + hash(stored),
                 field.apply("parent"),
-                hash(stored.substring(end + 2)),
+                content,
+                field.apply("parent").isEmpty() ? hash(LIST.matcher(text).replaceAll("")) : content,
                 new Origin(
                         field.apply("author"),
                         field.apply("node"),
@@ -102,7 +120,8 @@ public record Revision(Header header, String stored) {
                 Integer.parseInt(field.apply("confirm")),
                 Stream.of(field.apply("settles").split(" "))
                         .filter(Revision::isId)
-                        .toList());
+                        .toList(),
+                stored.length());
         if (numberOf(header.id()) != numberOf(header.parent()) + 1) {
             throw new IllegalArgumentException("its number does not follow that of its parent");
         }

@@ -9,37 +9,88 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A directory with a file for each revision, named by its id. For one thread at a time. */
+/**
+ * A directory with a file for each revision, named by its id. A revision that has been decided and cannot be written stays in memory
+ * until it can. For one thread at a time.
+ */
 public final class RevisionFiles implements RevisionStore {
 
     private static final Logger LOG = LoggerFactory.getLogger(RevisionFiles.class);
     private static final int MAX_BYTES = 16 << 20;
+    private static final int MAX_UNWRITTEN_BYTES = 16 << 20;
     private static final String STAGED = "staged";
     private static final String FALLBACK = "fallback";
 
     private final Path directory;
     private final Map<Header, Long> listed = new HashMap<>();
     private final List<String> unreadable = new ArrayList<>();
-    private String staged = "";
+    private final RunRecord record;
+    private final Map<String, Revision> unwritten = new HashMap<>();
 
-    /** @throws IOException if the directory is there, and cannot be read */
-    public RevisionFiles(Path directory) throws IOException {
+    /** The running revision and its parent, with which the node can go on and go back if their files are lost. */
+    private Map<String, Revision> inUse = Map.of();
+
+    private Optional<RunRecord.Entry> last;
+    private String staged = "";
+    private volatile Optional<String> trouble = Optional.empty();
+
+    /**
+     * Writes nothing.
+     *
+     * @throws IOException if the directory is there, and cannot be read
+     */
+    public RevisionFiles(Path directory, RunRecord record) throws IOException {
         this.directory = directory;
+        this.record = record;
+        names().forEach(this::enter);
+        this.last = record.read();
+        last.filter(entry -> history().get(entry.id()).isEmpty())
+                .flatMap(this::restored)
+                .ifPresent(revision -> {
+                    LOG.warn("the file of revision {} is lost or damaged; a copy is used", revision.id());
+                    unreadable.remove(revision.id());
+                    unwritten.put(revision.id(), revision);
+                    listed.put(revision.header(), revision.header().origin().time());
+                });
+    }
+
+    private Optional<Revision> restored(RunRecord.Entry entry) {
+        return entry.whole()
+                .or(() -> listed.keySet().stream()
+                        .filter(header -> header.content().equals(entry.content()))
+                        .flatMap(header -> find(header.id()).stream())
+                        .findFirst()
+                        .flatMap(same -> entry.withText(same.text())));
+    }
+
+    private Optional<Revision> find(String id) {
+        try {
+            return Optional.of(read(id));
+        } catch (IOException unusable) {
+            return Optional.empty();
+        }
+    }
+
+    private Set<String> names() throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
-            files.map(file -> String.valueOf(file.getFileName()))
+            return files.map(file -> String.valueOf(file.getFileName()))
                     .filter(Revision::isId)
-                    .forEach(this::enter);
+                    .collect(Collectors.toSet());
         } catch (NoSuchFileException first) {
-            LOG.debug("there are no revisions in {} yet", directory);
+            return Set.of();
         }
     }
 
@@ -70,6 +121,10 @@ public final class RevisionFiles implements RevisionStore {
     }
 
     private Revision read(String id) throws IOException {
+        Revision inMemory = unwritten.getOrDefault(id, inUse.get(id));
+        if (inMemory != null) {
+            return inMemory;
+        }
         Path file = directory.resolve(id);
         try {
             return Optional.of(Revision.parse(OwnFiles.read(file, MAX_BYTES)))
@@ -80,8 +135,19 @@ public final class RevisionFiles implements RevisionStore {
         }
     }
 
+    /** Going back needs no room. */
     @Override
     public void stage(Revision revision) throws IOException {
+        try {
+            writeStaged(revision);
+        } catch (IOException full) {
+            if (!history().repeatsText(revision.header())) {
+                throw full;
+            }
+        }
+    }
+
+    private void writeStaged(Revision revision) throws IOException {
         staged = "";
         OwnFiles.directory(directory, "rwxr-x---");
         OwnFiles.replace(directory.resolve(STAGED), revision.stored(), OwnFiles.FOR_GROUP);
@@ -90,21 +156,119 @@ public final class RevisionFiles implements RevisionStore {
 
     @Override
     public void add(Revision revision) throws IOException {
+        try {
+            write(revision);
+        } catch (IOException full) {
+            long held = unwritten.values().stream()
+                    .mapToLong(other -> other.header().size())
+                    .sum();
+            if (held > MAX_UNWRITTEN_BYTES && !history().repeatsText(revision.header())) {
+                throw full;
+            }
+            unwritten.put(revision.id(), revision);
+            noteFailure(full);
+        }
+        listed.put(revision.header(), System.currentTimeMillis());
+    }
+
+    private void write(Revision revision) throws IOException {
         if (!staged.equals(revision.id())) {
-            stage(revision);
+            writeStaged(revision);
         }
         staged = "";
         Files.move(directory.resolve(STAGED), directory.resolve(revision.id()), StandardCopyOption.ATOMIC_MOVE);
         try (FileChannel names = FileChannel.open(directory)) {
             names.force(true);
         }
-        listed.put(revision.header(), System.currentTimeMillis());
+    }
+
+    private void noteFailure(IOException failed) {
+        trouble = Optional.of("cannot store revisions in " + directory + " (" + failed.getMessage()
+                + "), so only a rollback is possible: make room, or let this user write there");
+    }
+
+    /** Why a revision is only in memory. For any thread. */
+    public Optional<String> trouble() {
+        return trouble;
+    }
+
+    @Override
+    public boolean repair() {
+        int before = listed.size();
+        try {
+            forgetVanished();
+            for (Revision revision : unwritten.values().stream()
+                    .sorted(Comparator.comparing(revision -> revision.header().number()))
+                    .toList()) {
+                write(revision);
+                unwritten.remove(revision.id());
+                // The timer of an unconfirmed revision counts from this time.
+                Files.setLastModifiedTime(
+                        directory.resolve(revision.id()),
+                        FileTime.fromMillis(listed.getOrDefault(revision.header(), 0L)));
+            }
+            trouble = Optional.empty();
+        } catch (IOException failed) {
+            noteFailure(failed);
+        }
+        return listed.size() != before;
+    }
+
+    private void forgetVanished() throws IOException {
+        Set<String> present = names();
+        List<Header> vanished = listed.keySet().stream()
+                .filter(header -> !present.contains(header.id()) && !unwritten.containsKey(header.id()))
+                .toList();
+        for (Header header : vanished) {
+            Optional.ofNullable(inUse.get(header.id()))
+                    .ifPresentOrElse(revision -> unwritten.put(header.id(), revision), () -> listed.remove(header));
+        }
+        if (!vanished.isEmpty()) {
+            LOG.warn(
+                    "{} has lost {} of its revisions: the running one is stored again, and others are fetched from the peers",
+                    directory,
+                    vanished.size());
+        }
+    }
+
+    /**
+     * Records that the node runs a revision.
+     *
+     * @param unresolved its host names that have no address, and that the next start must not wait for
+     */
+    public void markRunning(Revision revision, Set<String> unresolved) {
+        inUse = Stream.concat(
+                        Stream.of(revision),
+                        history().get(revision.header().parent()).flatMap(parent -> find(parent.id())).stream())
+                .collect(Collectors.toMap(Revision::id, each -> each));
+        last = Optional.of(new RunRecord.Entry(revision.id(), revision.header().content(), unresolved, ""));
+        record.write(revision, unresolved);
+    }
+
+    /** What the node ran last, even if that revision is lost. */
+    public Optional<RunRecord.Entry> last() {
+        return last;
+    }
+
+    @Override
+    public Optional<String> lastRun() {
+        return last.map(RunRecord.Entry::id);
+    }
+
+    /** The files of revisions after a number that cannot be read. */
+    public List<Path> unreadableAfter(int number) {
+        return unreadable.stream()
+                .filter(id -> Revision.numberOf(id) > number)
+                .sorted()
+                .map(directory::resolve)
+                .toList();
     }
 
     @Override
     public void remove(Header header) throws IOException {
         OwnFiles.remove(directory.resolve(header.id()));
         listed.remove(header);
+        unwritten.remove(header.id());
     }
 
     @Override

@@ -38,17 +38,33 @@ public interface RevisionStore {
         return new History(list().keySet().stream().collect(Collectors.toMap(Header::id, header -> header)));
     }
 
-    /** The revisions that a node may start with, the best first. */
+    /** The id of the revision that the node ran last. */
+    Optional<String> lastRun();
+
+    /**
+     * Looks for revisions that have vanished, and stores those that are only in memory.
+     *
+     * @return whether {@link #list} has changed
+     */
+    default boolean repair() {
+        return false;
+    }
+
+    /** The revisions that a node may start with, the best first. None is older than what it ran, unless a timer has expired. */
     default List<Header> candidates(long wall) {
         History history = history();
-        Map<Header, Long> times = list();
-        return Stream.concat(
-                        fallback().flatMap(history::get).stream(),
-                        history.chain().stream()
-                                .filter(header -> header.confirmSeconds() == 0
-                                        || !history.head().equals(Optional.of(header))
-                                        || millisLeft(header, times.getOrDefault(header, wall), wall) > 0))
+        Optional<Header> newest = history.head()
+                .map(head -> isOverdue(head, wall) ? history.get(head.parent()).orElse(head) : head);
+        // The fallback is stale if the disk was full when the node moved on.
+        Optional<String> fallback = fallback().map(id -> lastRun().orElse(id));
+        return Stream.of(fallback.flatMap(history::get), newest, lastRun().flatMap(history::get))
+                .flatMap(Optional::stream)
+                .distinct()
                 .toList();
+    }
+
+    default boolean isOverdue(Header header, long wall) {
+        return header.confirmSeconds() > 0 && millisLeft(header, list().getOrDefault(header, wall), wall) == 0;
     }
 
     /** Until a revision takes itself back. A clock that has jumped back gives it its whole time again, but no more. */

@@ -32,6 +32,13 @@ public interface Revisions {
     /** @param name a number or an id; empty for the one that this node runs */
     Revision read(Optional<String> name);
 
+    /** The text of a revision without the comment lines that store its lists of clients, and those lines. */
+    record Parts(String text, String lists) {}
+
+    default Parts partsOf(Revision revision) {
+        return new Parts(revision.text(), "");
+    }
+
     /** @param isDryRun only has all nodes check it */
     Result apply(Draft draft, boolean isDryRun);
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.testing.BuiltProgram;
 import io.weir.testing.LabTest;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
@@ -28,11 +29,12 @@ class RevisionsTest {
 
     private static final Program[] NODES = new Program[3];
     private static final Host[] HOSTS = new Host[3];
+    private static String hostsFile;
     private static Lab lab;
     private static Host client;
 
     @BeforeAll
-    static void start() {
+    static void start() throws IOException {
         lab = new Lab();
         Switch lan = new Switch(lab);
         client = lan.addHost("client", 10);
@@ -41,6 +43,8 @@ class RevisionsTest {
         for (String secret : List.of("keyring", "api-key")) {
             lab.writeKey(secret);
         }
+        hostsFile = Files.readString(Path.of("/etc/hosts")) + "\n";
+        lab.write("hosts", hostsFile);
         for (int node = 1; node <= 2; node++) {
             HOSTS[node] = lan.addHost("lb" + node, node);
             begin(node, node == 1 ? PROXIES : "", true);
@@ -150,8 +154,60 @@ class RevisionsTest {
 
     @Test
     @Order(6)
-    void a_node_without_revisions_that_differs_is_named_and_so_are_its_unsaved_changes() {
+    void a_list_is_on_all_nodes_and_changes_only_with_a_reload() throws IOException {
         NODES[1].await(line -> line.contains(" ready: "));
+        Path list = lab.write("blocked.txt", "198.51.100.1\n");
+        assertThat(apply(PROXIES.replace(":mode", ":deny {:file \"" + list + "\"} :mode"), ""))
+                .contains("in force on 2 nodes");
+        String first = checksum(2);
+
+        Files.writeString(list, "");
+        assertThat(weir(2, "target", "weight", "web", "192.0.2.21:80", "50")).contains("in force on 2 nodes");
+        assertThat(List.of(checksum(1), checksum(2))).containsOnly(first);
+
+        Files.writeString(list, "198.51.100.1\n198.51.100.2\n");
+        assertThat(api(1, "reload", "{}")).contains("proxies[web].deny.checksum");
+        assertThat(checksum(2)).isEqualTo(checksum(1)).isNotEqualTo(first);
+        assertThat(api(2, "revisions", "")).contains("blocked.txt has 2 prefixes");
+
+        Files.delete(list);
+        assertThat(api(2, "revisions/rollback", "{}")).contains("in force on 2 nodes");
+        assertThat(List.of(checksum(1), checksum(2))).containsOnly(first);
+    }
+
+    private static String checksum(int node) {
+        String config = api(node, "config", "");
+        assertThat(config).contains("\"checksum\"");
+        return config.replaceAll("(?s).*\"checksum\":\"(\\w+).*", "$1");
+    }
+
+    @Test
+    @Order(7)
+    void going_back_needs_neither_DNS_nor_a_disk() throws IOException {
+        Files.writeString(lab.file("hosts"), hostsFile + "192.0.2.22 old.test\n192.0.2.99 office.test\n");
+        String named = PROXIES.replace("\"192.0.2.21:80\"", "\"old.test:80\"")
+                .replace(":mode", ":source-routes [{:source \"office.test\" :target \"192.0.2.21:80\"}] :mode");
+        assertThat(apply(named, "")).contains("in force on 2 nodes");
+        assertThat(apply(PROXIES, "")).contains("in force on 2 nodes");
+        Files.writeString(lab.file("hosts"), hostsFile);
+        Path obstacle;
+        try (Stream<Path> state = Files.list(lab.file("state2"))) {
+            obstacle = Files.createDirectories(
+                    state.filter(Files::isDirectory).findFirst().orElseThrow().resolve("staged.new/full"));
+        }
+        assertThat(apply(PROXIES.replace("21:80", "22:80"), "")).contains("lb-2 refuses it: it cannot be stored");
+
+        assertThat(api(1, "revisions/rollback", "{}")).contains("in force on 2 nodes");
+
+        assertThat(servers()).containsOnly("web2");
+        NODES[2].await(line -> line.contains("outage state_not_stored"));
+        Files.delete(obstacle);
+        assertThat(apply(PROXIES, "")).contains("in force on 2 nodes");
+    }
+
+    @Test
+    @Order(8)
+    void a_node_without_revisions_that_differs_is_named_and_so_are_its_unsaved_changes() {
         NODES[1].stop();
         begin(1, PROXIES, false).await(line -> line.contains(" ready: "));
         api(1, "proxies", "{\"name\": \"mail\", \"listen\": {\"port\": 25}, \"default-target\": \"192.0.2.21:25\"}");
@@ -181,7 +237,14 @@ class RevisionsTest {
                         node,
                         lab.file("keyring")));
         NODES[node] = weir.start(
-                List.of("env", "STATE_DIRECTORY=" + lab.file("state" + node)),
+                List.of(
+                        "unshare",
+                        "--mount",
+                        "sh",
+                        "-c",
+                        "mount --bind %s /etc/hosts && STATE_DIRECTORY=%s exec \"$@\""
+                                .formatted(lab.file("hosts"), lab.file("state" + node)),
+                        "sh"),
                 "run",
                 "-c",
                 lab.file("lb" + node + ".edn").toString());

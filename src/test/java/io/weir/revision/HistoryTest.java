@@ -62,6 +62,27 @@ class HistoryTest {
     }
 
     @Test
+    void the_lists_of_a_first_revision_count_only_if_nodes_begin_together() {
+        Header plain = revision(Optional.empty(), 1, "text\n");
+        Header first = revision(Optional.empty(), 1, "text\n;; weir-list 1 old\n");
+        Header later = revision(Optional.empty(), 9, "text\n;; weir-list 1 new\n");
+
+        assertThat(of(List.of(first, later)).lost()).containsExactly(later);
+        assertThat(of(List.of(plain, later)).lost()).isEmpty();
+        assertThat(of(List.of(first, revision(Optional.of(first), 2, "second"), later))
+                        .lost())
+                .isEmpty();
+    }
+
+    @Test
+    void fewer_revisions_are_kept_if_they_are_large() {
+        List<Header> chain = chain(99);
+        Header large = revision(Optional.of(chain.getLast()), 100, "x".repeat(4_000_000));
+
+        assertThat(of(chain).with(large).floor()).isEqualTo(100 - 33);
+    }
+
+    @Test
     void a_change_during_such_an_absence_is_lost() {
         List<Header> chain = chain(210);
         Header other = revision(Optional.of(chain.getFirst()), 100, "other");

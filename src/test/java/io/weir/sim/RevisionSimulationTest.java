@@ -41,6 +41,7 @@ class RevisionSimulationTest {
         final Map<Header, Long> times = new HashMap<>(Map.of(FIRST.header(), 0L));
         final Map<String, Revision> files = new HashMap<>(Map.of(FIRST.id(), FIRST));
         Optional<String> fallback = Optional.empty();
+        Optional<String> lastRun = Optional.of(FIRST.id());
         boolean isFull;
     }
 
@@ -92,6 +93,7 @@ class RevisionSimulationTest {
                     .findFirst()
                     .orElseThrow();
             this.text = start.text();
+            disk.lastRun = Optional.of(start.id());
             this.agreement = new Agreement(new Replica(this, this, start.id(), host.now(), host.wall()), this);
         }
 
@@ -208,6 +210,11 @@ class RevisionSimulationTest {
         }
 
         @Override
+        public Optional<String> lastRun() {
+            return disk.lastRun;
+        }
+
+        @Override
         public void fallback(Optional<String> id) {
             disk.fallback = id;
         }
@@ -224,6 +231,7 @@ class RevisionSimulationTest {
         public Optional<String> run(Revision revision) {
             assertThat(checked).as("no node runs what it has not checked").contains(revision.id());
             text = revision.text();
+            disk.lastRun = Optional.of(revision.id());
             mayDie();
             return Optional.empty();
         }

@@ -32,7 +32,8 @@ record RevisionRoutes(ManagedNode node) {
     /** @param confirmSec until the newest takes itself back */
     record HistoryView(List<RevisionView> revisions, Optional<Long> confirmSec) {}
 
-    record RevisionTextView(String id, String text) {}
+    /** @param lists comment lines with the content of the lists of clients; a backup appends them to the text */
+    record RevisionTextView(String id, String text, String lists) {}
 
     record RevisionResultView(
             boolean success,
@@ -148,7 +149,8 @@ record RevisionRoutes(ManagedNode node) {
     private Answer text(Request request) {
         Revision revision =
                 of(node).read(Optional.of(request.path("revision")).filter(name -> !name.equals("current")));
-        return Answer.ok(new RevisionTextView(revision.id(), revision.text()));
+        Revisions.Parts parts = of(node).partsOf(revision);
+        return Answer.ok(new RevisionTextView(revision.id(), parts.text(), parts.lists()));
     }
 
     private Answer apply(Request request) {

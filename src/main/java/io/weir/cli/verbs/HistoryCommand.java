@@ -32,7 +32,7 @@ final class HistoryCommand extends NodeCommand {
                 answer,
                 revision == null
                         ? () -> list(answer)
-                        : () -> TextCommand.marked(answer).lines().forEach(out()::println));
+                        : () -> TextCommand.markedWithLists(answer).lines().forEach(out()::println));
         return ExitCode.DONE;
     }
 

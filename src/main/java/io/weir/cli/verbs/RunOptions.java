@@ -97,7 +97,7 @@ final class RunOptions {
         if (port != null || target != null) {
             throw new CommandFailure(ExitCode.USAGE, "-p and -t describe a proxy on an interface: name it with -i");
         }
-        Configuration configuration = services.load(file);
+        Configuration configuration = services.loadForStart(file);
         if (!configuration.refusals().isEmpty()) {
             throw new CommandFailure(ExitCode.USAGE, configuration.refusals());
         }

@@ -41,8 +41,17 @@ abstract class TextCommand extends RevisingCommand {
     }
 
     static String marked(JsonNode revision) {
+        return marked(revision, "");
+    }
+
+    /** With the content of the lists of clients, which a backup needs and an editor does not. */
+    static String markedWithLists(JsonNode revision) {
+        return marked(revision, revision.path("lists").asText());
+    }
+
+    private static String marked(JsonNode revision, String lists) {
         String text = revision.path("text").asText();
-        return text + (text.endsWith("\n") ? "" : "\n") + MARK
+        return text + (text.endsWith("\n") ? "" : "\n") + lists + MARK
                 + revision.path("id").asText() + "\n";
     }
 

@@ -108,7 +108,10 @@ final class Refusals {
         Map<String, String> unresolved = new LinkedHashMap<>();
         for (int i = 0; i < positions.length; i++) {
             Source source = routes.get(i).source();
-            if (positions[i] < 0 && observed.prefixes(source).isEmpty()) {
+            // A name that is entered without addresses is known to have none, and is accepted.
+            if (positions[i] < 0
+                    && source instanceof Source.Host host
+                    && !observed.names().containsKey(host.name())) {
                 unresolved.put(source.text(), "proxy '" + proxy.name() + "': no address is known for " + source.text());
             }
         }

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config;
+
+import io.weir.model.Cidr;
+import io.weir.model.Desired;
+import io.weir.model.IpAddress;
+import io.weir.model.Prefixes;
+import io.weir.model.ProxyOption;
+import java.io.ByteArrayOutputStream;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The content of a prefix file, as one line of the text that names the file:
+ *
+ * <pre>;; weir-list 1 FILE NODE TIME CHECKSUM DATA</pre>
+ *
+ * The line is an EDN comment, so versions that do not know it store it, send it and keep it through their own changes. FILE and NODE
+ * are URL-encoded.
+ *
+ * @param node the node that read the file; empty if unknown
+ * @param readAt when it did, in milliseconds since 1970; 0 if unknown
+ * @param data Base64 of the prefixes. Each is a byte with its length (plus 33 for IPv6) and the address bytes within that length.
+ */
+public record StoredList(Path file, String node, long readAt, long checksum, String data) {
+
+    private static final String START = ";; weir-list 1 ";
+    private static final Pattern LINE = Pattern.compile("^;; weir-list [0-9]+ .*\\R?", Pattern.MULTILINE);
+    private static final int IPV6 = 33;
+
+    /** Without an origin, the line is the same on all nodes that have the same file. */
+    public static StoredList of(Prefixes list) {
+        return of(list, "", 0);
+    }
+
+    public static StoredList of(Prefixes list, String node, long readAt) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        for (Cidr prefix : list.all()) {
+            out.write(prefix.prefixLength() + (prefix.address().family() == IpAddress.Family.V6 ? IPV6 : 0));
+            out.write(prefix.address().bytes(), 0, Math.ceilDiv(prefix.prefixLength(), Byte.SIZE));
+        }
+        String data = Base64.getEncoder().encodeToString(out.toByteArray());
+        return new StoredList(list.file().orElseThrow(), node, readAt, list.checksum(), data);
+    }
+
+    /** @throws IllegalArgumentException if the data is damaged */
+    public Prefixes prefixes() {
+        try {
+            List<Cidr> all = new ArrayList<>();
+            ByteBuffer in = ByteBuffer.wrap(Base64.getDecoder().decode(data));
+            while (in.hasRemaining() && all.size() < Prefixes.MAX) {
+                int code = Byte.toUnsignedInt(in.get());
+                int length = code < IPV6 ? code : code - IPV6;
+                byte[] address = new byte[code < IPV6 ? 4 : 16];
+                in.get(address, 0, Math.ceilDiv(length, Byte.SIZE));
+                all.add(new Cidr(IpAddress.ofBytes(address), length));
+            }
+            Prefixes list = Prefixes.of(all, file);
+            if (list.checksum() == checksum) {
+                return list;
+            }
+        } catch (IllegalArgumentException | BufferUnderflowException | IndexOutOfBoundsException malformed) {
+            throw new IllegalArgumentException(damage(), malformed);
+        }
+        throw new IllegalArgumentException(damage());
+    }
+
+    private String damage() {
+        return "the stored content of " + file + " is damaged: remove its line ';; weir-list' from the text";
+    }
+
+    /**
+     * The lists that a text stores, by file.
+     *
+     * @param name of the text, for errors
+     * @throws ConfigException if a line is malformed or of a later format
+     */
+    public static Map<Path, StoredList> in(String text, String name) {
+        Map<Path, StoredList> lists = new TreeMap<>();
+        try {
+            LINE.matcher(text).results().map(line -> parse(line.group())).forEach(list -> lists.put(list.file(), list));
+        } catch (IllegalArgumentException malformed) {
+            throw new ConfigException(
+                    name,
+                    List.of(new ConfigError(
+                            "",
+                            0,
+                            "a line ';; weir-list' is damaged or of a later version: remove it, or upgrade weir")));
+        }
+        return lists;
+    }
+
+    private static StoredList parse(String line) {
+        String[] words = line.substring(START.length()).stripTrailing().split(" ", 5);
+        if (!line.startsWith(START) || words.length < 4) {
+            throw new IllegalArgumentException("unknown format");
+        }
+        return new StoredList(
+                Path.of(URLDecoder.decode(words[0], StandardCharsets.UTF_8)),
+                URLDecoder.decode(words[1], StandardCharsets.UTF_8),
+                Long.parseLong(words[2]),
+                HexFormat.fromHexDigitsToLong(words[3]),
+                words.length > 4 ? words[4] : "");
+    }
+
+    /** A text without its stored lists. */
+    public static String strip(String text) {
+        return LINE.matcher(text).replaceAll("");
+    }
+
+    /** A text with exactly these lists, at its end. */
+    public static String attach(String text, Collection<StoredList> lists) {
+        String plain = strip(text);
+        return plain
+                + (lists.isEmpty() || plain.isEmpty() || plain.endsWith("\n") ? "" : "\n")
+                + lists.stream()
+                        .sorted(Comparator.comparing(StoredList::file))
+                        .map(StoredList::line)
+                        .collect(Collectors.joining());
+    }
+
+    private String line() {
+        return START
+                + String.join(
+                        " ",
+                        URLEncoder.encode(file.toString(), StandardCharsets.UTF_8)
+                                .replace("%2F", "/"),
+                        URLEncoder.encode(node, StandardCharsets.UTF_8),
+                        String.valueOf(readAt),
+                        HexFormat.of().toHexDigits(checksum),
+                        data)
+                + "\n";
+    }
+
+    /** The lists of a configuration that come from files, by file. */
+    public static Map<Path, Prefixes> usedBy(Desired desired) {
+        Map<Path, Prefixes> lists = new TreeMap<>();
+        desired.proxies().stream()
+                .flatMap(proxy ->
+                        Stream.of(ProxyOption.ALLOW, ProxyOption.DENY).flatMap(key -> proxy.option(key).stream()))
+                .forEach(list -> list.file().ifPresent(file -> lists.putIfAbsent(file, list)));
+        return lists;
+    }
+}

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.keys;
+
+import io.weir.model.Cidr;
+import io.weir.model.Prefixes;
+import io.weir.model.SavedText;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
+
+/** The files of {@code :allow} and {@code :deny}. Parsing a configuration reads them, unless the caller supplies their content. */
+public final class PrefixFiles {
+
+    /** More than the longest prefixes need, with a comment for each. */
+    private static final int MAX_BYTES = 64 << 20;
+
+    private static final Pattern SECOND_PREFIX = Pattern.compile(";\\s*[0-9a-fA-F]*[.:][0-9a-fA-F.:/]+(;.*)?");
+
+    private static final ScopedValue<UnaryOperator<Prefixes>> SOURCE = ScopedValue.newInstance();
+
+    private PrefixFiles() {}
+
+    /**
+     * Parses a configuration with lists from another source.
+     *
+     * @param source is asked once for each file, and throws {@link IllegalArgumentException} with a message for the operator
+     */
+    public static <T> T from(Function<Path, Prefixes> source, Supplier<T> parsing) {
+        Map<Path, Prefixes> known = new HashMap<>();
+        return ScopedValue.where(
+                        SOURCE, named -> known.computeIfAbsent(named.file().orElseThrow(), source))
+                .call(parsing::get);
+    }
+
+    /** Parses a configuration whose lists only name their files. */
+    public static <T> T unread(Supplier<T> parsing) {
+        return ScopedValue.where(SOURCE, UnaryOperator.identity()).call(parsing::get);
+    }
+
+    static Prefixes contentOf(Prefixes named) {
+        return SOURCE.isBound() ? SOURCE.get().apply(named) : read(named.file().orElseThrow());
+    }
+
+    /** @throws IllegalArgumentException if the file cannot be read or has a wrong line */
+    public static Prefixes read(Path file) {
+        try {
+            if (Files.readAttributes(file, BasicFileAttributes.class).isRegularFile()
+                    && Files.size(file) <= MAX_BYTES) {
+                return Prefixes.of(parse(SavedText.decode(Files.readAllBytes(file))), file);
+            }
+        } catch (IOException unreadable) {
+            String why = unreadable instanceof NoSuchFileException
+                    ? "it does not exist"
+                    : unreadable instanceof AccessDeniedException ? "this user may not" : unreadable.getMessage();
+            throw new IllegalArgumentException("cannot read " + file + ": " + why, unreadable);
+        } catch (SavedText.NoTextException wrong) {
+            throw new IllegalArgumentException(file + ": line " + wrong.line() + " " + wrong.getMessage(), wrong);
+        } catch (IllegalArgumentException wrong) {
+            throw new IllegalArgumentException(file + ": " + wrong.getMessage(), wrong);
+        }
+        throw new IllegalArgumentException(file + " is no regular file of at most " + (MAX_BYTES >> 20) + " MiB");
+    }
+
+    /** Published lists have comments after # or ;. A wrong line is not quoted, because the file may be a secret that was named by mistake. */
+    private static List<Cidr> parse(String text) {
+        List<Cidr> prefixes = new ArrayList<>();
+        int number = 0;
+        for (String line : (Iterable<String>) text.lines()::iterator) {
+            number++;
+            int comment = line.replace(';', '#').indexOf('#');
+            String prefix = (comment < 0 ? line : line.substring(0, comment)).strip();
+            try {
+                if (!prefix.isEmpty()
+                        && comment >= 0
+                        && SECOND_PREFIX.matcher(line.substring(comment)).matches()) {
+                    throw new IllegalArgumentException("a second prefix would count as a comment");
+                }
+                if (!prefix.isEmpty()) {
+                    prefixes.add(Cidr.parse(prefix));
+                }
+            } catch (IllegalArgumentException none) {
+                throw new IllegalArgumentException(
+                        "line " + number + " is no prefix; write one in each line, such as 10.0.0.0/8", none);
+            }
+            if (prefixes.size() > Prefixes.MAX) {
+                throw new IllegalArgumentException("it has more than " + Prefixes.MAX + " prefixes");
+            }
+        }
+        return prefixes;
+    }
+}

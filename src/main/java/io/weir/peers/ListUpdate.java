@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.peers;
+
+import io.weir.config.ConfigError;
+import io.weir.config.ConfigException;
+import io.weir.config.SharedText;
+import io.weir.config.StoredList;
+import io.weir.config.keys.PrefixFiles;
+import io.weir.model.Plural;
+import io.weir.model.Prefixes;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/**
+ * The lists of clients whose files on this node differ from those in force. Only the node on which a list is maintained needs its file,
+ * so a reload on another node ignores a file that is missing or stale there.
+ *
+ * @param changed the new content, by file
+ * @param ignored a warning for each file that differs and is not used
+ */
+public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
+
+    /**
+     * @param text of the running revision
+     * @param directory the only one in which files are read
+     * @param self the name of this node
+     * @throws ConfigException if a file that counts cannot be read or has a wrong line
+     */
+    static ListUpdate read(String text, Map<Path, Prefixes> inForce, Optional<Path> directory, String self) {
+        Map<Path, StoredList> stored = StoredList.in(text, "");
+        Map<Path, Prefixes> changed = new TreeMap<>();
+        List<String> ignored = new ArrayList<>();
+        List<ConfigError> errors = new ArrayList<>();
+        inForce.forEach((file, present) -> {
+            Optional<StoredList> foreign = Optional.ofNullable(stored.get(file))
+                    .filter(list -> !list.node().equals(self));
+            if (!SharedText.mayRead(file.toString(), directory) || (foreign.isPresent() && Files.notExists(file))) {
+                return;
+            }
+            boolean isStale =
+                    foreign.filter(list -> isOlder(file, list.readAt())).isPresent();
+            try {
+                Prefixes read = PrefixFiles.read(file);
+                if (read.equals(present)) {
+                    return;
+                }
+                if (!isStale) {
+                    changed.put(file, read);
+                    return;
+                }
+            } catch (IllegalArgumentException wrong) {
+                if (!isStale) {
+                    errors.add(new ConfigError("", 0, String.valueOf(wrong.getMessage())));
+                    return;
+                }
+            }
+            ignored.add(file + " is not used, because " + foreign.orElseThrow().node()
+                    + " has loaded a newer one: to use this file, touch it and reload");
+        });
+        if (!errors.isEmpty()) {
+            throw new ConfigException("", errors);
+        }
+        return new ListUpdate(changed, ignored);
+    }
+
+    /** By ctime, because copying tools preserve the modification time. */
+    private static boolean isOlder(Path file, long time) {
+        try {
+            return ((FileTime) Files.getAttribute(file, "unix:ctime")).toMillis() < time;
+        } catch (IOException unreadable) {
+            return false; // reading it reports the cause
+        }
+    }
+
+    /** One line, for the history. */
+    String summary() {
+        return changed.entrySet().stream()
+                .map(list -> list.getKey() + " has "
+                        + Plural.of(list.getValue().all().size(), "prefix", "prefixes"))
+                .collect(Collectors.joining(", "));
+    }
+}

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.model.Cidr;
+import io.weir.model.Prefixes;
+import io.weir.model.Settings;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class StoredListTest {
+
+    private static final Path FILE = Path.of("/nowhere/our staff.txt");
+    private static final String TEXT =
+            "{:proxies [{:name \"web\" :listen {:port 80} :default-target \"10.0.0.1:80\" :allow {:file \"" + FILE
+                    + "\"}}]}\n";
+    private static final Prefixes LIST = Prefixes.of(
+            Stream.of("0.0.0.0/0", "10.128.0.0/9", "192.0.2.1", "::/0", "2001:db8::/33", "2001:db8::1")
+                    .map(Cidr::parse)
+                    .toList(),
+            FILE);
+
+    /** Every later version must read this. */
+    private static final String FORMAT_1 =
+            ";; weir-list 1 /nowhere/our+staff.txt lb+1 1790000000000 67e011345b138b01 AAkKgCDAAAIBIUIgAQ24AKEgAQ24AAAAAAAAAAAAAAAB\n";
+
+    private static List<Cidr> allowed(String text) {
+        return StoredList.usedBy(SharedText.read(text, "revision 2", Settings.DEFAULT, Optional.empty())
+                        .desired())
+                .get(FILE)
+                .all();
+    }
+
+    @Test
+    void a_revision_in_the_first_format_has_its_list_without_the_file() {
+        assertThat(StoredList.attach(TEXT, List.of(StoredList.of(LIST, "lb 1", 1_790_000_000_000L))))
+                .isEqualTo(TEXT + FORMAT_1);
+        assertThat(allowed(TEXT + FORMAT_1)).isEqualTo(LIST.all());
+        assertThat(StoredList.strip(TEXT + FORMAT_1)).isEqualTo(TEXT);
+    }
+
+    @Test
+    void an_earlier_version_may_move_the_line_to_the_top() {
+        assertThat(allowed(FORMAT_1 + TEXT)).isEqualTo(LIST.all());
+    }
+
+    @Test
+    void an_empty_list_is_stored_too() {
+        assertThat(allowed(StoredList.attach(TEXT, List.of(StoredList.of(Prefixes.of(List.of(), FILE))))))
+                .isEmpty();
+    }
+
+    @Test
+    void a_damaged_line_or_a_later_format_is_refused() {
+        for (String line : List.of(
+                FORMAT_1.substring(0, FORMAT_1.length() - 9),
+                FORMAT_1.substring(0, 30),
+                FORMAT_1.replace(" AAkK", " AAkL"),
+                FORMAT_1.replace("weir-list 1", "weir-list 2"))) {
+            assertThatThrownBy(() -> allowed(TEXT + line))
+                    .isInstanceOf(ConfigException.class)
+                    .hasMessageContaining("is damaged");
+        }
+    }
+}

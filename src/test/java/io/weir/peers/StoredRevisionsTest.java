@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.peers;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.config.ConfigException;
+import io.weir.config.ConfigFile;
+import io.weir.config.StoredList;
+import io.weir.config.keys.PrefixFiles;
+import io.weir.model.Cidr;
+import io.weir.model.Desired;
+import io.weir.revision.Revision;
+import io.weir.revision.RevisionFiles;
+import io.weir.revision.RunRecord;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a node starts with after an accident. */
+class StoredRevisionsTest {
+
+    private static final Cidr STAFF = Cidr.parse("198.51.100.0/24");
+
+    @TempDir
+    Path directory;
+
+    private Path file;
+    private Path list;
+    private Path revisions;
+    private KeptLists kept;
+    private RevisionFiles files;
+    private String allowing;
+
+    @BeforeEach
+    void run_the_first_revision() throws IOException {
+        list = Files.writeString(directory.resolve("staff.txt"), STAFF + "\n");
+        allowing = "{" + proxies(":allow {:file \"" + list + "\"}") + "}";
+        file = Files.writeString(directory.resolve("weir.edn"), "{" + proxies("") + " :settings {:revisions true}}");
+        revisions = directory.resolve("revisions");
+        kept = new KeptLists(directory.resolve("lists"));
+        StoredRevisions first = start(false);
+        first.keep(first.desired());
+        files = first.files();
+    }
+
+    private static String proxies(String keys) {
+        return ":proxies [{:name \"web\" :listen {:port 80} :default-target \"10.0.0.1:80\" " + keys + "}]";
+    }
+
+    private StoredRevisions start(boolean isAdopted) {
+        Desired own = PrefixFiles.unread(() -> ConfigFile.load(file));
+        RunRecord record = new RunRecord(directory.resolve("running"), directory.resolve("copy"), isAdopted);
+        return StoredRevisions.of(own, Optional.of(file), revisions, record, kept);
+    }
+
+    private Revision store(String text, int confirmSeconds) throws IOException {
+        Revision revision = Revision.of(
+                files.history().head(), new Revision.Origin("root", "lb-1", 0, ""), confirmSeconds, List.of(), text);
+        files.add(revision);
+        return revision;
+    }
+
+    private Revision run(String text) throws IOException {
+        Revision revision = store(text, 0);
+        files.markRunning(revision, Set.of());
+        return revision;
+    }
+
+    private Revision runWithList() throws IOException {
+        return run(StoredList.attach(allowing, List.of(StoredList.of(PrefixFiles.read(list)))));
+    }
+
+    private List<Cidr> allowed(StoredRevisions start) {
+        return StoredList.usedBy(start.desired()).get(list).all();
+    }
+
+    @Test
+    void a_typo_in_a_list_changes_nothing() throws IOException {
+        runWithList();
+        Files.writeString(list, "198.51.100.0/244\n");
+
+        assertThat(allowed(start(false))).containsExactly(STAFF);
+        assertThat(start(false).listWarnings()).singleElement().asString().contains("line 1 is no prefix");
+    }
+
+    @Test
+    void the_first_revision_stores_its_lists_alike_on_all_nodes() throws IOException {
+        Files.writeString(file, "{" + proxies(":deny {:file \"" + list + "\"}") + " :settings {:revisions true}}");
+        revisions = directory.resolve("empty");
+
+        assertThat(StoredList.in(start(false).revision().orElseThrow().text(), "")
+                        .values())
+                .containsExactly(StoredList.of(PrefixFiles.read(list), "", 0));
+    }
+
+    @Test
+    void a_revision_of_an_earlier_version_needs_the_file_or_the_kept_list() throws IOException {
+        store(allowing, 0);
+        assertThat(allowed(start(false))).containsExactly(STAFF);
+        kept.write(List.of(PrefixFiles.read(list)));
+
+        Files.writeString(list, "typo\n");
+        assertThat(allowed(start(false))).containsExactly(STAFF);
+
+        kept.write(List.of());
+        assertThatThrownBy(() -> start(false))
+                .isInstanceOf(ConfigException.class)
+                .hasMessageContainingAll("revision 2", "line 1 is no prefix");
+    }
+
+    @Test
+    void a_lost_directory_is_survived_until_a_reboot_and_then_stops_the_start() throws IOException {
+        Revision running = runWithList();
+        Files.move(revisions, directory.resolve("gone"));
+
+        assertThat(start(true).revision()).contains(running);
+        assertThatThrownBy(() -> start(false))
+                .hasMessageContainingAll(running.id() + " is missing", "remove " + directory.resolve("running"));
+
+        Files.delete(directory.resolve("running"));
+        assertThat(start(false).revision().orElseThrow().header().number()).isOne();
+    }
+
+    @Test
+    void a_damaged_newest_revision_stops_the_start_with_or_without_a_record() throws IOException {
+        Revision running = runWithList();
+        Files.writeString(revisions.resolve(running.id()), "");
+
+        assertThatThrownBy(() -> start(false)).hasMessageContaining(running.id() + " is damaged");
+        Files.delete(directory.resolve("running"));
+        assertThatThrownBy(() -> start(false)).hasMessageContaining(running.id() + " is damaged");
+    }
+
+    @Test
+    void a_revision_that_was_fetched_and_cannot_run_leaves_the_last_one() throws IOException {
+        Revision running = runWithList();
+        store("{" + proxies(":notify \"unknown\"") + "}", 0);
+
+        assertThat(start(false).revision()).contains(running);
+    }
+
+    @Test
+    void names_need_no_address_if_the_timer_has_expired_while_the_node_was_down() throws IOException {
+        Revision good = run("{" + proxies("").replace("10.0.0.1", "old.example") + "}");
+        assertThat(start(false).excused()).isEmpty();
+        Revision unconfirmed = store("{" + proxies("") + "}", 60);
+        files.markRunning(unconfirmed, Set.of());
+        Files.setLastModifiedTime(revisions.resolve(unconfirmed.id()), FileTime.fromMillis(0));
+
+        assertThat(start(false).revision()).contains(good);
+        assertThat(start(false).excused()).containsExactly("old.example");
+    }
+}
