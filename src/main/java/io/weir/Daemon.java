@@ -93,6 +93,7 @@ final class Daemon implements CommandServices.RunningNode {
         participation.start();
         this.heap = HeapWatch.start();
         record.recordConfiguration(configuration().orElseThrow());
+        record.recordOwnFile(request.desired());
         keepLists();
         loadBalancer
                 .outages()

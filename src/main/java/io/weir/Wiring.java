@@ -48,6 +48,7 @@ import io.weir.outage.VipHoldings;
 import io.weir.peers.StoredRevisions;
 import io.weir.reload.NodeFile;
 import io.weir.reload.NodeRecord;
+import io.weir.reload.ReloadForecast;
 import io.weir.reload.ReloadRecord;
 import io.weir.reload.ReloadSignal;
 import io.weir.reload.RunningConfig;
@@ -255,6 +256,11 @@ final class Wiring implements CommandServices {
                         .flatMap(List::stream)
                         .toList()
                 : List.of();
+    }
+
+    @Override
+    public List<String> refusedByReload(Path file) {
+        return ReloadForecast.refusals(file);
     }
 
     private TrialLoad programs(Desired desired) {

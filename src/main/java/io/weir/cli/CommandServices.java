@@ -73,6 +73,9 @@ public interface CommandServices {
     /** If this host's service runs this file: what would stop its next start, one line each. */
     List<String> stopsService(Path file, Desired desired);
 
+    /** The edits of a valid file that the running node would refuse in a reload, one line each. */
+    List<String> refusedByReload(Path file);
+
     /** What is missing on this host at present to run a configuration, one line each. */
     List<String> missingOnHost(Desired desired);
 

@@ -41,8 +41,7 @@ public final class OwnFile implements UnaryOperator<Wanted> {
         }
         ListUpdate lists = revisions.readLists();
         Desired whole = revisions.completed(file, lists);
-        if (Stream.of(known, whole, new Desired(List.of(), Settings.DEFAULT))
-                .noneMatch(other -> SharedText.isSame(file, other))) {
+        if (hasSharedEdits(file, known, whole)) {
             throw read.file()
                     .wrong(
                             Map.of(
@@ -62,5 +61,11 @@ public final class OwnFile implements UnaryOperator<Wanted> {
         }
         known = file;
         lists.ignored().forEach(LOG::warn);
+    }
+
+    /** The shared part of a file may stay as it was, be that of the revision in force, or be left out. */
+    static boolean hasSharedEdits(Desired file, Desired known, Desired served) {
+        return Stream.of(known, served, new Desired(List.of(), Settings.DEFAULT))
+                .noneMatch(other -> SharedText.isSame(file, other));
     }
 }

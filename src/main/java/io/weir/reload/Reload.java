@@ -96,7 +96,10 @@ public final class Reload {
             unsaved.reloading(true);
             List<Change> changes = carryOut(wanted);
             record.recordConfiguration(wanted.desired());
-            wanted.file().path().ifPresent(_ -> unsaved.read(wanted.desired()));
+            wanted.file().path().ifPresent(_ -> {
+                unsaved.read(wanted.desired());
+                record.recordOwnFile(wanted.file().desired());
+            });
             done(why, changes);
             wanted.file().warnings().forEach(LOG::warn);
             return changes;

@@ -106,11 +106,23 @@ public final class ReloadRecord {
         return record.resolveSibling(record.getFileName() + ".edn");
     }
 
+    /** Records the content of the node's file, if revisions make it differ from the configuration that applies. */
+    public void recordOwnFile(Desired content) {
+        if (content.settings().revisions()) {
+            write(ownFile(file), List.of(ConfigText.compact(content)));
+        }
+    }
+
+    static Path ownFile(Path record) {
+        return record.resolveSibling(record.getFileName() + ".own.edn");
+    }
+
     /** Removes the files, because the node has stopped. */
     public void remove() {
         try {
             OwnFiles.remove(file);
             OwnFiles.remove(configuration(file));
+            OwnFiles.remove(ownFile(file));
             OwnFiles.remove(NodeRecord.beside(file));
         } catch (IOException e) {
             LOG.debug("{} stays", file, e);

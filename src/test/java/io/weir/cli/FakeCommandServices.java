@@ -111,6 +111,11 @@ public final class FakeCommandServices implements CommandServices {
     }
 
     @Override
+    public List<String> refusedByReload(Path file) {
+        return List.of();
+    }
+
+    @Override
     public List<String> stopsService(Path file, Desired desired) {
         return stoppers;
     }

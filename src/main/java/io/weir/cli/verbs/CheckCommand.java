@@ -77,6 +77,8 @@ final class CheckCommand extends PrintingCommand {
                             : ConfigurationSummary.describe(desired)));
             configuration.refusals().forEach(line -> out.println("'weir run' would refuse it: " + line));
             configuration.warnings().forEach(line -> out.println("warning: " + line));
+            services.refusedByReload(config)
+                    .forEach(line -> out.println("warning: 'weir reload' would refuse it: " + line));
             services.missingOnHost(desired).stream()
                     .filter(line -> !stoppers.contains(line))
                     .forEach(line -> out.println("warning: on this host: " + line));
