@@ -44,10 +44,10 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 		return false;
 	/*
 	 * A local target may be its own client, as when a Kubernetes node calls its own API server. That flow needs another source: once
-	 * the VIP has moved, this host would drop the requests, because they arrive with its own address.
+	 * the VIP has moved, this host would drop the requests, because they arrive with its own address. A loopback address never moves.
 	 */
 	if (is_on_this_host((struct target *)target))
-		return same_address(target->address, client);
+		return same_address(target->address, client) && !address_is_loopback(target->family, client);
 	return flags & SERVICE_FULL_NAT || !nat_can_answer(target, client) || is_in_network_of(target, client);
 }
 

@@ -40,9 +40,7 @@ static __always_inline bool mode_reaches(__u32 flags, const struct target *targe
 /* Whether a target's packets can reach a client of a listener with these flags. */
 static __always_inline bool mode_can_answer(__u32 flags, const struct target *target, const __be32 *client)
 {
-	return nat_can_answer(target, client) ||
-	       (flags & (SERVICE_FULL_NAT | SERVICE_HAIRPIN) &&
-		(!address_is_loopback(target->family, client) || !is_on_this_host((struct target *)target)));
+	return nat_can_answer(target, client) || flags & (SERVICE_FULL_NAT | SERVICE_HAIRPIN);
 }
 
 /* Begins a new flow in MODE_NAT, and applies its first packet to it. */

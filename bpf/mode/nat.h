@@ -10,11 +10,14 @@
 #include "flow/handshake.h"
 #include "packet/rewrite.h"
 
-/* A target cannot answer a client with its own address, nor one that uses a loopback address of this host. */
+/*
+ * A target cannot answer a client with its own address, nor one that uses a loopback address of this host. But between two loopback
+ * addresses every packet passes the loopback interface, even if they are the same.
+ */
 static __always_inline bool nat_can_answer(const struct target *target, const __be32 *client)
 {
-	return !same_address(target->address, client) &&
-	       (!address_is_loopback(target->family, client) || address_is_loopback(target->family, target->address));
+	return address_is_loopback(target->family, client) ? address_is_loopback(target->family, target->address) :
+							     !same_address(target->address, client);
 }
 
 /* A reply goes from the target to the client's own address and port. */

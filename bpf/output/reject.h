@@ -317,7 +317,7 @@ __noinline int reject(hook_context *context, struct scratch *scratch)
 	verdict = answer_send(context, length);
 	if (!verdict)
 		return drop(REASON_REWRITE_FAILED);
-	count_reason(is_always_answered(reason) ? reason : REASON_REJECTED);
+	count_reason(is_always_answered(reason) || reason == REASON_DENIED ? reason : REASON_REJECTED);
 	return verdict;
 }
 

@@ -35,6 +35,11 @@ public record FlowRecord(
         Optional<DirectReturn> directReturn,
         CloseFlags closeFlags) {
 
+    /** Whether peers get it. Every host has the loopback addresses, so a peer could have another flow with the same key. */
+    public boolean isReplicated() {
+        return !client.address().isLoopback();
+    }
+
     /** A flow whose target sees the client. */
     public FlowRecord(
             Protocol protocol,

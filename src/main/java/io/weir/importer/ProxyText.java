@@ -85,9 +85,14 @@ final class ProxyText {
     String text() {
         Map<String, String> keys = new LinkedHashMap<>();
         keys.put("name", Forms.string(service.name()));
+        Map<String, String> options = options();
+        String mode = options.getOrDefault("mode", "");
+        if (servesLocalClients(mode)) {
+            keys.put("local-clients", "true");
+        }
         keys.put("listen", listen());
-        keys.putAll(options());
-        if (":full-nat".equals(keys.get("mode"))) {
+        keys.putAll(options);
+        if (mode.equals(":full-nat")) {
             pools.forEach(pool -> pool.servers.forEach(this::remarkLoopback));
         }
         clients("allow", routing.allow(), keys);
@@ -114,6 +119,21 @@ final class ProxyText {
         return keys.entrySet().stream()
                 .map(key -> ":" + key.getKey() + (key.getValue().startsWith("\n") ? "" : " ") + key.getValue())
                 .collect(Collectors.joining(INDENT, "{", "}"));
+    }
+
+    /** A socket serves the programs of its own host, and so does IPVS in NAT. A listener on lo needs no key for that. */
+    private boolean servesLocalClients(String mode) {
+        Listener first = service.listeners().getFirst();
+        if (first.address().isLoopback() || first.device().equals("lo") || mode.equals(":dsr")) {
+            return false;
+        }
+        if (first.address().isUnspecified() && !first.device().isEmpty()) {
+            remarks.differs(
+                    first.origin(),
+                    "programs on this host are not served; :local-clients true serves them, but also at 127.0.0.1");
+            return false;
+        }
+        return true;
     }
 
     private void remarkLoopback(Server server) {

@@ -116,6 +116,13 @@ public record Proxy(
                 .orElse(settings.control().loadBalancing().algorithm());
     }
 
+    /** These interfaces of its listener, and with {@link ProxyOption#LOCAL_CLIENTS} the loopback interface. */
+    public List<String> withLoopback(List<String> interfaces) {
+        return option(ProxyOption.LOCAL_CLIENTS) && !interfaces.contains("lo")
+                ? Stream.concat(interfaces.stream(), Stream.of("lo")).toList()
+                : interfaces;
+    }
+
     /** Whether its targets are checked. */
     public boolean isChecked(Settings settings) {
         return settings.control().health().enabled()

@@ -27,6 +27,9 @@ public final class ProxyOption<T> {
     public static final ProxyOption<WhenNoName> WHEN_NO_NAME =
             new ProxyOption<>("whenNoName", WhenNoName.DEFAULT, _ -> {});
 
+    /** Whether programs on this host are served too: at the listener's addresses, and without any also at 127.0.0.1 and ::1. */
+    public static final ProxyOption<Boolean> LOCAL_CLIENTS = new ProxyOption<>("localClients", false, _ -> {});
+
     /** How packets reach the targets. */
     public static final ProxyOption<Mode> MODE = new ProxyOption<>("mode", Mode.NAT, _ -> {});
 

@@ -53,8 +53,11 @@ public final class Rules {
         boolean listenAsBefore = true; // then no listener can conflict
         for (int i = 0; i < proxies.size() && listenAsBefore; i++) {
             Listen listen = proxies.get(i).listen();
-            listenAsBefore =
-                    known.get(i).filter(last -> last.listen().equals(listen)).isPresent();
+            Boolean localClients = proxies.get(i).option(ProxyOption.LOCAL_CLIENTS);
+            listenAsBefore = known.get(i)
+                    .filter(last -> last.listen().equals(listen)
+                            && last.option(ProxyOption.LOCAL_CLIENTS).equals(localClients))
+                    .isPresent();
         }
         List<String> named = listenAsBefore
                 ? List.of()
@@ -65,7 +68,15 @@ public final class Rules {
             Proxy proxy = proxies.get(i);
             rules.name(i, proxy.name());
             if (!listenAsBefore) {
-                rules.listeners(i, proxy.listen(), named);
+                // A listener that names neither an address nor an interface may be on any interface that another one
+                // names.
+                rules.listeners(
+                        i,
+                        proxy.listen(),
+                        proxy.withLoopback(
+                                proxy.listen().interfaces().isEmpty()
+                                        ? named
+                                        : proxy.listen().interfaces()));
             }
             if (known.get(i).isEmpty() || known.get(i).get() != proxy) {
                 rules.parts(i, proxy, known.get(i).filter(last -> hasSameClients(last, proxy)));
@@ -115,9 +126,9 @@ public final class Rules {
      * Reports a listener conflict once for each pair of proxies. A listener on one port may be within the range of another one, and
      * goes before it.
      */
-    private void listeners(int proxy, Listen listen, List<String> named) {
+    private void listeners(int proxy, Listen listen, List<String> interfaces) {
         Set<Integer> told = new HashSet<>();
-        for (Listener listener : listenersOf(listen, named)) {
+        for (Listener listener : listenersOf(listen, interfaces)) {
             Integer first =
                     listener.ports().isOnePort() ? listeners.putIfAbsent(listener, proxy) : ranged(proxy, listener);
             if (first != null && first != proxy && told.add(first)) {
@@ -134,12 +145,10 @@ public final class Rules {
                 .orElse(null);
     }
 
-    /** A listener that names neither an address nor an interface may be on any interface that another one names. */
-    private static List<Listener> listenersOf(Listen listen, List<String> named) {
-        Stream<String> interfaces = (listen.interfaces().isEmpty() ? named : listen.interfaces()).stream();
+    private static List<Listener> listenersOf(Listen listen, List<String> interfaces) {
         List<Place> places = listen.address().isPresent()
                 ? listen.addresses().stream().<Place>map(Place.Vip::new).toList()
-                : interfaces.<Place>map(Place.Interface::new).toList();
+                : interfaces.stream().<Place>map(Place.Interface::new).toList();
         List<Listener> listeners = new ArrayList<>();
         for (Place place : places) {
             for (Protocol protocol : new TreeSet<>(listen.protocols())) {

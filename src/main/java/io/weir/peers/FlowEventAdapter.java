@@ -58,6 +58,7 @@ public record FlowEventAdapter(FlowListener listener) implements FlowStream.Obse
                         connection.splice(),
                         raw.source(),
                         raw.directReturn(),
-                        closeFlags));
+                        closeFlags))
+                .filter(FlowRecord::isReplicated);
     }
 }

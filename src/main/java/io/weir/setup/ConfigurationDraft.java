@@ -69,10 +69,12 @@ final class ConfigurationDraft {
             return "\n   :mode :dsr" + (place.routed().contains(vip) ? "\n   :encapsulation :ipip" : "");
         }
         boolean isFullNat = wish.mode() == Mode.FULL_NAT;
+        String local = "\n   :local-clients true";
         if (!isFullNat && !place.hairpins().contains(vip)) {
-            return "";
+            return local;
         }
-        return (isFullNat ? "\n   :mode :full-nat" : "\n   :hairpin true")
+        return local
+                + (isFullNat ? "\n   :mode :full-nat" : "\n   :hairpin true")
                 + (wish.peering().isPresent() ? "" : sourcesKey("\n   ", sources(wish, place, vip)));
     }
 

@@ -93,6 +93,8 @@ final class RandomConfig {
                 .with(ProxyOption.MODE, pick(Mode.NAT, Mode.FULL_NAT))
                 .with(ProxyOption.ENCAPSULATION, pick(Encapsulation.values()))
                 .with(ProxyOption.GUE_PORT, random.nextInt(1, 65_536))
+                // Without an address, two proxies could have the same port on the loopback interface.
+                .with(ProxyOption.LOCAL_CLIENTS, vip && random.nextBoolean())
                 .with(ProxyOption.HAIRPIN, random.nextBoolean())
                 .with(ProxyOption.SOURCE_ADDRESSES, maybe(this::sources))
                 .with(ProxyOption.PROXY_PROTOCOL, maybe(() -> pick(ProxyProtocol.values())))

@@ -108,6 +108,11 @@ class ImportTest {
             K HTTP_GET { //web¶url // page {¶path //a¶status_code 200 // or 204¶}¶} => :path "//a" :expected-codes [200]
             - listen p¶bind :9¶mode http¶stats uri /s¶http-request redirect location /s if { path / }¶listen s¶bind :80¶server a 10.0.0.1 => [{:name "s"
             - http { server { listen 9; auth_basic a; location /s { stub_status; } location / { return 404; } } } stream { server { listen 1; proxy_pass a:1; } } => :port 1
+            H retries 1 => {:name "s" :local-clients true :listen
+            N listen 192.0.2.80:81; => :local-clients true :listen {:address "192.0.2.80"
+            V protocol TCP => :local-clients true
+            V lb_kind DR => {:name "192.0.2.80-80-udp" :listen
+            H bind :81 interface eth1 => {:name "s-2" :listen {:interfaces ["eth1"]
             K uthreshold 7 => :max-connections 7
             V lvs_method TUN type gue port 6000 => :mode :dsr :encapsulation :gue :gue-port 6000
             V lb_kind dr => :mode :nat

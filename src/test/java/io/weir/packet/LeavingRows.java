@@ -154,7 +154,17 @@ final class LeavingRows {
                             .counting(Count.SYNS)
                             .sent(story.forwarded(syn));
                 }),
-                Row.of("but not from a loopback address", story -> {
+                Row.of("a loopback client gets a target on a loopback address, even on its own", story -> {
+                            story.weights(LOOPBACK_TARGET);
+                            Packet syn = story.syn(LOOPBACK_TARGET, VIP)
+                                    .outOf(LOOPBACK_TARGET.address(story.family()), 1000);
+                            story.here(Side.LOOPBACK, syn)
+                                    .counting(LOOPBACK_TARGET, Count.SYNS)
+                                    .rewritten(Reason.LOCAL_TARGET, syn.toward(LOOPBACK_TARGET));
+                        })
+                        .counting(Reason.LOCAL_TARGET),
+                Row.of("but no other target in NAT", story -> {
+                            story.node(setup -> setup.withholding(false, LOOPBACK_TARGET));
                             Packet syn = story.syn(LOOPBACK_TARGET, VIP);
                             story.here(Side.LOOPBACK, syn).dropped(Reason.OWN_CLIENT);
                         })

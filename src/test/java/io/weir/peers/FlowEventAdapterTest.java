@@ -69,6 +69,21 @@ class FlowEventAdapterTest {
         assertThat(closed).extracting(FlowRecord::target).containsExactly(Endpoint.of("fe80::2", 8080));
     }
 
+    @Test
+    void a_flow_of_a_loopback_client_is_not_replicated() {
+        Flow.Peer client = new Flow.Peer(IpAddress.parse("127.0.0.1"), 4711);
+        Connection connection = new Connection(
+                Protocol.TCP,
+                client,
+                new Flow.Peer(client.address(), 80),
+                Optional.of("web"),
+                Optional.of(Endpoint.of("10.0.0.1", 8080)));
+        adapter.seen(new FlowEvent.Opened(Instant.EPOCH, connection, Optional.empty()), at(1));
+        adapter.seen(closing(connection), at(2));
+        assertThat(opened).isEmpty();
+        assertThat(closed).isEmpty();
+    }
+
     /** Peers use the age to distinguish two connections of the same client port. */
     @Test
     void a_flow_that_a_peer_carried_is_told_with_the_age_it_had_there() {

@@ -125,6 +125,8 @@ class SetupTest {
         Setup setup = Setup.of(fullNatPair("192.0.2.21:8443"), new FirstHost());
 
         assertThat(read(setup).proxies().getFirst().option(ProxyOption.MODE)).isEqualTo(Mode.FULL_NAT);
+        assertThat(read(setup).proxies().getFirst().option(ProxyOption.LOCAL_CLIENTS))
+                .isTrue();
         assertThat(setup.configuration()).contains(":source-addresses [\"192.0.2.10\"]");
         assertThat(setup.keepalived().orElseThrow())
                 .containsOnlyOnce("vrrp_instance ")

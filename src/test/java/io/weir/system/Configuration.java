@@ -109,7 +109,7 @@ record Configuration(Scenario scenario, Version version) {
         if (service.has(HAIRPIN) && service.has(GATEWAY)) {
             interfaces.add("eth1");
         }
-        if (service.has(CLIENTS_ON_NODES)) {
+        if (service.has(CLIENTS_ON_NODES) && service.number() % 2 == 1) {
             interfaces.add("lo");
         }
         String address;
@@ -168,6 +168,8 @@ record Configuration(Scenario scenario, Version version) {
                         .formatted(service.has(SMALL_BACKLOG) || service.has(SERVER_RESETS) ? 200 : 2);
             case REJECT_NO_TARGET -> ":when-no-target :reject";
             case HAIRPIN -> ":hairpin true";
+            // The other services name lo among their interfaces.
+            case CLIENTS_ON_NODES -> service.number() % 2 == 0 ? ":local-clients true" : "";
             case SOURCE_ADDRESSES ->
                 ":source-addresses "
                         + strings(Stream.of(Family.values())

@@ -84,6 +84,11 @@ public final class ProxyKeys {
         Optional<Listen> listen =
                 keys.key("listen", "").required(ListenKeys.STRUCTURE, ListenKeys.ALLOWED, Proxy::listen);
         OptionKeys options = new OptionKeys(keys);
+        options.optional(
+                "local-clients",
+                "programs on this host are served too: at the listener's addresses, and without any also at 127.0.0.1 and ::1",
+                Kind.flag(),
+                ProxyOption.LOCAL_CLIENTS);
         Targets kinds = targets(
                 listen,
                 options.maybe(

@@ -62,6 +62,7 @@ public final class Ineffective {
         found.checks();
         found.helloKeys();
         found.sourceKeys();
+        found.localClients();
         found.poolKeys();
         found.origins();
         found.metricsPath();
@@ -178,6 +179,25 @@ public final class Ineffective {
                 if (proxy.option(ProxyOption.WHEN_NO_NAME) == WhenNoName.REJECT) {
                     tell(Paths.key(path, "when-no-name"), NO_HELLO);
                 }
+            }
+        }
+    }
+
+    private void localClients() {
+        for (int i = 0; i < desired.proxies().size(); i++) {
+            Proxy proxy = desired.proxies().get(i);
+            if (!proxy.option(ProxyOption.LOCAL_CLIENTS) || proxy.translatesSource()) {
+                continue;
+            }
+            String path = Paths.key(Paths.item("proxies", i), "local-clients");
+            if (proxy.directReturn().isPresent()) {
+                tell(
+                        path,
+                        "with :mode :dsr, serves only programs that bind to an address of this host other than the VIP: a target keeps its answers to the VIP");
+            } else if (proxy.listen().address().isEmpty()) {
+                tell(
+                        path,
+                        "with :mode :nat, clients of 127.0.0.1 and ::1 reach only targets on a loopback address: write :hairpin true");
             }
         }
     }

@@ -75,7 +75,8 @@ public final class OwnFlowTable implements OwnFlows {
             try (Arena arena = Arena.ofConfined()) {
                 return new FlowLookup(maps, arena)
                         .find(flow.client(), flow.vip(), flow.protocol(), OwnFlowTable::isToldOf)
-                        .map(stored -> codec.flow(stored, now(), SourceTable.reader(maps)));
+                        .map(stored -> codec.flow(stored, now(), SourceTable.reader(maps)))
+                        .filter(FlowRecord::isReplicated);
             }
         });
     }
@@ -138,7 +139,10 @@ public final class OwnFlowTable implements OwnFlows {
                     stored.load(key.get(ValueLayout.JAVA_INT, 0), bucket);
                     while (stored.next()) {
                         if (isToldOf(stored)) {
-                            consumer.accept(codec.flow(stored, now, sources));
+                            FlowRecord flow = codec.flow(stored, now, sources);
+                            if (flow.isReplicated()) {
+                                consumer.accept(flow);
+                            }
                         }
                     }
                     return true;

@@ -115,10 +115,10 @@ public final class Sysctls {
 
     /**
      * Lets this host be a client of its own VIPs: the kernel takes packets from its own addresses only on the loopback interface,
-     * and after a detour through another one only with this setting.
+     * and after a detour through another one only with these settings: the second one is for replies to 127.0.0.0/8.
      */
     public List<String> acceptLocal() {
-        return set(List.of("ipv4/conf/" + LOOPBACK + "/accept_local"));
+        return set(List.of("ipv4/conf/" + LOOPBACK + "/accept_local", "ipv4/conf/" + LOOPBACK + LOCALNET));
     }
 
     /** Whether an interface forwards all families that it has. */

@@ -223,8 +223,7 @@ public final class Fold {
         for (String name : names) {
             boolean listening = state.desired().stream()
                     .flatMap(desired -> desired.proxies().stream())
-                    .anyMatch(
-                            proxy -> state.observed().interfaces(proxy.listen()).contains(name));
+                    .anyMatch(proxy -> state.observed().interfaces(proxy).contains(name));
             boolean known = state.links().map(links -> links.containsKey(name)).orElse(true);
             if (!listening && !known && !state.overrides().containsKey(name)) {
                 throw new RefusedException(Reason.UNKNOWN_INTERFACE, "there is no interface '" + name + "'");

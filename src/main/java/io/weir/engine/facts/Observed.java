@@ -4,6 +4,7 @@ import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.Listen;
+import io.weir.model.Proxy;
 import io.weir.model.SourceRoute.Source;
 import java.util.HashMap;
 import java.util.List;
@@ -62,8 +63,12 @@ public record Observed(
         return all;
     }
 
-    /** The interfaces of a listener at present. */
-    public List<String> interfaces(Listen listen) {
+    /** The interfaces on which a proxy listens at present. */
+    public List<String> interfaces(Proxy proxy) {
+        return proxy.withLoopback(interfaces(proxy.listen()));
+    }
+
+    private List<String> interfaces(Listen listen) {
         if (!listen.interfaces().isEmpty()) {
             return listen.interfaces();
         }

@@ -7,6 +7,7 @@ import io.weir.engine.image.Image;
 import io.weir.engine.image.Image.Hook;
 import io.weir.model.Desired;
 import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
 import io.weir.model.Settings;
 import java.util.Collection;
 import java.util.EnumSet;
@@ -31,7 +32,9 @@ public final class Hooks {
         Map<String, Hook> hooks = new HashMap<>();
         for (String name : purposes(state, replies).keySet()) {
             // The loopback interface has no native XDP, and its replies have partial checksums.
-            boolean needsTc = name.equals(LOOPBACK) && isOnlyFound(state, replies, name);
+            boolean needsTc = name.equals(LOOPBACK)
+                    && (isOnlyFound(state, replies, name)
+                            || desired.proxies().stream().anyMatch(proxy -> proxy.option(ProxyOption.LOCAL_CLIENTS)));
             link(state, name)
                     .map(link -> new Hook(link.index(), needsTc ? Settings.XdpMode.TC : mode))
                     .or(() -> renamed(state, installed, name))
@@ -53,7 +56,7 @@ public final class Hooks {
         Map<String, Set<Purpose>> purposes = new TreeMap<>();
         Desired desired = state.desired().orElseThrow();
         Set<String> listening = new HashSet<>();
-        desired.proxies().forEach(proxy -> listening.addAll(state.observed().interfaces(proxy.listen())));
+        desired.proxies().forEach(proxy -> listening.addAll(state.observed().interfaces(proxy)));
         listening.forEach(name -> add(purposes, name, Purpose.LISTEN));
         desired.settings()
                 .replyInterfaces()
@@ -84,7 +87,7 @@ public final class Hooks {
     /** The numbers of the interfaces by which clients come. */
     static Set<Integer> listening(State state) {
         return state.desired().orElseThrow().proxies().stream()
-                .flatMap(proxy -> state.observed().interfaces(proxy.listen()).stream())
+                .flatMap(proxy -> state.observed().interfaces(proxy).stream())
                 .flatMap(name -> link(state, name).stream())
                 .map(Event.Link::index)
                 .collect(Collectors.toSet());

@@ -87,18 +87,19 @@ public record ObservedChanges(
         return proxy -> balancing
                 || proxies.contains(proxy.name())
                 || sources && proxy.translatesSource()
-                || concerns(proxy.listen())
+                || concernsListener(proxy)
                 || concerns(proxy.defaultGroup())
                 || proxy.sourceRoutes().stream().anyMatch(this::concerns)
                 || proxy.sniRoutes().stream().anyMatch(route -> concerns(route.group()));
     }
 
     /** A listener with an address does not depend on interfaces. */
-    private boolean concerns(Listen listen) {
+    private boolean concernsListener(Proxy proxy) {
+        Listen listen = proxy.listen();
         return listen.address().isEmpty()
                 && (listen.interfaces().isEmpty()
                         ? !links.isEmpty()
-                        : listen.interfaces().stream().anyMatch(links::contains));
+                        : proxy.withLoopback(listen.interfaces()).stream().anyMatch(links::contains));
     }
 
     private boolean concerns(SourceRoute route) {

@@ -81,7 +81,7 @@ final class ProxyNumbers {
                             .forEach(vip -> keys.addAll(ServiceKey.of(Optional.of(vip), 0, ports, protocol)));
                     continue;
                 }
-                for (String name : state.observed().interfaces(proxy.listen())) {
+                for (String name : state.observed().interfaces(proxy)) {
                     state.links()
                             .map(links -> links.get(name))
                             .ifPresent(link ->

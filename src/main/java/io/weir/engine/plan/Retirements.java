@@ -87,7 +87,7 @@ public record Retirements(
     private static Map<Integer, Set<Integer>> listening(State state, Map<String, Integer> proxies) {
         Map<Integer, Set<Integer>> listening = new HashMap<>();
         for (Proxy proxy : state.desired().orElseThrow().proxies()) {
-            for (String name : state.observed().interfaces(proxy.listen())) {
+            for (String name : state.observed().interfaces(proxy)) {
                 Hooks.link(state, name)
                         .ifPresent(link -> listening
                                 .computeIfAbsent(link.index(), _ -> new HashSet<>())

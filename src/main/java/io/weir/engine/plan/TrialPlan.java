@@ -66,7 +66,7 @@ public final class TrialPlan {
         for (Proxy proxy : desired.proxies()) {
             Stream<String> zones =
                     TargetEndpoints.endpoints(proxy, Observed.NOTHING).flatMap(target -> target.zone().stream());
-            Stream.concat(proxy.listen().interfaces().stream(), zones)
+            Stream.concat(proxy.withLoopback(proxy.listen().interfaces()).stream(), zones)
                     .forEach(name -> links.putIfAbsent(name, new Event.Link(links.size() + 1)));
         }
         return links;

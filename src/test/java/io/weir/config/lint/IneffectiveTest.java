@@ -24,6 +24,8 @@ final class IneffectiveTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
         :listen {:port 80} :failback false                   | proxies[0].failback: does nothing without a target with :backup true
+        :listen {:port 80} :local-clients true               | proxies[0].local-clients: with :mode :nat, clients of 127.0.0.1
+        :listen {:port 80 :address "192.0.2.80"} :mode :dsr :local-clients true | proxies[0].local-clients: with :mode :dsr
         :listen {:port 80 :protocols [:udp]} :retries 1      | proxies[0].retries: does nothing in a proxy that takes no TCP
         :listen {:port 80 :protocols [:udp]} :health-check {} | takes only UDP, but its targets are checked by TCP on the same port
         """)

@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.lab.Office.At;
+import io.weir.model.Settings.XdpMode;
+import io.weir.testing.LabTest;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+
+/** Programs on the balancer as clients. The node asks for native XDP, which the loopback interface does not have. */
+@LabTest
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class LocalClientsTest {
+
+    private static final At LOOPBACK = new At("127.0.0.1", "::1");
+    private static final String FULL = ":mode :full-nat :local-clients true";
+    private static final int SERVED = Site.SERVER_PORT;
+
+    private static Office office;
+
+    @BeforeAll
+    static void build() {
+        office = new Office(XdpMode.NATIVE);
+        Backend.start(office.far, "far", SERVED);
+        // A UDP server on all addresses would answer a local client from the client's own address.
+        Stream.of(LOOPBACK, Office.BALANCER)
+                .flatMap(at -> at.both().stream())
+                .forEach(ip -> Backend.start(office.balancer, "lb", new InetSocketAddress(ip, SERVED)));
+        // No target has a loopback address yet, because that changes kernel settings on which the others must not
+        // depend.
+        office.run(
+                everywhere(80, Office.FAR.both(), FULL)
+                        + everywhere(83, Office.FAR.both(), ":hairpin true :local-clients true")
+                        + everywhere(85, Office.FAR.both(), ":mode :full-nat")
+                        + everywhere(86, List.of(Office.FAR.v4()), FULL)
+                        + Office.proxies(87, Office.FAR, SERVED, FULL)
+                        + Office.proxies(88, Office.FAR, SERVED, ":local-clients true")
+                        + everywhere(89, Office.FAR.both(), FULL + " :allow [\"127.0.0.1\"]"),
+                "");
+    }
+
+    private static String everywhere(int port, List<String> targets, String keys) {
+        return """
+                {:name "p%d" :listen {:interfaces ["eth0"] :address :local :port %<d} :default-target [%s] %s}
+                """.formatted(
+                        port,
+                        String.join(
+                                " ",
+                                targets.stream()
+                                        .map(ip -> "{:ip \"%s\" :port %d}".formatted(ip, SERVED))
+                                        .toList()),
+                        keys);
+    }
+
+    @AfterAll
+    static void close() {
+        office.close();
+    }
+
+    private static void assertServed(At address, int port, String server) throws IOException {
+        for (String ip : address.both()) {
+            try (Conversation tcp = Conversation.tcp(office.balancer, ip, port);
+                    Conversation udp = Conversation.udp(office.balancer, ip, port)) {
+                assertThat(tcp.seen().server()).as("TCP to %s:%d", ip, port).isEqualTo(server);
+                assertThat(udp.seen().server()).as("UDP to %s:%d", ip, port).isEqualTo(server);
+            }
+        }
+    }
+
+    @Test
+    void a_listener_without_an_address_serves_them_at_loopback_and_host_addresses() throws IOException {
+        for (At address : List.of(LOOPBACK, Office.BALANCER)) {
+            assertServed(address, 80, "far");
+            assertServed(address, 83, "far");
+        }
+    }
+
+    @Test
+    @Order(Integer.MAX_VALUE)
+    void after_a_reload_they_reach_targets_on_this_host_and_a_listener_that_got_the_key() throws IOException {
+        office.weir.reload(office.configuration(
+                everywhere(81, LOOPBACK.both(), FULL)
+                        + everywhere(82, Office.BALANCER.both(), FULL)
+                        + everywhere(84, LOOPBACK.both(), ":local-clients true")
+                        + everywhere(85, Office.FAR.both(), FULL),
+                ""));
+        for (At address : List.of(LOOPBACK, Office.BALANCER)) {
+            assertServed(address, 81, "lb");
+            assertServed(address, 82, "lb");
+            assertServed(address, 84, "lb");
+            assertServed(address, 85, "far");
+        }
+    }
+
+    @Test
+    void a_vip_serves_them_in_full_nat_and_in_nat() throws IOException {
+        assertServed(Office.VIP, 87, "far");
+        assertServed(Office.VIP, 88, "far");
+    }
+
+    @Test
+    void a_listener_without_the_key_or_with_a_vip_leaves_the_loopback_address_alone() {
+        for (int port : List.of(85, 87)) {
+            assertThatThrownBy(() -> Conversation.tcp(office.balancer, LOOPBACK.v4(), port))
+                    .isInstanceOf(ConnectException.class);
+        }
+    }
+
+    /** A program that connects to localhost tries ::1 first, and must not wait there. */
+    @Test
+    void a_loopback_client_that_is_denied_or_has_no_target_of_its_family_is_refused_at_once() {
+        for (int port : List.of(86, 89)) {
+            assertThatThrownBy(() -> Conversation.tcp(office.balancer, LOOPBACK.v6(), port))
+                    .isInstanceOf(ConnectException.class);
+        }
+    }
+}
