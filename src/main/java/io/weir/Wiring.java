@@ -15,7 +15,6 @@ import io.weir.cluster.link.PeerAddress;
 import io.weir.config.ConfigException;
 import io.weir.config.ConfigFile;
 import io.weir.config.Flags;
-import io.weir.config.StoredList;
 import io.weir.config.keys.ClusterKeys;
 import io.weir.dataplane.PinnedDataplane;
 import io.weir.dataplane.TrialLoad;
@@ -55,7 +54,6 @@ import io.weir.reload.RunningConfig;
 import io.weir.setup.Network;
 import io.weir.state.StateKeeper;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -110,36 +108,9 @@ final class Wiring implements CommandServices {
                 () -> unusableFiles(read));
     }
 
-    /** Replaces the proxies of a file with those that a start would serve. */
-    private Configuration asStarted(Configuration own, Path file) {
-        Desired desired = own.desired();
-        List<String> warnings = new ArrayList<>(own.warnings());
-        List<String> notes = new ArrayList<>(own.notes());
-        if (!desired.settings().revisions()) {
-            if (Files.isRegularFile(file) && !StoredList.usedBy(desired).isEmpty()) {
-                warnings.addAll(checked(() -> NodeFile.atStart(file)).keptLists());
-            }
-        } else if (StoredRevisions.exist(desired.settings().pinPath())) {
-            try {
-                StoredRevisions stored = checked(() -> StoredRevisions.of(own.desired(), Optional.of(file)));
-                desired = stored.desired();
-                warnings.addAll(stored.listWarnings());
-                stored.revision()
-                        .ifPresent(revision -> notes.add("the node starts with revision "
-                                + revision.header().number() + ", which was checked"));
-            } catch (IllegalStateException unusable) {
-                if (!(unusable.getCause() instanceof AccessDeniedException)) {
-                    throw new CommandFailure(ExitCode.USAGE, String.valueOf(unusable.getMessage()), unusable);
-                }
-                warnings.add("only the file was checked: " + unusable.getMessage());
-            }
-        }
-        return new Configuration(desired, own.refusals(), warnings, notes, own.unusableFiles());
-    }
-
     @Override
     public Configuration check(Path file) {
-        Configuration read = asStarted(load(file), file);
+        Configuration read = checked(() -> NextStart.of(load(file), file));
         Optional<String> shortage = TrialPlan.shortage(read.desired());
         if (shortage.isPresent()) {
             throw new CommandFailure(
@@ -163,7 +134,7 @@ final class Wiring implements CommandServices {
 
     /** As {@link #check}, but a shortage of room is only a refusal, so that the doctor goes on. */
     Configuration loadForDoctor(Path file) {
-        Configuration read = asStarted(load(file), file);
+        Configuration read = checked(() -> NextStart.of(load(file), file));
         return TrialPlan.shortage(read.desired())
                 .map(shortage -> refusedFor(shortage, read))
                 .orElseGet(() -> warnedOfNames(read));

@@ -254,6 +254,7 @@ class ArchitectureTest {
                             "metrics",
                             "host",
                             "peers",
+                            "revision",
                             "admin.server",
                             "config.keys",
                             "config.edn",

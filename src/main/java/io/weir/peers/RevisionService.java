@@ -27,10 +27,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -46,11 +44,6 @@ public final class RevisionService implements Revisions, AutoCloseable {
 
     /** The author of a rollback after a change has failed on a node. */
     private static final String AUTOMATIC = "(weir)";
-
-    private static final int RELOAD_ATTEMPTS = 4;
-
-    /** A refusal that takes longer was no collision with another node's change. */
-    private static final long RETRY_WITHIN_MS = 5000;
 
     private final RevisionRunner runner;
     private final RevisionTexts texts;
@@ -353,11 +346,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
         throw refused("revision " + failed.number() + " is taken back, because it has failed on " + failures);
     }
 
-    /**
-     * Reads this node's files of the lists in force.
-     *
-     * @throws io.weir.config.ConfigException if a file has errors
-     */
+    /** @throws io.weir.config.ConfigException if this node's file of a list has errors */
     public synchronized ListUpdate readLists() {
         return runner.readLists(self);
     }
@@ -369,27 +358,13 @@ public final class RevisionService implements Revisions, AutoCloseable {
                 : runner.read(texts.withLists(lists.changed()), "the running revision", own.settings());
     }
 
-    /** Makes a revision of changed lists. Nodes that are reloaded at the same moment refuse each other, so it retries. */
-    public void replaceLists(ListUpdate lists) {
-        for (int attempt = 1; !lists.changed().isEmpty(); attempt++) {
-            long began = now();
-            try {
-                Author.as("weir reload", () -> propose(false, () -> listRequest(lists)));
-                return;
-            } catch (RefusedException refused) {
-                if (attempt == RELOAD_ATTEMPTS || now() - began > RETRY_WITHIN_MS) {
-                    throw refused;
-                }
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(
-                        ThreadLocalRandom.current().nextLong(100, 1000)));
-            }
-        }
-    }
-
-    private Request listRequest(ListUpdate lists) {
-        requireChangeable();
-        String text = texts.withLists(lists.changed());
-        return new Request(text, runner.read(text, "the running revision"), lists.summary(), 0, Purpose.CHANGE);
+    /** Makes a revision of changed lists. */
+    public Result replaceLists(ListUpdate lists) {
+        return propose(false, () -> {
+            requireChangeable();
+            String text = texts.withLists(lists.changed());
+            return new Request(text, runner.read(text, "the running revision"), lists.summary(), 0, Purpose.CHANGE);
+        });
     }
 
     /** Why a revision is only in memory. */

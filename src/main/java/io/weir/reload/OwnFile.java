@@ -2,14 +2,19 @@
 package io.weir.reload;
 
 import io.weir.config.SharedText;
+import io.weir.engine.RefusedException;
 import io.weir.model.Desired;
 import io.weir.model.Settings;
 import io.weir.peers.ListUpdate;
 import io.weir.peers.RevisionService;
 import io.weir.reload.ConfigSource.Wanted;
+import io.weir.revision.Author;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -20,6 +25,11 @@ import org.slf4j.LoggerFactory;
 public final class OwnFile implements UnaryOperator<Wanted> {
 
     private static final Logger LOG = LoggerFactory.getLogger(OwnFile.class);
+
+    private static final int ATTEMPTS = 4;
+
+    /** A refusal that takes longer was no collision with another node's change. */
+    private static final long COLLISION_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final RevisionService revisions;
     private final Consumer<Desired> installer;
@@ -54,7 +64,7 @@ public final class OwnFile implements UnaryOperator<Wanted> {
     private void install(Desired file, ListUpdate lists) {
         installer.accept(file);
         try {
-            revisions.replaceLists(lists);
+            replaceLists(lists);
         } catch (RuntimeException refused) {
             installer.accept(known);
             throw refused;
@@ -67,5 +77,22 @@ public final class OwnFile implements UnaryOperator<Wanted> {
     static boolean hasSharedEdits(Desired file, Desired known, Desired served) {
         return Stream.of(known, served, new Desired(List.of(), Settings.DEFAULT))
                 .noneMatch(other -> SharedText.isSame(file, other));
+    }
+
+    /** Nodes that are reloaded at the same moment refuse each other's revisions, so each retries after a random pause. */
+    private void replaceLists(ListUpdate lists) {
+        for (int attempt = 1; !lists.changed().isEmpty(); attempt++) {
+            long began = System.nanoTime();
+            try {
+                Author.as("weir reload", () -> revisions.replaceLists(lists));
+                return;
+            } catch (RefusedException refused) {
+                if (attempt == ATTEMPTS || System.nanoTime() - began > COLLISION_NS) {
+                    throw refused;
+                }
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(
+                        ThreadLocalRandom.current().nextLong(100, 1000)));
+            }
+        }
     }
 }

@@ -121,7 +121,7 @@ public final class RevisionFiles implements RevisionStore {
     }
 
     private Revision read(String id) throws IOException {
-        Revision inMemory = unwritten.getOrDefault(id, inUse.get(id));
+        Revision inMemory = unwritten.containsKey(id) ? unwritten.get(id) : inUse.get(id);
         if (inMemory != null) {
             return inMemory;
         }

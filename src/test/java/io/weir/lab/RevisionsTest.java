@@ -169,6 +169,9 @@ class RevisionsTest {
         assertThat(api(1, "reload", "{}")).contains("proxies[web].deny.checksum");
         assertThat(checksum(2)).isEqualTo(checksum(1)).isNotEqualTo(first);
         assertThat(api(2, "revisions", "")).contains("blocked.txt has 2 prefixes");
+        assertThat(api(2, "revisions/current", ""))
+                .containsOnlyOnce(";; weir-list 1 ")
+                .contains("\"lists\":\";; weir-list 1 ");
 
         Files.delete(list);
         assertThat(api(2, "revisions/rollback", "{}")).contains("in force on 2 nodes");
@@ -207,6 +210,29 @@ class RevisionsTest {
 
     @Test
     @Order(8)
+    void a_rollback_that_fails_on_one_node_is_undone_on_the_other() throws IOException {
+        for (int node = 1; node <= 2; node++) {
+            HOSTS[node].run("ip link add extra0 up type veth peer name extra1");
+        }
+        String onBoth =
+                PROXIES.replace("21:80", "22:80").replace(":port 80", ":port 80 :interfaces [\"eth0\" \"extra0\"]");
+        Await.until("both nodes know the interface", () -> apply(onBoth, "").contains("in force on 2 nodes"));
+        assertThat(apply(PROXIES.replace(":port 80", ":port 80 :interfaces [\"eth0\"]"), ""))
+                .contains("in force on 2 nodes");
+        // The check finds an interface of this name, but no program can be attached to it.
+        HOSTS[2].run("ip link delete extra0 && ip tuntap add extra0 mode tun");
+
+        Await.until(
+                "lb-2 knows the new interface",
+                () -> api(1, "revisions/rollback?dry-run=true", "{}").contains("2 nodes can run it"));
+        assertThat(api(1, "revisions/rollback", "{}")).contains("is taken back, because it has failed on lb-2");
+
+        assertThat(servers()).containsOnly("web1");
+        assertThat(apply(PROXIES, "")).contains("in force on 2 nodes");
+    }
+
+    @Test
+    @Order(9)
     void a_node_without_revisions_that_differs_is_named_and_so_are_its_unsaved_changes() {
         NODES[1].stop();
         begin(1, PROXIES, false).await(line -> line.contains(" ready: "));
