@@ -17,8 +17,7 @@ declare -A SIGNS=(
 office() {
     local number
     debian_root "$SUITE" "$ROOT_OF_MACHINES"
-    [[ -e $ROOT_OF_MACHINES/usr/sbin/haproxy ]] || chroot "$ROOT_OF_MACHINES" sh -ec \
-        'DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends haproxy; systemctl disable -q haproxy' >/dev/null
+    add_haproxy
     mkdir "$SHARED/home"
     cp "$1" "$SHARED/home/weir_1.deb"
     network

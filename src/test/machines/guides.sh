@@ -4,59 +4,18 @@
 #
 #   guides.sh PACKAGE [SUITE]     a package of ./weir package; bookworm or trixie
 #
-# In a block, a line "# on HOST" says where the commands below it are typed.
+# The blocks of moving-a-pair.md are run by migration.sh.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
 PACKAGE=$(readlink -f "$1") SUITE=${2:-bookworm}
 ROOT_OF_MACHINES=${ROOT_OF_MACHINES:-$PWD/target/machines/$SUITE} SHARED=$(mktemp -d)
 # shellcheck source=src/test/machines/machines.sh
 . src/test/machines/machines.sh
+# shellcheck source=src/test/machines/manual.sh
+. src/test/machines/manual.sh
 # shellcheck source=src/test/machines/faults.sh
 . src/test/machines/faults.sh
 trap 'clean_up; rm -rf "$SHARED"' EXIT
-SAID=$SHARED/said followed=()
-
-fail() { echo "FAILED: $*" >&2 && cat "$SAID" >&2 && exit 1; }
-says() { grep -qE "$1" "$SAID" || fail "nothing says '$1'"; }
-
-# The reader agrees to every question, and has the package in the working directory.
-type_on() {
-    local host
-    for host in $1; do
-        # shellcheck disable=SC2016 # The machine's shell expands them.
-        in_machine "$host" env EDITOR='sed -i s/8080/80/' bash -ec '
-            cd /shared/home
-            sudo() { case "$1 $2" in "apt install" | "weir setup" | "weir edit") "$@" --yes ;; *) "$@" ;; esac; }
-            '"$2" >>"$SAID" 2>&1 </dev/null || fail "on $host: $2"
-    done
-}
-
-# follow PAGE N runs the page's Nth block.
-follow() {
-    local line hosts
-    : >"$SAID"
-    while read -r line; do
-        case $line in
-        "# on both" | "# on each node in turn") hosts="lb-2 lb-1" ;;
-        "# on the master") hosts=$(master) ;;
-        "# on the old balancer") hosts=old ;;
-        "# on a client") hosts=client ;;
-        "# on "*) hosts=${line#"# on "} ;;
-        *TOKEN*) type_on "$hosts" "${line/TOKEN/$(sed -n 's/.*--token //p' "$SAID" | tail -n 1)}" ;;
-        *"weir doctor" | *"weir cluster" | *"weir cluster sync" | curl*) await_command "$hosts" "$line" ;;
-        *) type_on "$hosts" "$line" ;;
-        esac
-    done < <(awk -v n="$2" '/^```/ { inside = $0 == "```sh" && ++seen == n; next } inside' "docs/$1.md")
-    followed+=("$1 $2")
-    printf '%4d s  %s.md, block %s\n' "$SECONDS" "$1" "$2"
-}
-
-# A reader takes some seconds to type the next command. Meanwhile keepalived elects a master, and peers find each other.
-await_command() {
-    await "$2 succeeds" attempt "$@" || true
-    type_on "$@"
-}
-attempt() { (SAID=/dev/null type_on "$@"); }
 
 clean_up
 office "$PACKAGE"
@@ -73,6 +32,16 @@ for block in 1 2 3 4 5 6; do
     follow changes "$block"
     await "the pair still serves" serves
 done
+
+follow recovery 1
+type_on lb-1 "weir target remove web 192.0.2.22:80"
+follow recovery 2
+type_on lb-2 "weir status | grep -F 192.0.2.22:80"
+follow recovery 3
+replace_machine lb-1 251 clients
+follow recovery 4
+follow recovery 5
+await "the pair serves with its new host" serves
 
 later_package "$PACKAGE" "$SHARED/later.deb"
 mv "$SHARED/later.deb" "$SHARED/home/weir_1.deb"
@@ -114,6 +83,6 @@ for block in 1 2 3; do
     [[ $block != 2 ]] || type_on old "! systemctl is-active haproxy && weir connections | grep 192.0.2.9"
 done
 
-blocks=$(cat docs/*.md | grep -c '^```sh$')
+blocks=$(grep -h --exclude=moving-a-pair.md '^```sh$' docs/*.md | wc -l)
 [[ $(printf '%s\n' "${followed[@]}" | sort -u | wc -l) == "$blocks" ]] || fail "not all $blocks blocks of the guides were run"
 echo "all $blocks blocks of the guides work"

@@ -33,6 +33,12 @@ debian_root() {
     touch "$root/.complete"
 }
 
+# Adds HAProxy, not enabled, to the Debian of all machines.
+add_haproxy() {
+    [[ -e $ROOT_OF_MACHINES/usr/sbin/haproxy ]] || chroot "$ROOT_OF_MACHINES" sh -ec \
+        'DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends haproxy; systemctl disable -q haproxy' >/dev/null
+}
+
 network() {
     # Not every file system can be the upper one of an overlay; memory can.
     mkdir -p "$MACHINES"
@@ -112,6 +118,17 @@ kill_machine() {
     # A mount namespace that was made meanwhile would keep the file system, and the data path would forward on.
     rm -rf "${MACHINES:?}/$1"/bpf/*/
     umount "$MACHINES/$1/bpf"
+}
+
+# Ends a machine for good, and boots one with an empty disk and new network interfaces in its place. Takes the arguments of boot.
+replace_machine() {
+    kill_machine "$1"
+    ip -n "$SWITCH" link delete "$1-clients" 2>/dev/null || true
+    ip -n "$SWITCH" link delete "$1-backends" 2>/dev/null || true
+    ip netns delete "$PREFIX-$1"
+    umount -R "$MACHINES/$1/root"
+    rm -rf "${MACHINES:?}/$1"
+    boot "$@"
 }
 
 clean_up() {

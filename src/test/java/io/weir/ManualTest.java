@@ -65,7 +65,17 @@ final class ManualTest {
 
     /** {@code src/test/machines/guides.sh} runs their commands. */
     @ParameterizedTest
-    @ValueSource(strings = {"layouts", "getting-started", "moving", "changes", "troubleshooting", "upgrading"})
+    @ValueSource(
+            strings = {
+                "layouts",
+                "getting-started",
+                "moving",
+                "moving-a-pair",
+                "changes",
+                "recovery",
+                "troubleshooting",
+                "upgrading"
+            })
     void a_guide_fits_two_screens(String guide) {
         assertThat(text(Path.of("docs", guide + ".md")).lines()).hasSizeLessThanOrEqualTo(100);
     }

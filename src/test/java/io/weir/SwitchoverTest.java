@@ -9,7 +9,10 @@ import io.weir.cli.CommandServices;
 import io.weir.cli.setup.SetupUndo;
 import io.weir.cli.verbs.Cli;
 import io.weir.config.ConfigFile;
+import io.weir.model.Cidr;
+import io.weir.model.IpAddress;
 import io.weir.model.Settings;
+import io.weir.setup.Network;
 import io.weir.testing.Run;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -72,10 +75,12 @@ class SwitchoverTest {
 
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();
+    private CommandServices services = new Wiring();
     private Path keepalived;
 
     @BeforeEach
     void writeFiles() throws IOException {
+        services = with("network", _ -> hostWith("192.0.2.80", "192.0.2.251"));
         write("haproxy/haproxy.cfg", HAPROXY);
         write("weir/weir.edn", EMPTY);
         keepalived = write("keepalived/keepalived.conf", KEEPALIVED);
@@ -104,6 +109,40 @@ class SwitchoverTest {
                         "With advert_int 2, connections pause for about 7.2 s",
                         "vrrp_script check_disk: it stays",
                         "systemctl stop keepalived && systemctl disable --now haproxy && systemctl enable weir");
+    }
+
+    @Test
+    void the_seeds_name_both_hosts_and_never_a_vip() throws IOException {
+        switchOver("--peer", "192.0.2.252", "--shared");
+        assertThat(etc.resolve("weir/weir.edn"))
+                .content()
+                .contains(":seeds [\"192.0.2.251:7946\" \"192.0.2.252:7946\"]");
+
+        assertThat(setup("--from", etc.resolve("haproxy/haproxy.cfg").toString(), "--peer", "192.0.2.251"))
+                .isEqualTo(2);
+        assertThat(err.toString()).contains("192.0.2.251 is an address of this host");
+    }
+
+    @Test
+    void a_joining_host_takes_the_configuration_of_the_cluster_and_adapts_its_own_keepalived() throws IOException {
+        String keys = "A".repeat(43) + "=\n";
+        String configuration = "{:proxies [] :settings {:revisions true}}\n";
+        services = with("join", _ -> keys + "\0" + configuration);
+        switchOver("--join", "192.0.2.252", "--token", "00");
+
+        assertThat(etc.resolve("weir/weir.edn")).hasContent(configuration);
+        assertThat(etc.resolve("weir/keyring")).hasContent(keys);
+        assertThat(keepalived).content().contains("weir_ready", "weir_vips").doesNotContain("haproxy");
+        assertThat(new SetupUndo(etc).plan()).contains("  systemctl enable --now haproxy");
+    }
+
+    @Test
+    void a_file_that_cannot_be_read_does_not_use_up_the_token() {
+        List<Object> tokens = new ArrayList<>();
+        services = with("join", arguments -> tokens.add(arguments[1]));
+        assertThat(setup("--from", etc.resolve("none.cfg").toString(), "--join", "192.0.2.252", "--token", "00"))
+                .isEqualTo(2);
+        assertThat(tokens).isEmpty();
     }
 
     @Test
@@ -156,7 +195,8 @@ class SwitchoverTest {
     void undo_starts_keepalived_last_and_with_its_old_file_even_if_a_command_fails() {
         switchOver();
         List<String> commands = new ArrayList<>();
-        CommandServices services = withCommands(command -> {
+        CommandServices services = with("run", arguments -> {
+            String command = String.join(" ", ((List<?>) arguments[0]).toArray(String[]::new));
             boolean isRestored = Run.status("grep", "-q", "weir_ready", keepalived.toString()) != 0;
             commands.add(command + (isRestored ? " (old file)" : ""));
             return Optional.of(command + ": failed").filter(_ -> command.endsWith("haproxy"));
@@ -188,14 +228,35 @@ class SwitchoverTest {
         assertThat(etc.resolve("weir/weir.edn")).content().contains("192.0.2.21");
     }
 
-    private static CommandServices withCommands(Function<String, Optional<String>> run) {
-        Wiring real = new Wiring();
+    private CommandServices with(String name, Function<Object[], Object> replacement) {
+        CommandServices real = services;
         return (CommandServices) Proxy.newProxyInstance(
                 CommandServices.class.getClassLoader(),
                 new Class<?>[] {CommandServices.class},
-                (_, method, arguments) -> method.getName().equals("run")
-                        ? run.apply(String.join(" ", ((List<?>) arguments[0]).toArray(String[]::new)))
-                        : method.invoke(real, arguments));
+                (_, method, arguments) ->
+                        method.getName().equals(name) ? replacement.apply(arguments) : method.invoke(real, arguments));
+    }
+
+    private static Network hostWith(String... addresses) {
+        return new Network() {
+            @Override
+            public String hostName() {
+                return "lb-1";
+            }
+
+            @Override
+            public List<Held> addresses() {
+                return Stream.of(addresses)
+                        .map(IpAddress::parse)
+                        .map(address -> new Held("eth0", address, new Cidr(address, 24)))
+                        .toList();
+            }
+
+            @Override
+            public Optional<String> interfaceTo(IpAddress address) {
+                return Optional.of("eth0");
+            }
+        };
     }
 
     /** Without the places in the file, which change. */
@@ -214,7 +275,7 @@ class SwitchoverTest {
     }
 
     private int setup(String... options) {
-        return new Cli(new Wiring(), new PrintWriter(out, true), new PrintWriter(err, true))
+        return new Cli(services, new PrintWriter(out, true), new PrintWriter(err, true))
                 .run(Stream.concat(Stream.of("setup", "--etc", etc.toString(), "--yes"), Stream.of(options))
                         .toArray(String[]::new));
     }

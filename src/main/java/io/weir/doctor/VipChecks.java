@@ -153,12 +153,7 @@ public final class VipChecks {
     public List<Finding> keepalived(Vrrp vrrp) {
         Optional<ProcessHandle> process = HeldVips.keepalived();
         if (!vrrp.isUsed()) {
-            return process
-                    .map(HeldVips::fileOf)
-                    .filter(file -> vips().keySet().stream().anyMatch(file.instances()::containsKey))
-                    .flatMap(VipChecks::announcements)
-                    .stream()
-                    .toList();
+            return process.map(HeldVips::fileOf).map(this::compareWithoutFifo).orElse(List.of());
         }
         if (process.isEmpty()) {
             return List.of(
@@ -170,7 +165,41 @@ public final class VipChecks {
         adverts(file).forEach(findings::add);
         file.devices()
                 .forEach((address, device) -> networkd.of(address, device, true).ifPresent(findings::add));
-        return findings.isEmpty() ? List.of(good("keepalived runs, and " + file.path() + " has all VIPs")) : findings;
+        if (findings.isEmpty()) {
+            findings.add(good("keepalived runs, and " + file.path() + " has all VIPs"));
+        }
+        readiness(file).ifPresent(findings::add);
+        return findings;
+    }
+
+    /** For a keepalived that moves addresses of the listeners but does not report to Weir, as after a migration by hand. */
+    List<Finding> compareWithoutFifo(KeepalivedFile file) {
+        boolean hasWildcardListener = desired.proxies().stream()
+                .anyMatch(proxy -> proxy.listen().address().isEmpty());
+        if (file.instances().keySet().stream()
+                .noneMatch(address -> hasWildcardListener || vips().containsKey(address))) {
+            return List.of();
+        }
+        List<Finding> findings = new ArrayList<>();
+        vips().forEach((vip, proxy) -> {
+            if (!file.instances().containsKey(vip) && held(vip).isEmpty() && !vip.isLoopback()) {
+                findings.add(missing(vip, proxy, file));
+            }
+        });
+        findings.add(warning("weir does not know which host has the VIPs, and weir-vips moves no new VIP: set"
+                + " :vrrp-notify-fifo, and vrrp_notify_fifo in " + file.path() + " (docs/high-availability.md)"));
+        readiness(file).ifPresent(findings::add);
+        announcements(file).ifPresent(findings::add);
+        return findings;
+    }
+
+    private static Optional<Finding> readiness(KeepalivedFile file) {
+        return file.tracksReadiness() || !file.isUnderstood()
+                ? Optional.empty()
+                : Optional.of(
+                        warning(
+                                "no script in " + file.path() + " runs weir-ready, so this host can take the VIPs"
+                                        + " while it cannot forward: track it as in docs/high-availability.md, and restart keepalived"));
     }
 
     private boolean isOnLink(IpAddress vip) {
@@ -228,9 +257,7 @@ public final class VipChecks {
         }
         String text = what + " is missing in " + file.path()
                 + ", so it does not move: add it to virtual_ipaddress on each node, and restart keepalived";
-        boolean isOnLink = addresses.stream()
-                .anyMatch(held -> held.hasNeighbours() && held.network().contains(vip));
-        return isOnLink ? problem(text) : warning(text + ", unless routers lead it to an address that moves");
+        return isOnLink(vip) ? problem(text) : warning(text + ", unless routers lead it to an address that moves");
     }
 
     private Optional<Finding> misplaced(IpAddress address, String instance, VipRole role) {

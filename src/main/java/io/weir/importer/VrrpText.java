@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.importer;
 
+import io.weir.model.IpAddress;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -93,6 +94,7 @@ final class VrrpText {
         return new VrrpFile(
                 text,
                 Optional.ofNullable(draft.settings.get("vrrp-notify-fifo")),
+                instances(top).stream().flatMap(VrrpText::addresses).toList(),
                 notes.stream().map(Forms::printable).toList());
     }
 
@@ -158,6 +160,7 @@ final class VrrpText {
         String command = instances.stream()
                 .flatMap(VrrpText::addresses)
                 .distinct()
+                .map(IpAddress::toString) // as "ip address" prints them, which weir-vips compares
                 .collect(Collectors.joining(" ", "\"/usr/bin/bash /usr/lib/weir/weir-vips ", "\""));
         Optional<Directive> first = instances.stream()
                 .filter(instance -> addresses(instance).findAny().isPresent())
@@ -171,14 +174,12 @@ final class VrrpText {
         return first;
     }
 
-    /** In the form that {@code ip address} prints, which weir-vips compares. */
-    private static Stream<String> addresses(Directive instance) {
+    private static Stream<IpAddress> addresses(Directive instance) {
         return Stream.concat(instance.all("virtual_ipaddress"), instance.all("virtual_ipaddress_excluded"))
                 .flatMap(block -> block.block.stream())
                 .flatMap(line -> {
                     try {
-                        return Stream.of(line.address(line.keyword().replaceFirst("/.*", ""))
-                                .toString());
+                        return Stream.of(line.address(line.keyword().replaceFirst("/.*", "")));
                     } catch (Refusal ignoredByKeepalived) {
                         return Stream.empty();
                     }

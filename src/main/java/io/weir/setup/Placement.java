@@ -251,18 +251,9 @@ record Placement(
     }
 
     private static Optional<IpAddress> towards(IpAddress other, Wish wish, Network network) {
-        List<Held> fixed = network.addresses().stream()
-                .filter(held -> !wish.vips().contains(held.address())
-                        && !wish.gateways().contains(held.address()))
-                .toList();
-        return fixed.stream()
-                .filter(held -> held.hasNeighbours() && held.network().contains(other))
-                .findFirst()
-                .or(() -> fixed.stream()
-                        .filter(held -> held.address().family() == other.family()
-                                && network.interfaceTo(other).equals(Optional.of(held.interfaceName())))
-                        .findFirst())
-                .map(Held::address);
+        return network.addressTowards(
+                other,
+                Stream.concat(wish.vips().stream(), wish.gateways().stream()).toList());
     }
 
     private static void requireGateway(Family family, Wish wish) {

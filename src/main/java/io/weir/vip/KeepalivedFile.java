@@ -25,6 +25,7 @@ public final class KeepalivedFile {
 
     private static final Path USUAL = Path.of("/etc/keepalived/keepalived.conf");
     private static final Pattern WORD = Pattern.compile("\"([^\"]*)\"|([#!].*)|[{}]|[^\\s{}\"#!]+");
+    private static final Pattern READINESS = Pattern.compile("weir[- ]ready|/ready\\b");
     private static final Pattern GLOB = Pattern.compile("[*?\\[]");
 
     private final Path path;
@@ -38,6 +39,7 @@ public final class KeepalivedFile {
 
     private boolean isUnderstood = true;
     private boolean followsWeir;
+    private boolean tracksReadiness;
 
     private final Set<Path> reading = new HashSet<>();
 
@@ -128,6 +130,11 @@ public final class KeepalivedFile {
         return followsWeir;
     }
 
+    /** Whether a script asks Weir if it is ready, by {@code weir-ready}, {@code weir ready} or {@code /ready}. */
+    public boolean tracksReadiness() {
+        return tracksReadiness;
+    }
+
     /** False if it has parameters, conditions or loops: what seems missing may then be there. */
     public boolean isUnderstood() {
         return isUnderstood;
@@ -146,6 +153,7 @@ public final class KeepalivedFile {
                     .toList();
             isUnderstood &= words.stream().noneMatch(word -> word.matches("[@~].*|.*\\$.*"));
             followsWeir |= words.stream().anyMatch(word -> word.contains("/weir-vips "));
+            tracksReadiness |= READINESS.matcher(String.join(" ", words)).find();
             if (words.size() > 1 && words.getFirst().matches("include[rmwba]?")) {
                 isUnderstood &= words.size() == 2;
                 for (Path included : matching(file.toAbsolutePath().resolveSibling(words.get(1)))) {

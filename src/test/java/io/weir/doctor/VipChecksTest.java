@@ -3,6 +3,7 @@ package io.weir.doctor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.weir.cli.Finding;
 import io.weir.config.ConfigFile;
 import io.weir.model.Cidr;
 import io.weir.model.Desired;
@@ -98,6 +99,26 @@ class VipChecksTest {
     }
 
     @Test
+    void a_keepalived_that_was_left_as_it_was_for_haproxy_is_diagnosed() throws IOException {
+        String file = """
+                vrrp_script check { script "SCRIPT" }
+                vrrp_instance clients { virtual_ipaddress { ADDRESS } }
+                """;
+        assertThat(findingsWithoutFifo(file.replace("SCRIPT", "pgrep haproxy").replace("ADDRESS", "192.0.2.80")))
+                .contains(
+                        "PROBLEM the VIP 192.0.2.81 of new is missing in",
+                        "WARNING weir does not know which host has the VIPs",
+                        "runs weir-ready, so this host can take the VIPs")
+                .doesNotContain("192.0.2.80");
+        assertThat(findingsWithoutFifo(
+                        file.replace("SCRIPT", "/usr/bin/weir-ready").replace("ADDRESS", "192.0.2.80")))
+                .doesNotContain("runs weir-ready");
+        assertThat(findingsWithoutFifo(file.replace("ADDRESS", "192.0.2.53")))
+                .as("a keepalived that moves only another program's address")
+                .isEmpty();
+    }
+
+    @Test
     void a_file_that_includes_itself_is_refused() {
         assertThatThrownBy(() -> findings("include *.conf", "MASTER", "192.0.2.80"))
                 .hasMessageContaining("includes itself");
@@ -115,6 +136,23 @@ class VipChecksTest {
         assertThat(KeepalivedFile.namedBy(List.of(arguments.split(" ")))).isEqualTo(file);
     }
 
+    private String findingsWithoutFifo(String keepalived) throws IOException {
+        Desired desired = ConfigFile.read(Files.writeString(directory.resolve("weir.edn"), """
+                {:proxies [{:name "old" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 80} :default-target "10.0.0.1:80"}
+                           {:name "new" :listen {:interfaces ["eth0"] :address "192.0.2.81" :port 80} :default-target "10.0.0.1:80"}]}"""))
+                .desired();
+        IpAddress own = IpAddress.parse("192.0.2.1");
+        return text(new VipChecks(desired, List.of(new Held("eth0", own, new Cidr(own, 24))))
+                .compareWithoutFifo(
+                        new KeepalivedFile(Files.writeString(directory.resolve("keepalived.conf"), keepalived))));
+    }
+
+    private static String text(List<Finding> findings) {
+        return findings.stream()
+                .map(finding -> finding.level() + " " + finding.text())
+                .collect(Collectors.joining("\n"));
+    }
+
     private String findings(String keepalived, String role, String held) throws IOException {
         Desired desired = ConfigFile.read(Files.writeString(directory.resolve("weir.edn"), """
                 {:proxies [{:name "web" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 80}
@@ -122,14 +160,11 @@ class VipChecksTest {
                  :settings {:vrrp-notify-fifo "/run/weir/vrrp"}}"""))
                 .desired();
         IpAddress own = IpAddress.parse(held);
-        return new VipChecks(desired, List.of(new Held("eth0", own, new Cidr(own, 24))))
-                        .compare(
-                                new KeepalivedFile(Files.writeString(directory.resolve("keepalived.conf"), keepalived)),
-                                VipRole.Told.of(role)
-                                        .map(told -> Map.of("clients", VipRole.first(told, 0)))
-                                        .orElse(Map.of()))
-                        .stream()
-                        .map(finding -> finding.level() + " " + finding.text())
-                        .collect(Collectors.joining("\n"));
+        return text(new VipChecks(desired, List.of(new Held("eth0", own, new Cidr(own, 24))))
+                .compare(
+                        new KeepalivedFile(Files.writeString(directory.resolve("keepalived.conf"), keepalived)),
+                        VipRole.Told.of(role)
+                                .map(told -> Map.of("clients", VipRole.first(told, 0)))
+                                .orElse(Map.of())));
     }
 }

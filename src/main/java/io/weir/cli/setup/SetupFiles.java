@@ -3,6 +3,7 @@ package io.weir.cli.setup;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
+import io.weir.importer.Dialect;
 import io.weir.setup.Setup;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -66,9 +67,15 @@ public final class SetupFiles {
     }
 
     /** Of a host on which Weir takes the place of another balancer. */
-    SetupFiles(Path etc, String configuration, Optional<String> keepalived, boolean hasPeer, String program) {
-        this(etc, configuration, keepalived, hasPeer, Optional.empty(), SERVICE_GROUP);
-        this.replacedProgram = Optional.of(program);
+    SetupFiles(
+            Path etc,
+            String configuration,
+            Optional<String> keepalived,
+            boolean hasPeer,
+            Optional<String> keys,
+            Dialect replaced) {
+        this(etc, configuration, keepalived, hasPeer, keys, SERVICE_GROUP);
+        this.replacedProgram = Optional.of(replaced.program());
     }
 
     private SetupFiles(

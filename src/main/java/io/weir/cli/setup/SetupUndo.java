@@ -94,6 +94,10 @@ public final class SetupUndo {
         after.forEach(command -> lines.add("  " + String.join(" ", command)));
         lines.add(
                 "Connections through this host end, unless a peer with Weir takes them over. The present files are kept with the ending .old.");
+        record.program()
+                .ifPresent(program -> lines.add(
+                        "Services and VIPs that were added in Weir end too, unless you have added them to the files of "
+                                + program + "."));
         if (record.program().equals(Optional.of("nginx"))) {
             lines.add("If you took the stream block out of nginx's file, put it back, then: systemctl reload nginx");
         }

@@ -9,25 +9,26 @@ import io.weir.importer.Import;
 import io.weir.importer.VrrpFile;
 import io.weir.model.Cluster;
 import io.weir.model.IpAddress;
+import io.weir.setup.Network;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Weir in the place of another balancer on this host: its files, and the steps to switch over and to go back. */
 public final class Switchover {
 
     private final Import imported;
     private final Path etc;
-    private final Optional<IpAddress> peer;
-    private final boolean isShared;
+    private final Network network;
     private final Optional<VrrpFile> vrrp;
 
     /** @throws CommandFailure if keepalived's file on this host cannot be read */
-    public Switchover(CommandServices services, Import imported, Path etc, Optional<IpAddress> peer, boolean isShared) {
-        this.isShared = isShared;
+    public Switchover(CommandServices services, Import imported, Path etc) {
         try {
             this.vrrp = imported.vrrp(etc.resolve("keepalived/keepalived.conf"), host(services));
         } catch (Import.UnreadableException unreadable) {
@@ -35,7 +36,7 @@ public final class Switchover {
         }
         this.imported = imported;
         this.etc = etc;
-        this.peer = peer;
+        this.network = services.network();
     }
 
     /** @throws CommandFailure if the file cannot be read, or its own program would refuse it */
@@ -51,7 +52,8 @@ public final class Switchover {
         return new Import.Host(services.network().hostName(), services::environment, services::errors);
     }
 
-    public SetupFiles files() {
+    /** The files of a single host, or of a host of a pair that imports its services itself. */
+    public SetupFiles files(Optional<IpAddress> peer, boolean isShared) {
         Map<String, String> settings = new LinkedHashMap<>();
         settings.put("dns-cache-path", "\"/var/lib/weir/dns\"");
         settings.put("access-log", "{:enabled false :path \"/var/log/weir/access.log\"}");
@@ -62,26 +64,59 @@ public final class Switchover {
         }
         peer.ifPresent(other -> settings.put(
                 "cluster",
-                "{:enabled true :bind-address :auto :seeds [\"%s:%d\"] :keyring-file \"/etc/weir/keyring\"}"
-                        .formatted(other.beforePort(), Cluster.DEFAULT.bindPort())));
-        return new SetupFiles(
-                etc,
-                imported.configuration(settings),
-                vrrp.map(VrrpFile::text),
-                peer.isPresent(),
-                imported.dialect().program());
+                "{:enabled true :bind-address :auto :seeds [%s] :keyring-file \"/etc/weir/keyring\"}"
+                        .formatted(seeds(other))));
+        return files(imported.configuration(settings), peer.isPresent(), Optional.empty());
     }
 
-    public List<String> steps() {
+    /** The files of a host that joins, and so takes the configuration and the keys of the cluster. */
+    public SetupFiles filesForJoining(String configuration, String keys) {
+        return files(configuration, true, Optional.of(keys));
+    }
+
+    private SetupFiles files(String configuration, boolean hasPeer, Optional<String> keys) {
+        return new SetupFiles(etc, configuration, vrrp.map(VrrpFile::text), hasPeer, keys, imported.dialect());
+    }
+
+    /** Both hosts, because a host that joins later gets a copy of this file. */
+    private String seeds(IpAddress peer) {
+        Optional<IpAddress> own =
+                network.addressTowards(peer, vrrp.map(VrrpFile::addresses).orElse(List.of()));
+        if (network.addresses().stream().anyMatch(held -> held.address().equals(peer))) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    peer + " is an address of this host: --peer is the other load balancer's own address");
+        }
+        return Stream.concat(own.stream(), Stream.of(peer))
+                .sorted()
+                .map(node -> "\"%s:%d\"".formatted(node.beforePort(), Cluster.DEFAULT.bindPort()))
+                .collect(Collectors.joining(" "));
+    }
+
+    /** The next steps after {@link #files(Optional, boolean)}. */
+    public List<String> steps(Optional<IpAddress> peer, boolean isShared) {
+        if (peer.isEmpty()) {
+            return steps("If this host is one of a pair, run 'weir setup --undo' and repeat this with --peer ADDRESS,"
+                    + " so that connections outlive a failover.");
+        }
+        return isShared
+                ? steps(
+                        "When Weir runs here, 'weir cluster invite' prints the command for the other host. Add --from FILE to it.")
+                : steps(
+                        "Give the other host the key, and set it up in the same way with this one as its --peer:",
+                        "  scp -p " + etc.resolve("weir/keyring") + " root@"
+                                + peer.get().beforePort() + ":/etc/weir/");
+    }
+
+    public List<String> stepsAfterJoining() {
+        return steps("This host takes its services from the cluster, and not from its own file of "
+                + imported.dialect().program() + ". 'weir history current' prints them.");
+    }
+
+    private List<String> steps(String... aboutPeer) {
         List<String> steps = new ArrayList<>(List.of(""));
         vrrp.ifPresent(file -> steps.addAll(file.notes()));
-        peer.ifPresentOrElse(
-                other -> steps.addAll(List.of(
-                        "Give the other host the key, and set it up in the same way with this one as its --peer:",
-                        "  scp -p " + etc.resolve("weir/keyring") + " root@" + other.beforePort() + ":/etc/weir/")),
-                () -> steps.add(
-                        "If this host is one of a pair, run 'weir setup --undo' and repeat this with --peer ADDRESS,"
-                                + " so that connections outlive a failover."));
+        steps.addAll(List.of(aboutPeer));
         steps.addAll(List.of(
                 "This host's firewall will not see the clients of these services: what it keeps out goes into :allow or :deny.",
                 "To switch over, of a pair on the backup first. Connections through "

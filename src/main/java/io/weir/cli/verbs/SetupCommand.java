@@ -8,6 +8,7 @@ import io.weir.cli.setup.SetupQuestions;
 import io.weir.cli.setup.SetupUndo;
 import io.weir.cli.setup.Switchover;
 import io.weir.importer.Import;
+import io.weir.model.IpAddress;
 import io.weir.model.Mode;
 import io.weir.setup.Setup;
 import io.weir.setup.Wish.Part;
@@ -123,7 +124,8 @@ final class SetupCommand implements Callable<Integer> {
     @Option(
             names = "--from",
             paramLabel = "FILE",
-            description = "Take the services from this file of keepalived, HAProxy or nginx, as 'weir import' does")
+            description =
+                    "Replace the keepalived, HAProxy or nginx that has this file, and take its services as 'weir import' does. With --join, the services are the cluster's")
     private @Nullable Path from;
 
     @Option(names = "--undo", description = "Restore the files and services that this command has changed")
@@ -251,15 +253,12 @@ final class SetupCommand implements Callable<Integer> {
                     "nothing was written, because something would break: take those lines out of a copy of " + file
                             + ", or correct by hand what 'weir import' prints");
         }
-        Switchover switchover = new Switchover(
-                services,
-                imported,
-                etc,
-                SetupQuestions.addresses("--peer", peers).stream().findFirst(),
-                shared);
-        SetupFiles files = switchover.files();
+        Switchover switchover = new Switchover(services, imported, etc);
+        Optional<IpAddress> peer =
+                SetupQuestions.addresses("--peer", peers).stream().findFirst();
+        SetupFiles files = switchover.files(peer, shared);
         files.requireValid(services);
-        return write(files, switchover.steps(), out);
+        return write(files, switchover.steps(peer, shared), out);
     }
 
     private boolean hasOptionsBesides(String names) {
@@ -268,12 +267,22 @@ final class SetupCommand implements Callable<Integer> {
     }
 
     private int join(PrintWriter out) {
-        if (join == null || !token.isGiven() || hasOptionsBesides("join|token|token-file|interface")) {
+        if (join == null
+                || !token.isGiven()
+                || hasOptionsBesides("join|token|token-file|" + (from == null ? "interface" : "from"))) {
             throw new CommandFailure(
                     ExitCode.USAGE,
-                    "--join needs --token or --token-file, and takes all else but --interface from the cluster: 'weir cluster invite' on one of its nodes prints the command");
+                    "--join needs --token or --token-file, and besides these only takes --interface or --from: 'weir cluster invite' on one of its nodes prints the command");
         }
+        // The token works only once, so this host's files are read first.
+        Optional<Switchover> switchover = Optional.ofNullable(from)
+                .map(file -> new Switchover(services, Switchover.read(services, file, Optional.empty()), etc));
         String[] welcome = services.join(join, token.read()).split("\0", 2);
+        if (switchover.isPresent()) {
+            SetupFiles files = switchover.get().filesForJoining(welcome[1], welcome[0]);
+            files.requireValid(services);
+            return write(files, switchover.get().stepsAfterJoining(), out);
+        }
         Optional<Setup> setup = Setup.optionsIn(welcome[1]).flatMap(options -> setupBy(options, out));
         SetupFiles files = new SetupFiles(
                 etc, setup.map(own -> own.configuration(welcome[1])).orElse(welcome[1]), setup, welcome[0]);
@@ -285,7 +294,8 @@ final class SetupCommand implements Callable<Integer> {
                                 "",
                                 "Then, on this host:",
                                 "  systemctl restart weir",
-                                "and set keepalived or BIRD up as on the other nodes.")),
+                                "and set keepalived or BIRD up as on the other nodes. In a copy of their keepalived.conf, change"
+                                        + " priority, state and the unicast addresses.")),
                 out);
     }
 

@@ -1,0 +1,50 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=bash
+# Runs the sh blocks of the manual on machines. Sourced after machines.sh. In a block, a line "# on HOST" says where the commands below it
+# are typed. EDIT is the command that stands in for the reader's editor.
+
+SAID=$SHARED/said followed=()
+
+fail() { echo "FAILED: $*" >&2 && cat "$SAID" >&2 && exit 1; }
+says() { grep -qE "$1" "$SAID" || fail "nothing says '$1'"; }
+
+# The reader agrees to every question, and has the package in the working directory.
+type_on() {
+    local host
+    for host in $1; do
+        # shellcheck disable=SC2016 # The machine's shell expands them.
+        in_machine "$host" env EDITOR="${EDIT:-sed -i s/8080/80/}" bash -ec '
+            cd /shared/home
+            sudo() { case "$1 $2" in "apt install" | "weir setup" | "weir edit" | "weir apply") "$@" --yes ;; *) "$@" ;; esac; }
+            '"$2" >>"$SAID" 2>&1 </dev/null || fail "on $host: $2"
+    done
+}
+
+# follow PAGE N runs the page's Nth block.
+follow() {
+    local line hosts
+    : >"$SAID"
+    while read -r line; do
+        case $line in
+        "# on both" | "# on each node in turn") hosts="lb-2 lb-1" ;;
+        "# on the master") hosts=$(master) ;;
+        "# on the old balancer") hosts=old ;;
+        "# on a client") hosts=client ;;
+        "# on "*) hosts=${line#"# on "} ;;
+        *TOKEN*) type_on "$hosts" "${line/TOKEN/$(sed -n 's/.*--token //p' "$SAID" | tail -n 1)}" ;;
+        *"weir doctor" | *"weir cluster" | *"weir cluster sync" | *"weir cluster forget "* | *weir-ready | curl*) await_command "$hosts" "$line" ;;
+        *) type_on "$hosts" "$line" ;;
+        esac
+    done < <(awk -v n="$2" '/^```/ { inside = $0 == "```sh" && ++seen == n; next } inside' "docs/$1.md")
+    followed+=("$1 $2")
+    printf '%4d s  %s.md, block %s\n' "$SECONDS" "$1" "$2"
+}
+
+# A reader takes some seconds to type the next command. Meanwhile keepalived elects a master, and peers find each other.
+await_command() {
+    local status=0
+    await "$2 succeeds" attempt "$@" || status=$?
+    cat "$SAID.attempt" >>"$SAID"
+    ((status == 0)) || fail "on $1: $2"
+}
+attempt() { : >"$SAID.attempt" && (SAID=$SAID.attempt type_on "$@"); }
