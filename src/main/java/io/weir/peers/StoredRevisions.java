@@ -200,6 +200,7 @@ public record StoredRevisions(
             if (revision.isPresent() && files.list().isEmpty()) {
                 files.stage(revision.get());
                 files.add(revision.get());
+                LOG.info("this node has no stored revisions, so the proxies of its file become revision 1");
             } else if (!own.proxies().isEmpty() && !SharedText.isSame(own, desired)) {
                 LOG.info(
                         "the proxies and common settings of the node's file are not used: revision {} has others, see 'weir history'",
