@@ -434,7 +434,13 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, Tallies, T
      */
     public ShadowTable shadows(Supplier<Map<Integer, String>> proxyNames) {
         return KernelErrors.translate(() -> new ShadowTable(
-                loaded.objects(), orders, loaded.jiffies(), new ProxyNames(proxyNames), tables.sources(), () -> {}));
+                loaded.objects(),
+                orders,
+                loaded.jiffies(),
+                new ProxyNames(proxyNames),
+                tables.sources(),
+                sourceNat::createPortIndex,
+                () -> {}));
     }
 
     /**

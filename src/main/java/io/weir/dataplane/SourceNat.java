@@ -10,6 +10,7 @@ import io.weir.dataplane.host.WaitingInterfaces;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.dataplane.maps.ConfigTables;
 import io.weir.dataplane.maps.PortIndex;
+import io.weir.libbpf.BpfException;
 import io.weir.libbpf.OwnAddresses;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
@@ -73,6 +74,17 @@ final class SourceNat {
             startRouting();
             PortIndex.create(objects.maps(), sizes);
             hasPorts = true;
+        }
+    }
+
+    /** A peer's flows can arrive before this node has a listener with full NAT, as when it joins. They need the index to be stored. */
+    synchronized void createPortIndex() {
+        try {
+            PortIndex.create(objects.maps(), sizes);
+        } catch (BpfException failed) {
+            LOG.warn(
+                    "cannot create the index of source ports, so peers' full NAT connections are not replicated here: {}; free memory, or lower :max-connections",
+                    failed.getMessage());
         }
     }
 

@@ -24,6 +24,7 @@ import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
 import io.weir.model.Protocol;
 import io.weir.model.Settings;
+import io.weir.model.TranslatedSource;
 import io.weir.stats.EventSource;
 import io.weir.stats.RawEvent;
 import io.weir.testing.KernelTest;
@@ -116,6 +117,20 @@ class PeerFlowsTest {
         try (KernelDataplane larger = open(10 * FLOWS)) {
             assertThat(larger.ownFlows(() -> PROXIES).find(flow(1)).flatMap(FlowRecord::splice))
                     .isEqualTo(splice);
+        }
+    }
+
+    @Test
+    void full_nat_flows_of_a_peer_are_stored_before_this_node_has_a_full_nat_listener() {
+        Flow.Peer vip = flow(1).vip();
+        Optional<TranslatedSource> source =
+                Optional.of(new TranslatedSource(new Flow.Peer(vip.address(), 20_000), false));
+        try (KernelDataplane dataplane = open(100);
+                ShadowTable shadows = dataplane.shadows(() -> PROXIES)) {
+            assertThat(shadows.put(PEER, List.of(flow(1).withSource(source))).refused())
+                    .isEmpty();
+            assertThat(shadows.claim(PEER, flow -> flow.source().equals(source)))
+                    .isEqualTo(1);
         }
     }
 

@@ -38,11 +38,14 @@ public final class ShadowTable implements Shadows, AutoCloseable {
     private final SourceTable sources;
     private final ShadowOwners owners;
     private final Runnable closing;
+    private final Runnable createPortIndex;
+    private boolean hasAskedForPortIndex;
 
     /**
      * Takes over the flows that an earlier process held ready, and drops those without a known owner.
      *
      * @param objects closed after this
+     * @param createPortIndex called before the first flow with a source port is stored
      * @param closing called when this closes
      */
     public ShadowTable(
@@ -51,7 +54,9 @@ public final class ShadowTable implements Shadows, AutoCloseable {
             Jiffies jiffies,
             ProxyNames proxies,
             SourceTable sources,
+            Runnable createPortIndex,
             Runnable closing) {
+        this.createPortIndex = createPortIndex;
         this.sources = sources;
         this.objects = objects;
         this.orders = orders;
@@ -78,13 +83,14 @@ public final class ShadowTable implements Shadows, AutoCloseable {
                 new Jiffies(hz),
                 new ProxyNames(proxyNames),
                 new SourceTable(objects::map),
+                () -> {},
                 orders::close);
     }
 
     /** Drops the flows of all peers: a node without a cluster would keep them for ever. */
     public static void forgetAll(BpfObjects objects, FlowOrders orders, Jiffies jiffies) {
         try (ShadowTable table = new ShadowTable(
-                objects, orders, jiffies, new ProxyNames(Map::of), new SourceTable(objects::map), () -> {})) {
+                objects, orders, jiffies, new ProxyNames(Map::of), new SourceTable(objects::map), () -> {}, () -> {})) {
             table.owners().forEach(table::forget);
         }
     }
@@ -94,6 +100,11 @@ public final class ShadowTable implements Shadows, AutoCloseable {
         OptionalInt number = owners.number(owner);
         if (number.isEmpty()) {
             return new Result(0, List.of(), flows, List.of());
+        }
+        if (!hasAskedForPortIndex
+                && flows.stream().anyMatch(flow -> flow.source().isPresent())) {
+            hasAskedForPortIndex = true;
+            createPortIndex.run();
         }
         List<FlowRecord> kept = new ArrayList<>();
         List<FlowRecord> refused = new ArrayList<>();
