@@ -62,7 +62,7 @@ lacks_vip() { ! has_vip "$@"; }
 answer() { ip netns exec "$PREFIX-client" timeout 1 bash -c "head -n 1 </dev/tcp/${1/://}"; }
 answers() { answer "$1" | grep -q "$2"; }
 command_for_traffic() { echo "$*" >&"$traffic"; }
-step() { command_for_traffic step "$*"; }
+step() { date "+%T  $*"; }
 
 # Lets the clients prove that every connection works at this point.
 verify_traffic() {

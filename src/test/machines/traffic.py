@@ -6,13 +6,13 @@
 The clients open a connection to each service every 50 ms, and exchange lines over ten lasting ones. They read commands from stdin:
 
     start IP:PORT, stop IP:PORT       use a service, or no longer
-    step TEXT                         names what the operator does from now on
-    verify FILE                       creates the file once every connection has worked again
+    verify FILE                       once every connection has worked again, prints the outages so far and creates the file
     allow-loss                        from now on, Weir may lose connections
     end                               prints a summary; exits with 1 after a long outage or a connection that Weir lost
 """
 
 import asyncio
+import collections
 import contextlib
 import itertools
 import pathlib
@@ -42,22 +42,40 @@ async def serve(name, port):
 class Clients:
     def __init__(self, haproxy_sources):
         self.haproxy_sources = haproxy_sources
-        self.step = "start"
         self.allows_loss = False
         self.tasks = {}
         self.last_success = {}
-        self.outages = []
+        self.longest_outage = 0
+        self.unreported_outages = {}
+        self.unreported_losses = collections.Counter()
         self.lost = {"HAProxy": 0, "Weir": 0, "Weir, while going back": 0}
         self.new_connections = 0
         self.exchanges = 0
 
     def succeeded(self, service, client):
         now = time.monotonic()
-        seconds = now - self.last_success[service, client]
+        began = self.last_success[service, client]
         self.last_success[service, client] = now
-        if seconds >= SHORTEST_OUTAGE_SECONDS:
-            self.outages.append(seconds)
-            print(f"        {self.step}: {service}, {client}: outage of {seconds:.2f} s", flush=True)
+        self.longest_outage = max(self.longest_outage, now - began)
+        if now - began >= SHORTEST_OUTAGE_SECONDS:
+            self.unreported_outages.setdefault(service, []).append((began, now))
+
+    def report(self):
+        """Prints outages that overlap as one line, with the longest pause that one client had."""
+        for service, pauses in self.unreported_outages.items():
+            outages = []
+            for began, ended in sorted(pauses):
+                if not outages or began > max(end for _, end in outages[-1]):
+                    outages.append([])
+                outages[-1].append((began, ended))
+            for outage in outages:
+                clock = time.strftime("%T", time.localtime(time.time() - time.monotonic() + outage[0][0]))
+                print(f"        {clock}  {service}: outage of {max(end - began for began, end in outage):.2f} s")
+        for (clock, service, failure), count in self.unreported_losses.items():
+            print(f"        {clock}  {service}: Weir LOST {count} connections: {failure}")
+        self.unreported_outages.clear()
+        self.unreported_losses.clear()
+        sys.stdout.flush()
 
     async def connect(self, service):
         address, port = service.split(":")
@@ -93,7 +111,7 @@ class Clients:
                 if balancer:
                     self.lost["Weir, while going back" if balancer == "Weir" and self.allows_loss else balancer] += 1
                 if balancer == "Weir" and not self.allows_loss:
-                    print(f"        {self.step}: {service}, {client}: LOST: {failure!r}", flush=True)
+                    self.unreported_losses[time.strftime("%T"), service, repr(failure)] += 1
                 await asyncio.sleep(INTERVAL_SECONDS)
 
     async def exchange(self, reader, writer, service, client):
@@ -125,11 +143,9 @@ class Clients:
                 case ["stop", service]:
                     for task in self.tasks.pop(service):
                         task.cancel()
-                case ["step", text]:
-                    self.step = text
-                    print(text, flush=True)
                 case ["verify", file]:
                     await self.verify()
+                    self.report()
                     pathlib.Path(file).touch()
                 case ["allow-loss"]:
                     self.allows_loss = True
@@ -140,7 +156,8 @@ class Clients:
         return 1
 
     def summary(self):
-        longest = max(self.outages, default=0)
+        self.report()
+        longest = self.longest_outage
         print(f"{self.new_connections} new connections, {self.exchanges} exchanges; the longest outage took {longest:.2f} s")
         print("connections lost by " + "; by ".join(f"{balancer}: {count}" for balancer, count in self.lost.items()))
         return 1 if longest > LONGEST_OUTAGE_SECONDS or self.lost["Weir"] else 0
