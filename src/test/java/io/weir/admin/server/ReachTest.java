@@ -112,6 +112,7 @@ class ReachTest {
             Cluster synchronise                                POST cluster/sync
             Cluster broadcast                                  POST cluster/broadcast
             Cluster subscribe                                  GET events
+            Cluster forget                                     DELETE cluster/nodes/{node}
             """;
 
     /** A signal ends the process instead of a request. */

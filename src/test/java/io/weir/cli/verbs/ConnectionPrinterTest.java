@@ -83,7 +83,7 @@ class ConnectionPrinterTest {
         try (Rig rig = new Rig()) {
             rig.flows.add(1_200);
             byte[] page = rig.get("/api/v1/connections?limit=1000").body().getBytes(StandardCharsets.UTF_8);
-            firstPageOnly.createContext("/", exchange -> {
+            firstPageOnly.createContext("/api/v1/connections", exchange -> {
                 try (exchange) {
                     if (!exchange.getRequestURI().getQuery().contains("after=")) {
                         exchange.sendResponseHeaders(200, page.length);
@@ -98,7 +98,7 @@ class ConnectionPrinterTest {
             int exitCode = new Cli(new FakeCommandServices(), out, new PrintWriter(err, true))
                     .run("connections", "--limit", "2000", "--url", url);
 
-            assertThat(exitCode).isEqualTo(ExitCode.FAILED);
+            assertThat(exitCode).as(err.toString()).isEqualTo(ExitCode.FAILED);
             assertThat(text.toString().lines()).hasSize(1 + 1_000);
             assertThat(err.toString()).startsWith("weir: the list broke off after 1000 connections: cannot reach");
         } finally {
