@@ -42,6 +42,7 @@ import io.weir.model.Desired;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import io.weir.model.NodeLocation;
+import io.weir.model.Settings;
 import io.weir.model.TranslatedSource;
 import io.weir.outage.VipHoldings;
 import io.weir.peers.StoredRevisions;
@@ -143,6 +144,11 @@ final class Wiring implements CommandServices {
     @Override
     public String text(Path file) {
         return checked(() -> ConfigFile.text(file));
+    }
+
+    @Override
+    public boolean hasStoredRevision(Settings settings) {
+        return settings.revisions() && StoredRevisions.exist(settings.pinPath());
     }
 
     @Override

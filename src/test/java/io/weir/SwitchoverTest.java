@@ -137,6 +137,16 @@ class SwitchoverTest {
     }
 
     @Test
+    void setup_warns_if_a_stored_revision_would_run_in_place_of_the_new_file() {
+        services = with("hasStoredRevision", arguments -> ((Settings) arguments[0]).revisions());
+        switchOver("--peer", "192.0.2.252");
+        assertThat(out.toString()).doesNotContain("stored revisions");
+        switchOver("--peer", "192.0.2.252", "--shared");
+        assertThat(out.toString())
+                .contains("this host has stored revisions", "weir apply " + etc.resolve("weir/weir.edn"));
+    }
+
+    @Test
     void a_file_that_cannot_be_read_does_not_use_up_the_token() {
         List<Object> tokens = new ArrayList<>();
         services = with("join", arguments -> tokens.add(arguments[1]));

@@ -4,6 +4,7 @@ import io.weir.model.Change;
 import io.weir.model.Desired;
 import io.weir.model.Flow;
 import io.weir.model.NodeLocation;
+import io.weir.model.Settings;
 import io.weir.model.TranslatedSource;
 import io.weir.setup.Network;
 import java.io.Console;
@@ -58,6 +59,11 @@ public interface CommandServices {
 
     /** The errors that {@link #check} finds in the text of a configuration, by their lines. Line 0 stands for the whole. */
     Map<Integer, String> errors(String text);
+
+    /** Whether a node with these settings would start with a revision that is stored on this host. */
+    default boolean hasStoredRevision(Settings settings) {
+        return false;
+    }
 
     /** What the node of a file serves. With revisions, that is stored elsewhere. */
     default Desired served(Desired own, Path file) {

@@ -2,6 +2,7 @@ package io.weir.cli.setup;
 
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
+import io.weir.cli.Configuration;
 import io.weir.cli.ExitCode;
 import io.weir.importer.Dialect;
 import io.weir.setup.Setup;
@@ -31,6 +32,7 @@ public final class SetupFiles {
     private final Optional<String> keys;
     private final boolean needsKey;
     private final boolean isWithheld;
+    private boolean isOverriddenByRevision;
     private Optional<String> replacedProgram = Optional.empty();
 
     private record Draft(Path path, String text) {
@@ -160,12 +162,24 @@ public final class SetupFiles {
         }
     }
 
-    private static List<String> problems(CommandServices services, Path file) {
+    private List<String> problems(CommandServices services, Path file) {
         try {
-            return services.load(file).refusals();
+            Configuration read = services.load(file);
+            isOverriddenByRevision = !read.desired().proxies().isEmpty()
+                    && services.hasStoredRevision(read.desired().settings());
+            return read.refusals();
         } catch (CommandFailure refused) {
             return refused.problems();
         }
+    }
+
+    /** Known after {@link #requireValid}. */
+    public Optional<String> warning() {
+        return Optional.of(
+                        "warning: this host has stored revisions, so the node starts with the last of them, and not with the proxies of the new file."
+                                + " To serve these, run after the start: weir apply "
+                                + drafts.getFirst().path())
+                .filter(_ -> isOverriddenByRevision);
     }
 
     public boolean isChanged() {

@@ -169,7 +169,9 @@ final class SetupCommand implements Callable<Integer> {
             return switchOver(from, out);
         }
         Setup setup = setup(out);
-        return write(new SetupFiles(etc, setup), nextSteps(setup, true), out);
+        SetupFiles files = new SetupFiles(etc, setup);
+        files.requireValid(services);
+        return write(files, nextSteps(setup, true), out);
     }
 
     private Setup setup(PrintWriter out) {
@@ -189,6 +191,7 @@ final class SetupCommand implements Callable<Integer> {
 
     private int write(SetupFiles files, List<String> nextSteps, PrintWriter out) {
         (diff || dryRun ? files.difference() : files.summary()).forEach(out::println);
+        files.warning().ifPresent(out::println);
         if (!diff && !dryRun && !yes && files.isChanged()) {
             out.println("--diff shows every line that changes.");
         }
