@@ -91,6 +91,13 @@ class ConnectionPrinterTest {
                     }
                 }
             });
+            byte[] status = rig.get("/api/v1/status").body().getBytes(StandardCharsets.UTF_8);
+            firstPageOnly.createContext("/api/v1/status", exchange -> {
+                try (exchange) {
+                    exchange.sendResponseHeaders(200, status.length);
+                    exchange.getResponseBody().write(status);
+                }
+            });
             firstPageOnly.start();
             String url = "http://127.0.0.1:" + firstPageOnly.getAddress().getPort();
             StringWriter err = new StringWriter();
