@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.weir.config.Changes;
+import io.weir.config.ConfigException;
 import io.weir.config.ConfigFile;
 import io.weir.config.ConfigParts;
 import io.weir.config.schema.Keyword;
@@ -15,6 +16,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class HiddenSecretsTest {
 
@@ -84,6 +87,14 @@ class HiddenSecretsTest {
                 .doesNotContain("s3cret");
         assertThatThrownBy(() -> withCommands("\"db\" \"/bin/check -p s3cret\""))
                 .hasMessageContaining("settings.commands")
+                .hasMessageNotContaining("s3cret");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"s3cret]", "]\"s3cret\"", "s3cret\"]", "12s3cret]", "“s3cret”]", "#s3cret 1]"})
+    void a_mistyped_argument_of_a_program_is_not_quoted(String end) {
+        assertThatThrownBy(() -> withCommands("\"db\" [\"/bin/check\" " + end))
+                .isInstanceOf(ConfigException.class)
                 .hasMessageNotContaining("s3cret");
     }
 

@@ -190,7 +190,11 @@ public final class EdnReader {
     private List<Edn> items(char open, Token close, int line, int depth) {
         List<Edn> items = new ArrayList<>();
         while (true) {
-            switch (form(depth + 1)) {
+            boolean isCommands = depth == 1
+                    && !items.isEmpty()
+                    && items.getLast() instanceof Edn.Word word
+                    && Secrets.COMMANDS.endsWith("." + word.name());
+            switch (isCommands ? commands(depth + 1) : form(depth + 1)) {
                 case Value value -> {
                     if (open == '{' && value.edn() instanceof Edn.Whole) {
                         text.numberWithCommas().ifPresent(number -> {
@@ -230,6 +234,17 @@ public final class EdnReader {
             entries.add(new Edn.Entry(items.get(i), items.get(i + 1)));
         }
         return new Edn.Table(entries, line);
+    }
+
+    /** Errors do not quote the arguments of programs, because they reach the log and the read-only key. */
+    private Form commands(int depth) {
+        try {
+            return form(depth);
+        } catch (SyntaxException wrong) {
+            throw new SyntaxException(
+                    wrong.line(),
+                    "check the quotes and brackets of :commands; write it as {\"name\" [\"/path/program\" \"argument\"]}");
+        }
     }
 
     private static SyntaxException unopened(End end) {

@@ -25,6 +25,9 @@ public record Value(Edn edn, String path, Findings findings) {
     /** Describes this value, or a part of it. A string that can be the API key or a program's argument is not quoted. */
     String description(Edn part) {
         boolean mayBeSecret = path.equals("settings.admin-api") || path.startsWith(Secrets.COMMANDS);
+        if (path.startsWith(Secrets.COMMANDS) && (part instanceof Edn.Foreign || part instanceof Edn.Whole)) {
+            return "a value without quotes";
+        }
         return mayBeSecret && part instanceof Edn.Text ? "a string" : part.description();
     }
 
