@@ -21,12 +21,16 @@ import java.util.stream.Collectors;
 
 /**
  * The lists of clients whose files on this node differ from those in force. Only the node on which a list is maintained needs its file,
- * so a reload on another node ignores a file that is missing or stale there.
+ * so a reload on another node ignores a file that is stale there. A missing file never stops a reload: a host that was replaced or
+ * restored from a backup has the list only in its revisions.
  *
  * @param changed the new content, by file
- * @param ignored a warning for each file that differs and is not used
+ * @param ignored a warning for each file that differs and is not used, or that this node has loaded and no longer has
  */
 public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
+
+    /** Makes a revision only if the running one does not store all lists in force. */
+    public static final ListUpdate NONE = new ListUpdate(Map.of(), List.of());
 
     /**
      * @param text of the running revision
@@ -42,7 +46,13 @@ public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
         inForce.forEach((file, present) -> {
             Optional<StoredList> foreign = Optional.ofNullable(stored.get(file))
                     .filter(list -> !list.node().equals(self));
-            if (!SharedText.mayRead(file.toString(), directory) || (foreign.isPresent() && Files.notExists(file))) {
+            if (!SharedText.mayRead(file.toString(), directory)) {
+                return;
+            }
+            if (stored.containsKey(file) && Files.notExists(file)) {
+                if (foreign.isEmpty()) {
+                    ignored.add(file + " does not exist, so the stored list stays in force");
+                }
                 return;
             }
             boolean isStale =
@@ -82,6 +92,9 @@ public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
 
     /** One line, for the history. */
     String summary() {
+        if (changed.isEmpty()) {
+            return "the lists in force are stored";
+        }
         return changed.entrySet().stream()
                 .map(list -> list.getKey() + " has "
                         + Plural.of(list.getValue().all().size(), "prefix", "prefixes"))

@@ -188,7 +188,8 @@ public record StoredRevisions(
                     warnings.add(file + " differs from the stored list, which a start uses: 'weir reload' reads it");
                 }
             } catch (IllegalArgumentException wrong) {
-                warnings.add(wrong.getMessage() + "; a start uses the stored list");
+                warnings.add(
+                        wrong.getMessage() + "; 'weir reload' refuses such a file, and a start uses the stored list");
             }
         });
         return warnings;

@@ -45,11 +45,13 @@ class ListUpdateTest {
     }
 
     @Test
-    void only_the_node_that_has_loaded_a_list_needs_its_file() {
+    void a_replaced_node_can_reload_without_the_file_of_a_list() {
         Path file = directory.resolve("missing");
 
         assertThat(reload(file, "lb-2", BEFORE_THE_FILE)).isEqualTo(new ListUpdate(Map.of(), List.of()));
-        assertThatThrownBy(() -> reload(file, "lb-1", BEFORE_THE_FILE)).hasMessageContaining("it does not exist");
+        assertThat(reload(file, "lb-1", BEFORE_THE_FILE))
+                .isEqualTo(
+                        new ListUpdate(Map.of(), List.of(file + " does not exist, so the stored list stays in force")));
     }
 
     @Test

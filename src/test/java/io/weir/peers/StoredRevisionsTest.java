@@ -4,12 +4,18 @@ package io.weir.peers;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.weir.admin.Rig;
 import io.weir.config.ConfigException;
 import io.weir.config.ConfigFile;
 import io.weir.config.StoredList;
 import io.weir.config.keys.PrefixFiles;
 import io.weir.model.Cidr;
 import io.weir.model.Desired;
+import io.weir.model.NodeId;
+import io.weir.reload.ConfigSource;
+import io.weir.reload.OwnFile;
+import io.weir.revision.Agreement;
+import io.weir.revision.ConfigFrame;
 import io.weir.revision.Revision;
 import io.weir.revision.RevisionFiles;
 import io.weir.revision.RunRecord;
@@ -114,6 +120,54 @@ class StoredRevisionsTest {
         assertThatThrownBy(() -> start(false))
                 .isInstanceOf(ConfigException.class)
                 .hasMessageContainingAll("revision 2", "line 1 is no prefix");
+    }
+
+    @Test
+    void the_first_reload_of_a_list_after_an_upgrade_can_be_rolled_back() throws IOException {
+        // The runner keeps its lists in the state directory, under a name that depends on the pin path.
+        Files.writeString(file, "{:proxies [] :settings {:revisions true :pin-path \"/sys/fs/bpf/upgraded-lists\"}}");
+        store(allowing, 0);
+        StoredRevisions start = start(false);
+        Desired own = ConfigFile.load(file);
+        try (Rig rig = new Rig()) {
+            rig.operations.replace(start.desired());
+            RevisionRunner runner = new RevisionRunner(start, rig.operations, _ -> Set.of(), rig.counted);
+            try (RevisionService service = new RevisionService(start, runner, new NoPeers(), "lb-1")) {
+                Files.writeString(list, "");
+                new ConfigSource(file, false, new OwnFile(service, service::replaceOwn, own))
+                        .read()
+                        .installer()
+                        .orElseThrow()
+                        .accept(own);
+                assertThat(StoredList.usedBy(runner.present()).get(list).all()).isEmpty();
+
+                service.rollback(Optional.empty(), false);
+
+                assertThat(StoredList.usedBy(runner.present()).get(list).all()).containsExactly(STAFF);
+            }
+        }
+    }
+
+    private record NoPeers() implements Agreement.Peers {
+        @Override
+        public Set<NodeId> living() {
+            return Set.of();
+        }
+
+        @Override
+        public boolean send(NodeId peer, ConfigFrame frame) {
+            return false;
+        }
+
+        @Override
+        public String nameOf(NodeId peer) {
+            return peer.name();
+        }
+
+        @Override
+        public boolean isSelfOut() {
+            return false;
+        }
     }
 
     @Test
