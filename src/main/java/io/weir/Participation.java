@@ -15,6 +15,7 @@ import io.weir.model.Outage;
 import io.weir.peers.ClusterService;
 import io.weir.policy.VipRole;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
@@ -110,6 +111,11 @@ final class Participation implements ManagedNode.Standby, AutoCloseable {
     @Override
     public boolean isOn() {
         return isStandby;
+    }
+
+    @Override
+    public boolean endsWithReboot() {
+        return isStandby && !Files.exists(file.path());
     }
 
     @Override

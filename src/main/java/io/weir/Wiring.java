@@ -143,7 +143,7 @@ final class Wiring implements CommandServices {
 
     @Override
     public String text(Path file) {
-        return checked(() -> ConfigFile.text(file));
+        return checked(() -> ConfigFile.revisionText(file));
     }
 
     @Override

@@ -85,6 +85,9 @@ public record ManagedNode(
 
         boolean isOn();
 
+        /** Whether the disk has refused to store a forced standby. */
+        boolean endsWithReboot();
+
         /**
          * Waits until other nodes can carry the connections on, and hands over. Refused with NOT_NOW if they cannot.
          *

@@ -104,6 +104,11 @@ public final class ConfigFile {
         return FileText.of(file);
     }
 
+    /** The same for a saved revision, which with its lists of clients can have twice the size. */
+    public static String revisionText(Path file) {
+        return FileText.of(file, 2 * FileText.MAX_BYTES);
+    }
+
     /** Empty if the text came from elsewhere. */
     public Optional<Path> path() {
         return path;

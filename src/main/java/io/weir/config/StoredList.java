@@ -40,7 +40,7 @@ import java.util.stream.Stream;
 public record StoredList(Path file, String node, long readAt, long checksum, String data) {
 
     private static final String START = ";; weir-list 1 ";
-    private static final Pattern LINE = Pattern.compile("^;; weir-list [0-9]+ .*\\R?", Pattern.MULTILINE);
+    private static final Pattern LINE = Pattern.compile("^\\h*+;; weir-list [0-9]+ .*\\R?", Pattern.MULTILINE);
     private static final int IPV6 = 33;
 
     /** Without an origin, the line is the same on all nodes that have the same file. */
@@ -93,7 +93,10 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
     public static Map<Path, StoredList> in(String text, String name) {
         Map<Path, StoredList> lists = new TreeMap<>();
         try {
-            LINE.matcher(text).results().map(line -> parse(line.group())).forEach(list -> lists.put(list.file(), list));
+            LINE.matcher(text)
+                    .results()
+                    .map(line -> parse(line.group().stripLeading()))
+                    .forEach(list -> lists.put(list.file(), list));
         } catch (IllegalArgumentException malformed) {
             throw new ConfigException(
                     name,

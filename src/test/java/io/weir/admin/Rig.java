@@ -226,12 +226,19 @@ public final class Rig implements AutoCloseable {
     public volatile BgpStatus bgp = BgpStatus.NONE;
 
     /** As a node whose peers are all away. */
+    public volatile boolean isDiskReadOnly;
+
     private final ManagedNode.Standby standby = new ManagedNode.Standby() {
         private volatile boolean isOn;
 
         @Override
         public boolean isOn() {
             return isOn;
+        }
+
+        @Override
+        public boolean endsWithReboot() {
+            return isDiskReadOnly;
         }
 
         @Override

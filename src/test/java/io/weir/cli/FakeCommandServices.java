@@ -247,7 +247,7 @@ public final class FakeCommandServices implements CommandServices {
 
     @Override
     public String text(Path file) {
-        return ConfigFile.text(file);
+        return ConfigFile.revisionText(file);
     }
 
     public String token = "";

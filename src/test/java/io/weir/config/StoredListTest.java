@@ -50,6 +50,11 @@ class StoredListTest {
     }
 
     @Test
+    void an_indented_backup_keeps_its_lists() {
+        assertThat(allowed((TEXT + FORMAT_1).indent(2))).isEqualTo(LIST.all());
+    }
+
+    @Test
     void an_empty_list_is_stored_too() {
         assertThat(allowed(StoredList.attach(TEXT, List.of(StoredList.of(Prefixes.of(List.of(), FILE))))))
                 .isEmpty();

@@ -5,7 +5,6 @@ import io.weir.admin.ManagedNode;
 import io.weir.admin.Refusal;
 import io.weir.model.Desired;
 import io.weir.model.Destination;
-import io.weir.model.Endpoint;
 import io.weir.model.Group;
 import io.weir.model.Proxy;
 import io.weir.model.Target;
@@ -28,9 +27,9 @@ record OneTargetRoutes(ManagedNode node) {
                         weighted(Route.post(PATH, "Add a target, as a revision"))
                                 .by(request -> change(request, this::added)),
                         weighted(Route.put(PATH, "Give a target another weight, as a revision"))
-                                .by(request -> change(request, OneTargetRoutes::reweighted)),
+                                .by(request -> change(request, this::reweighted)),
                         Route.delete(PATH, "Remove a target, as a revision")
-                                .by(request -> change(request, OneTargetRoutes::removed)))
+                                .by(request -> change(request, this::removed)))
                 .map(route -> route.with("name", "of the proxy")
                         .with("target", "as in the file, or its :name")
                         .answers(Shape.of(RevisionRoutes.RevisionResultView.class)))
@@ -73,10 +72,7 @@ record OneTargetRoutes(ManagedNode node) {
 
     private List<Target> added(Request request, Proxy proxy) {
         List<Target> others = proxy.defaultGroup().targets();
-        Target target = node.config()
-                .group(request.path("target"), ProxyRoutes.settings(node), proxy)
-                .targets()
-                .getFirst();
+        Target target = parsed(request.path("target"), proxy);
         if (others.stream().anyMatch(other -> other.destination().equals(target.destination()))) {
             throw new Refusal(
                     409,
@@ -93,7 +89,7 @@ record OneTargetRoutes(ManagedNode node) {
                 .toList();
     }
 
-    private static List<Target> reweighted(Request request, Proxy proxy) {
+    private List<Target> reweighted(Request request, Proxy proxy) {
         Target named = named(request, proxy);
         Target next = new Target(
                 named.destination(),
@@ -104,7 +100,7 @@ record OneTargetRoutes(ManagedNode node) {
                 .toList();
     }
 
-    private static List<Target> removed(Request request, Proxy proxy) {
+    private List<Target> removed(Request request, Proxy proxy) {
         Target named = named(request, proxy);
         return proxy.defaultGroup().targets().stream()
                 .filter(target -> !target.equals(named))
@@ -115,9 +111,9 @@ record OneTargetRoutes(ManagedNode node) {
         return request.wholeQuery("weight", 0, MAX_WEIGHT);
     }
 
-    private static Target named(Request request, Proxy proxy) {
+    private Target named(Request request, Proxy proxy) {
         String text = request.path("target");
-        String canonical = canonical(text);
+        String canonical = canonical(text, proxy);
         Group group = proxy.defaultGroup();
         return group.targets().stream()
                 .filter(target -> target.destination().text().equalsIgnoreCase(canonical)
@@ -130,11 +126,18 @@ record OneTargetRoutes(ManagedNode node) {
                                 + ": write it as 'weir history current' does"));
     }
 
-    /** An IPv6 address has many spellings, and a caller must not be told that a target is gone because of one. */
-    private static String canonical(String text) {
+    private Target parsed(String text, Proxy proxy) {
+        return node.config()
+                .group(text, ProxyRoutes.settings(node), proxy)
+                .targets()
+                .getFirst();
+    }
+
+    /** Each spelling that adds a target also finds it, or a caller would be told that it is gone. A file leaves the port "any" out. */
+    private String canonical(String text, Proxy proxy) {
         try {
-            return Endpoint.parseTarget(text).toString();
-        } catch (IllegalArgumentException name) {
+            return parsed(text.replaceFirst(":any$", ""), proxy).destination().text();
+        } catch (Refusal name) {
             return text;
         }
     }

@@ -5,6 +5,7 @@ import io.javalin.http.HandlerType;
 import io.weir.admin.Refusal;
 import io.weir.admin.routes.Route.Access;
 import io.weir.admin.views.Json;
+import io.weir.model.Heap;
 import io.weir.model.HeapShare;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -23,6 +24,9 @@ public final class Request implements AutoCloseable {
 
     /** Enough for ten thousand proxies with a route each. */
     public static final int MAX_BODY = 4 << 20;
+
+    /** A revision has up to 16 MiB with its lists, and JSON adds escapes. Reading it takes several times its size of the heap. */
+    static final int MAX_REVISION_BODY = Math.clamp(Heap.LIMIT / 16, MAX_BODY, 24 << 20);
 
     /** A smaller body never waits for the heap, so that a drain does not queue behind whole configurations. */
     private static final int SMALL_BODY = 4 << 10;
@@ -137,7 +141,11 @@ public final class Request implements AutoCloseable {
     }
 
     Fields fields() {
-        return new Fields(body());
+        return fields(MAX_BODY);
+    }
+
+    Fields fields(int maxBytes) {
+        return new Fields(body(maxBytes));
     }
 
     /**
@@ -146,12 +154,16 @@ public final class Request implements AutoCloseable {
      * @throws Refusal if the body is not JSON, or too large
      */
     Object body() {
+        return body(MAX_BODY);
+    }
+
+    private Object body(int maxBytes) {
         String type = Optional.ofNullable(context.contentType()).orElse("");
         if (!type.split(";", 2)[0].strip().equalsIgnoreCase("application/json")) {
             throw new Refusal(415, "unsupported-media-type", "send the body as Content-Type: application/json");
         }
         try (InputStream in = context.bodyInputStream()) {
-            return Json.plain(whole(in));
+            return Json.plain(whole(in, maxBytes));
         } catch (IOException gone) {
             throw cutOff();
         }
@@ -167,7 +179,7 @@ public final class Request implements AutoCloseable {
             return;
         }
         try (InputStream in = context.bodyInputStream()) {
-            String text = new String(whole(in), StandardCharsets.UTF_8).strip();
+            String text = new String(whole(in, MAX_BODY), StandardCharsets.UTF_8).strip();
             if (!text.isEmpty() && !text.matches("\\{\\s*}|null")) {
                 throw Refusal.invalid("", "this path takes no body: leave it out, or say it in the query");
             }
@@ -183,7 +195,7 @@ public final class Request implements AutoCloseable {
     /**
      * Reads the body within a total time. The idle timeout is not enough: a caller who sends single bytes would never reach it.
      */
-    private byte[] whole(InputStream in) throws IOException {
+    private byte[] whole(InputStream in, int maxBytes) throws IOException {
         long start = System.nanoTime();
         ByteArrayOutputStream body = new ByteArrayOutputStream();
         byte[] part = new byte[8192];
@@ -191,12 +203,12 @@ public final class Request implements AutoCloseable {
             if (body.size() <= SMALL_BODY && body.size() + read > SMALL_BODY) {
                 long waitingSince = System.nanoTime();
                 long length = context.req().getContentLengthLong();
-                leases.add(admission.body(length < 0 ? MAX_BODY : Math.min(length, MAX_BODY)));
+                leases.add(admission.body(length < 0 ? maxBytes : Math.min(length, maxBytes)));
                 start += System.nanoTime() - waitingSince;
             }
             body.write(part, 0, read);
-            if (body.size() > MAX_BODY) {
-                throw new Refusal(413, "body-too-large", "a body has at most " + MAX_BODY + " bytes");
+            if (body.size() > maxBytes) {
+                throw new Refusal(413, "body-too-large", "a body has at most " + maxBytes + " bytes");
             }
             if (System.nanoTime() - start > PATIENCE.toNanos()) {
                 throw new Refusal(408, "body-too-slow", "a body comes within " + PATIENCE.toSeconds() + " seconds");

@@ -154,7 +154,7 @@ record RevisionRoutes(ManagedNode node) {
     }
 
     private Answer apply(Request request) {
-        Fields fields = request.fields();
+        Fields fields = request.fields(Request.MAX_REVISION_BODY);
         Revisions.Draft draft = new Revisions.Draft(
                 fields.text("name", "write what errors and the history call it").orElse("the text"),
                 fields.requiredText("text", "write a configuration in EDN"),

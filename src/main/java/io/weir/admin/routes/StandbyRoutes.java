@@ -17,6 +17,12 @@ record StandbyRoutes(ManagedNode node) {
                 : "; but connections in full NAT that began here get their answers through this host, and end with it";
     }
 
+    private String untilReboot() {
+        return node.standby().endsWithReboot()
+                ? "; the standby ends with the next reboot, because the state directory cannot be written"
+                : "";
+    }
+
     List<Route> routes() {
         ManagedNode.Standby standby = node.standby();
         return List.of(
@@ -31,9 +37,12 @@ record StandbyRoutes(ManagedNode node) {
                                 "hand over even if no other node can carry the connections on",
                                 Shape.of(boolean.class))
                         .by(request -> Answer.ok(standby.begin(request.flag("force"))
-                                .map(why -> new Answer.Done(false, "this node is in standby, but " + why))
+                                .map(why ->
+                                        new Answer.Done(false, "this node is in standby, but " + why + untilReboot()))
                                 .orElse(new Answer.Done(
-                                        true, "this node is in standby, and the VIPs have left it" + answersLeft())))),
+                                        true,
+                                        "this node is in standby, and the VIPs have left it" + answersLeft()
+                                                + untilReboot())))),
                 Route.delete("standby", "Take part again").by(request -> {
                     standby.end();
                     return Answer.done("this node takes part again as soon as it is ready");

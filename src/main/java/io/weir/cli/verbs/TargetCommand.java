@@ -2,8 +2,11 @@
 package io.weir.cli.verbs;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
+import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
+import io.weir.model.TargetName;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -49,6 +52,9 @@ final class TargetCommand extends RevisingCommand {
         if (!what.matches(weight == null ? "add|remove" : "add|weight")) {
             throw misuse("write 'add PROXY TARGET [WEIGHT]', 'remove PROXY TARGET' or 'weight PROXY TARGET WEIGHT'");
         }
+        if (ifNeeded && what.equals("remove")) {
+            requireTargets(target.replaceFirst(":any$", "")); // a malformed target would count as removed
+        }
     }
 
     @Override
@@ -69,7 +75,22 @@ final class TargetCommand extends RevisingCommand {
     }
 
     private JsonNode removeIfNeeded(NodeClient node, String path) {
-        return node.callUnless("unknown-target", "DELETE", path)
-                .orElseGet(() -> unchanged("the :default-target of " + proxy + " has no " + target));
+        return node.callUnless("unknown-target", "DELETE", path).orElseGet(() -> {
+            requirePort(node);
+            return unchanged("the :default-target of " + proxy + " has no " + target);
+        });
+    }
+
+    /** {@code weir drain} takes a host for all its ports, so a caller who leaves the port out must not conclude that the host is removed. */
+    private void requirePort(NodeClient node) {
+        String host = TargetName.of(target).map(TargetName::text).orElse(target);
+        for (JsonNode present : node.get(NodeClient.path("proxies", proxy)).path("targets")) {
+            String id = present.path("target-id").asText();
+            if (id.replaceAll("^\\[|]?:[^:]*$", "").equalsIgnoreCase(host)) {
+                throw new CommandFailure(
+                        ExitCode.FAILED,
+                        "nothing has changed: " + proxy + " has " + id + "; write the target with its port");
+            }
+        }
     }
 }

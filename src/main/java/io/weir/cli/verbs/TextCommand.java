@@ -21,6 +21,10 @@ abstract class TextCommand extends RevisingCommand {
 
     private static final Pattern MARKED = Pattern.compile("^\\h*" + MARK + "(\\S+)\\h*(\\R|\\z)", Pattern.MULTILINE);
 
+    /** A string, a comment, or in group 1 a control character between tokens, such as a form feed. */
+    private static final Pattern CONTROL_AS_BLANK =
+            Pattern.compile("\"(?:[^\"\\\\]++|\\\\.)*+\"|;[^\\r\\n]*+|([\\x00-\\x1f&&[^\\t\\r\\n]])");
+
     private final CommandServices services;
 
     @Option(names = "--yes", description = "Apply without a question")
@@ -44,9 +48,14 @@ abstract class TextCommand extends RevisingCommand {
         return marked(revision, "");
     }
 
-    /** With the content of the lists of clients, which a backup needs and an editor does not. */
+    /**
+     * With the content of the lists of clients, which a backup needs and an editor does not. Control characters between tokens become
+     * spaces, because their escapes in the output would not be valid EDN there.
+     */
     static String markedWithLists(JsonNode revision) {
-        return marked(revision, revision.path("lists").asText());
+        return CONTROL_AS_BLANK
+                .matcher(marked(revision, revision.path("lists").asText()))
+                .replaceAll(match -> match.start(1) < 0 ? "$0" : " ");
     }
 
     private static String marked(JsonNode revision, String lists) {

@@ -5,16 +5,20 @@ import io.weir.cli.CommandFailure;
 import io.weir.cli.ExitCode;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options that give the token of an invitation. */
 final class TokenOptions {
 
-    private static final int MAX_LINE = 1024;
+    private static final int MAX_BYTES = 4096;
+
+    /** Alone, or anywhere in the output of {@code weir cluster invite}. */
+    private static final Pattern TOKEN = Pattern.compile("(?<!\\p{Alnum})\\p{XDigit}{64}(?!\\p{Alnum})");
 
     @Option(
             names = "--token",
@@ -42,10 +46,10 @@ final class TokenOptions {
         }
         try {
             if (file.toString().equals("-")) {
-                return lastWord(System.in);
+                return firstToken(System.in);
             }
             try (InputStream in = Files.newInputStream(file)) {
-                return lastWord(in);
+                return firstToken(in);
             }
         } catch (IOException unreadable) {
             throw new CommandFailure(
@@ -55,14 +59,24 @@ final class TokenOptions {
         }
     }
 
-    /** Takes the token alone, or the whole line of {@code weir cluster invite}. Later lines stay unread: they answer questions. */
-    private static String lastWord(InputStream in) throws IOException {
-        byte[] line = new byte[MAX_LINE];
-        int length = 0;
-        for (int next = in.read(); next >= 0 && next != '\n' && length < MAX_LINE; next = in.read()) {
-            line[length++] = (byte) next;
+    /** Reads no further than the line with the token, because standard input may be a terminal on which questions follow. */
+    private static String firstToken(InputStream in) throws IOException {
+        StringBuilder text = new StringBuilder();
+        for (int count = 0; count < MAX_BYTES; count++) {
+            int next = in.read();
+            if (next < 0 || (next == '\n' && TOKEN.matcher(text).find())) {
+                break;
+            }
+            if (next != 0) { // without its zeros, a token in UTF-16 reads as ASCII
+                text.append((char) next);
+            }
         }
-        String text = new String(line, 0, length, StandardCharsets.UTF_8).strip();
-        return text.substring(text.lastIndexOf(' ') + 1);
+        Matcher token = TOKEN.matcher(text);
+        if (!token.find()) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    "--token-file has no token: 'weir cluster invite' prints one of 64 hexadecimal digits");
+        }
+        return token.group();
     }
 }
