@@ -34,9 +34,9 @@ for block in 1 2 3 4 5 6; do
 done
 
 follow recovery 1
-type_on lb-1 "weir target remove web 192.0.2.22:80"
+type_on lb-1 "weir target remove web 192.0.2.22:8080"
 follow recovery 2
-type_on lb-2 "weir status | grep -F 192.0.2.22:80"
+type_on lb-2 "weir status | grep -F 192.0.2.22:8080"
 follow recovery 3
 replace_machine lb-1 251 clients
 follow recovery 4
