@@ -71,7 +71,11 @@ abstract class TextCommand extends RevisingCommand {
 
     /** @return whether nothing is left to apply */
     final boolean apply(NodeClient node, Path file, String name) {
-        Matcher mark = MARKED.matcher(services.text(file));
+        String text = services.text(file);
+        if (text.isBlank()) {
+            throw misuse("nothing has changed, because " + file + " is empty; a configuration is a map {:proxies […]}");
+        }
+        Matcher mark = MARKED.matcher(text);
         Map<String, Object> body = new HashMap<>(Map.of("name", name));
         if (mark.find() && !isRestore()) {
             body.put("parent", mark.group(1));

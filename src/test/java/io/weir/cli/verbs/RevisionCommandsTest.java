@@ -101,6 +101,14 @@ class RevisionCommandsTest extends NodeCommandFixture {
     }
 
     @Test
+    void an_empty_backup_is_refused_by_its_name() throws IOException {
+        Path backup = Files.createFile(directory.resolve("backup.edn"));
+
+        assertThat(run("apply", "--restore", backup.toString(), "--yes")).isEqualTo(ExitCode.USAGE);
+        assertThat(err.toString()).contains(backup + " is empty");
+    }
+
+    @Test
     void a_forced_standby_says_if_it_ends_with_the_next_reboot() {
         run("standby", "--force");
         assertThat(out.toString()).contains("is in standby").doesNotContain("reboot");
