@@ -11,8 +11,8 @@
 #include "packet/rewrite.h"
 
 /*
- * A target cannot answer a client with its own address, nor one that uses a loopback address of this host. But between two loopback
- * addresses every packet passes the loopback interface, even if they are the same.
+ * In NAT, replies must pass the data path. They do not if the client has the target's address, or a loopback address of this host.
+ * The exception is a loopback client with a loopback target: all their packets pass the loopback interface, even with equal addresses.
  */
 static __always_inline bool nat_can_answer(const struct target *target, const __be32 *client)
 {

@@ -33,7 +33,7 @@ debian_root() {
     touch "$root/.complete"
 }
 
-# Adds HAProxy, not enabled, to the Debian of all machines.
+# Installs HAProxy in the root file system of all machines, with its service disabled.
 add_haproxy() {
     [[ -e $ROOT_OF_MACHINES/usr/sbin/haproxy ]] || chroot "$ROOT_OF_MACHINES" sh -ec \
         'DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends haproxy; systemctl disable -q haproxy' >/dev/null
@@ -120,7 +120,7 @@ kill_machine() {
     umount "$MACHINES/$1/bpf"
 }
 
-# Ends a machine for good, and boots one with an empty disk and new network interfaces in its place. Takes the arguments of boot.
+# Destroys a machine, and boots one with an empty disk and new network interfaces in its place. Takes the arguments of boot.
 replace_machine() {
     kill_machine "$1"
     ip -n "$SWITCH" link delete "$1-clients" 2>/dev/null || true

@@ -3,9 +3,9 @@
     traffic.py server NAME PORT       greets each connection with NAME and the source address, then echoes
     traffic.py clients ADDRESS…       the balancers' own addresses: connections from these went through HAProxy, all others through Weir
 
-The clients open a connection to each service every 50 ms, and exchange lines over ten lasting ones. They read commands from stdin:
+The clients open a connection to each service every 50 ms, and exchange lines over ten long-lived connections. They read commands from stdin:
 
-    start IP:PORT, stop IP:PORT       use a service, or no longer
+    start IP:PORT, stop IP:PORT       start or stop the traffic to a service
     verify FILE                       once every connection has worked again, prints the outages so far and creates the file
     allow-loss                        from now on, Weir may lose connections
     end                               prints a summary; exits with 1 after a long outage or a connection that Weir lost
@@ -23,7 +23,7 @@ INTERVAL_SECONDS = 0.05
 SHORTEST_OUTAGE_SECONDS = 0.25
 LONGEST_OUTAGE_SECONDS = 3
 TIMEOUT_SECONDS = 10
-LASTING_CONNECTIONS = 10
+LONG_LIVED_CONNECTIONS = 10
 
 
 async def serve(name, port):
@@ -125,7 +125,7 @@ class Clients:
             await asyncio.sleep(INTERVAL_SECONDS)
 
     def start(self, service):
-        clients = [f"connection {number}" for number in range(LASTING_CONNECTIONS)]
+        clients = [f"connection {number}" for number in range(LONG_LIVED_CONNECTIONS)]
         self.last_success.update({(service, client): time.monotonic() for client in ["new connections", *clients]})
         work = [self.open_new_connections(service), *(self.keep_connection(service, client) for client in clients)]
         self.tasks[service] = [asyncio.create_task(each) for each in work]

@@ -111,7 +111,7 @@ final class Daemon implements CommandServices.RunningNode {
         systemd = SystemdNotifier.ofThisProcess(() -> NodeSummary.of(loadBalancer.status()), loadBalancer::works);
     }
 
-    /** Revisions store their own lists. */
+    /** Saves the lists of clients for the next start. A node with revisions has them in its revisions instead. */
     private void keepLists() {
         configuration()
                 .filter(desired -> source.isPresent() && !desired.settings().revisions())
@@ -133,7 +133,7 @@ final class Daemon implements CommandServices.RunningNode {
         requests.request("the file has changed");
     }
 
-    /** Requests a reload if the file has changed during the start. A list that differs from its file is no such change. */
+    /** Requests a reload if the file has changed during the start. Differences in the content of lists of clients are ignored. */
     private void reloadIfChanged(ConfigSource from) {
         try {
             if (reload.preview(from.read()).stream()

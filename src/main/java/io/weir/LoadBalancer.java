@@ -124,11 +124,15 @@ public final class LoadBalancer implements Operations {
     private final AtomicBoolean closed = new AtomicBoolean();
 
     /**
-     * @param resources gets everything that is opened, also if this constructor fails
-     * @param excused host names that need no address
+     * @param resources collects everything that is opened, so that the caller can close it if this constructor fails
+     * @param optionalHosts host names that may be unresolved at this start
      */
     private LoadBalancer(
-            PinOwnership pins, OpenResources resources, Desired desired, Optional<Path> file, Set<String> excused) {
+            PinOwnership pins,
+            OpenResources resources,
+            Desired desired,
+            Optional<Path> file,
+            Set<String> optionalHosts) {
         this.pins = pins;
         this.resources = resources;
         this.clusterService = ClusterService.of(desired.settings());
@@ -202,8 +206,8 @@ public final class LoadBalancer implements Operations {
                 () -> cluster().status(),
                 Version.text());
         dataplane.awaitPrograms();
-        local.allowUnresolved(excused);
-        probes.start(desired, excused);
+        local.allowUnresolved(optionalHosts);
+        probes.start(desired, optionalHosts);
         keeper.restore(desired, inherited, probes::resolve);
     }
 
@@ -246,7 +250,7 @@ public final class LoadBalancer implements Operations {
                     resources,
                     desired,
                     file,
-                    stored.map(StoredRevisions::excused).orElse(Set.of()));
+                    stored.map(StoredRevisions::optionalHosts).orElse(Set.of()));
             loadBalancer.apply(desired);
             loadBalancer.requireListening();
             loadBalancer.statistics.start();
@@ -383,7 +387,7 @@ public final class LoadBalancer implements Operations {
 
     /** Why a restart would forget something, or why the last one has. */
     Optional<String> stateTrouble() {
-        return keeper.trouble().or(() -> revisions().flatMap(RevisionService::storageTrouble));
+        return keeper.trouble().or(() -> revisions().flatMap(RevisionService::storageError));
     }
 
     /** The targets whose checks have other results on peers than here. */

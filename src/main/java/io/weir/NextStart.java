@@ -16,15 +16,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** What the node of a file would serve after its next start, for {@code weir check} and {@code weir doctor}. */
+/** The configuration that a node would serve after its next start, for {@code weir check} and {@code weir doctor}. */
 final class NextStart {
 
     private NextStart() {}
 
     /**
-     * @param own the content of the file
+     * @param own the content of the node's configuration file
      * @throws ConfigException if the stored revision cannot run
-     * @throws CommandFailure if it is lost
+     * @throws CommandFailure if the stored revision is lost
      */
     static Configuration of(Configuration own, Path file) {
         Desired desired = own.desired();
@@ -32,7 +32,7 @@ final class NextStart {
             return StoredRevisions.exist(desired.settings().pinPath()) ? withRevision(own, file) : own;
         }
         return Files.isRegularFile(file) && !StoredList.usedBy(desired).isEmpty()
-                ? with(own, desired, NodeFile.atStart(file).keptLists(), List.of())
+                ? with(own, desired, NodeFile.atStart(file).listWarnings(), List.of())
                 : own;
     }
 

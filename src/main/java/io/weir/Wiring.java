@@ -79,8 +79,8 @@ final class Wiring implements CommandServices {
     private final WarmUp warmUp = new WarmUp();
     private final Map<Desired, TrialLoad> trials = new IdentityHashMap<>();
 
-    /** Why the start has not taken lists of clients from their files. */
-    private List<String> keptLists = List.of();
+    /** A warning for each list of clients whose file was unusable at startup. */
+    private List<String> listWarnings = List.of();
 
     @Override
     public void expectStart() {
@@ -95,8 +95,8 @@ final class Wiring implements CommandServices {
     @Override
     public Configuration loadForStart(Path file) {
         NodeFile read = checked(() -> NodeFile.atStart(file));
-        keptLists = read.keptLists();
-        return configuration(read.content(), read.keptLists());
+        listWarnings = read.listWarnings();
+        return configuration(read.content(), read.listWarnings());
     }
 
     private Configuration configuration(ConfigFile read, List<String> moreWarnings) {
@@ -264,8 +264,8 @@ final class Wiring implements CommandServices {
                             : CompletableFuture.completedFuture(null);
             LoadBalancer loadBalancer = started(request);
             classes.exceptionally(_ -> null).join(); // the server's own start reports what fails
-            if (!keptLists.isEmpty()) {
-                loadBalancer.reloads().failed(ReloadCounts.Result.REFUSED, keptLists);
+            if (!listWarnings.isEmpty()) {
+                loadBalancer.reloads().failed(ReloadCounts.Result.REFUSED, listWarnings);
             }
             Daemon daemon = new Daemon(loadBalancer, request);
             NodeRecord.write(request.file(), NodeLocation.of(desired.settings()));

@@ -128,7 +128,7 @@ class RefusedReloadTest extends ReloadFixture {
     }
 
     @Test
-    void a_refused_request_is_counted_but_only_a_refused_file_raises_the_alarm() {
+    void a_refused_request_is_counted_but_only_a_refused_file_raises_reload_failed() {
         AdminReload admin = new AdminReload(reload, new ConfigSource(file, false));
 
         assertThatThrownBy(() -> admin.sent(Map.of("proxies", 5), false)).isInstanceOf(Refusal.class);

@@ -28,7 +28,7 @@ public interface ConfigCodec {
     /** The whole configuration, without secrets. */
     Map<String, Object> tree(Desired desired);
 
-    /** The same without the arguments of programs, for callers who may only read. */
+    /** As {@link #tree}, but hides the arguments of {@code :commands}. For callers with the read-only key. */
     Map<String, Object> readOnlyTree(Desired desired);
 
     Map<String, Object> tree(Proxy proxy);

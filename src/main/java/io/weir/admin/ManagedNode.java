@@ -73,7 +73,7 @@ public record ManagedNode(
         RefusedCalls refused,
         String version) {
 
-    /** Changes one weight, and leaves the rest of the group as it is at that moment. */
+    /** Changes one weight atomically, so that concurrent changes to the group are preserved. */
     @FunctionalInterface
     public interface Weights {
         /** Without a source and a host name, the target is in the proxy's default group. */
@@ -85,7 +85,7 @@ public record ManagedNode(
 
         boolean isOn();
 
-        /** Whether the disk has refused to store a forced standby. */
+        /** Whether a forced standby could not be written to disk, and so ends with the next reboot. */
         boolean endsWithReboot();
 
         /**

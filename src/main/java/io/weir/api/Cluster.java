@@ -80,7 +80,7 @@ public interface Cluster {
     void broadcast(Decision decision);
 
     /**
-     * Removes a node that is dead or has left from the lists of this node and its living peers, which ends the outage about it.
+     * Removes a node that is dead or has left from the member lists of this node and its running peers, which clears {@code peer_dead}.
      * Refused with NOT_NOW for any other node. The default is for programs that implemented an earlier version of this interface:
      * it refuses with UNSUPPORTED.
      */

@@ -59,10 +59,10 @@ final class NameLookups implements AutoCloseable {
     /**
      * Resolves the names of the first configuration, and waits for the results.
      *
-     * @param excused required names that need no address this time
+     * @param optionalHosts host names that may be unresolved at this start, although the configuration requires them
      * @throws RefusedException if a required name has no address, neither from a server nor from the cache file
      */
-    void start(Desired desired, Set<String> excused) {
+    void start(Desired desired, Set<String> optionalHosts) {
         watch.start().setRoom(AddressRoom.of(desired, Heap.LIMIT));
         watch.keep(desired.proxies().stream()
                 .flatMap(proxy -> proxy.sourceRoutes().stream())
@@ -84,11 +84,11 @@ final class NameLookups implements AutoCloseable {
                 .forEach(name -> requireAddress(name, unresolved));
         unresolved.forEach((host, why) -> {
             if (!required.contains(host)) {
-                LOG.warn("{}; it is optional, and is looked up again", why);
+                LOG.warn("{}; the target is optional, so the node starts and retries the lookup", why);
             }
         });
         unresolved.keySet().retainAll(required);
-        unresolved.keySet().removeAll(excused);
+        unresolved.keySet().removeAll(optionalHosts);
         if (!unresolved.isEmpty()) {
             throw RefusedException.unresolved(unresolved);
         }

@@ -76,9 +76,9 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         return start(desired, Set.of());
     }
 
-    /** @param excused names that need no address */
-    public TargetProbes start(Desired desired, Set<String> excused) {
-        names.start(desired, excused);
+    /** @param optionalHosts host names that may be unresolved at this start */
+    public TargetProbes start(Desired desired, Set<String> optionalHosts) {
+        names.start(desired, optionalHosts);
         checks.start();
         follower.start();
         return this;

@@ -47,12 +47,12 @@ public interface CommandServices {
     /** Reads and validates a configuration file. */
     Configuration load(Path file);
 
-    /** As {@link #load}, but a list of clients whose file is missing, wrong or empty keeps the content that was in force. */
+    /** As {@link #load}, but a list of clients whose file is missing, invalid or empty keeps its previous content. */
     default Configuration loadForStart(Path file) {
         return load(file);
     }
 
-    /** As {@link #load}, but for what the node would serve, which may be a stored revision. It also fails as a start would if the data path has no room for it. That takes longer. */
+    /** As {@link #load}, but returns the configuration that the node would serve, which may be a stored revision. It is slower, because it also checks that the configuration fits into the data path. */
     default Configuration check(Path file) {
         return load(file);
     }
@@ -135,7 +135,7 @@ public interface CommandServices {
     /** Writes the record of what {@code weir setup} has changed. */
     void writeRecord(Path file, String text);
 
-    /** Runs a command of this host, such as {@code systemctl}. Returns what went wrong; empty if the command has succeeded. */
+    /** Runs a command of this host, such as {@code systemctl}. Returns an error message; empty on success. */
     Optional<String> run(List<String> command);
 
     /** Writes a file that only root and the service may read. */

@@ -58,7 +58,7 @@ final class Aliases {
                 .orElse(called);
     }
 
-    /** The own address of the node that answered at this address last, even if it is dead; otherwise the same. */
+    /** The advertised address of the node that last answered at an address, even if it is dead. Returns the argument if none has. */
     synchronized PeerAddress lastOwner(PeerAddress called) {
         return Optional.ofNullable(aliases.get(called)).map(Alias::own).orElse(called);
     }

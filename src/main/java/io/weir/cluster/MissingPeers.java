@@ -50,7 +50,7 @@ final class MissingPeers {
         seeds.stream().filter(isOfPeer).forEach(forgottenSeeds::add);
     }
 
-    /** Expects forgotten seeds again, because a peer has them. */
+    /** Expects forgotten seeds again, because a peer now has these addresses. */
     synchronized void expect(Predicate<PeerAddress> isOfPeer) {
         forgottenSeeds.removeIf(isOfPeer);
     }

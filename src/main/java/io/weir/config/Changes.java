@@ -156,7 +156,7 @@ public final class Changes {
                 .map(written -> Secrets.PATHS.contains(path) ? "***" : ConfigText.line(shown(path, written)));
     }
 
-    /** Changes reach the log, and callers with the read-only key. */
+    /** Hides the arguments of programs, because changes are logged and shown to callers with the read-only key. */
     private static Object shown(String path, Object value) {
         return switch (value) {
             case Map<?, ?> commands when path.equals(Secrets.COMMANDS) -> Secrets.withoutArguments(commands);

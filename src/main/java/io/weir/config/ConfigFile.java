@@ -104,7 +104,7 @@ public final class ConfigFile {
         return FileText.of(file);
     }
 
-    /** The same for a saved revision, which with its lists of clients can have twice the size. */
+    /** Reads the text of a saved revision. The size limit is doubled, because the text includes its lists of clients. */
     public static String revisionText(Path file) {
         return FileText.of(file, 2 * FileText.MAX_BYTES);
     }

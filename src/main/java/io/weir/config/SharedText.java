@@ -91,7 +91,7 @@ public final class SharedText {
     }
 
     /**
-     * The same, but a list that the text does not store is read from its file only if it is not known.
+     * Parses a shared text. Each list of clients comes from the text, or else from {@code known}, or else from its file.
      *
      * @param known lists that the node has already, by file
      */

@@ -30,11 +30,11 @@ import java.util.stream.Stream;
  *
  * <pre>;; weir-list 1 FILE NODE TIME CHECKSUM DATA</pre>
  *
- * The line is an EDN comment, so versions that do not know it store it, send it and keep it through their own changes. FILE and NODE
+ * The line is an EDN comment, so older versions store and replicate it, and preserve it when they edit the text. FILE and NODE
  * are URL-encoded.
  *
  * @param node the node that read the file; empty if unknown
- * @param readAt when it did, in milliseconds since 1970; 0 if unknown
+ * @param readAt when the file was read, in milliseconds since 1970; 0 if unknown
  * @param data Base64 of the prefixes. Each is a byte with its length (plus 33 for IPv6) and the address bytes within that length.
  */
 public record StoredList(Path file, String node, long readAt, long checksum, String data) {
@@ -43,7 +43,7 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
     private static final Pattern LINE = Pattern.compile("^\\h*+;; weir-list [0-9]+ .*\\R?", Pattern.MULTILINE);
     private static final int IPV6 = 33;
 
-    /** Without an origin, the line is the same on all nodes that have the same file. */
+    /** Omits the node and the time, so that all nodes with the same file produce the same line. */
     public static StoredList of(Prefixes list) {
         return of(list, "", 0);
     }
@@ -87,7 +87,7 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
     /**
      * The lists that a text stores, by file.
      *
-     * @param name of the text, for errors
+     * @param name the text's name in error messages
      * @throws ConfigException if a line is malformed or of a later format
      */
     public static Map<Path, StoredList> in(String text, String name) {
@@ -121,12 +121,12 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
                 words.length > 4 ? words[4] : "");
     }
 
-    /** A text without its stored lists. */
+    /** Removes the stored lists from a text. */
     public static String strip(String text) {
         return LINE.matcher(text).replaceAll("");
     }
 
-    /** A text with exactly these lists, at its end. */
+    /** Replaces the stored lists of a text with the given ones, which are appended. */
     public static String attach(String text, Collection<StoredList> lists) {
         String plain = strip(text);
         return plain

@@ -35,7 +35,7 @@ public record FlowRecord(
         Optional<DirectReturn> directReturn,
         CloseFlags closeFlags) {
 
-    /** Whether peers get it. Every host has the loopback addresses, so a peer could have another flow with the same key. */
+    /** Whether the flow is replicated to peers. Flows of loopback clients are not. Every host has the loopback addresses, so a peer could have another flow with the same key. */
     public boolean isReplicated() {
         return !client.address().isLoopback();
     }

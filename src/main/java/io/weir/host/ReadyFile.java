@@ -74,8 +74,8 @@ public final class ReadyFile implements AutoCloseable {
     }
 
     /**
-     * Removes the file of a node that forwarded nothing, such as the one that the package starts. Its {@code ready} says nothing about
-     * peers. Must be called before the data path is attached, because {@code weir-ready} needs only the links and this file.
+     * Removes the ready file if no data path is attached. A node without proxies, such as the one that the package starts, is ready
+     * without synchronizing with peers, so the next node must not inherit that state. Must be called before the data path is attached, because {@code weir-ready} needs only the links and this file.
      */
     public static void removeUnlessAttached(Path pinPath) {
         if (!new PinDirectory(pinPath).hasLinks()) {

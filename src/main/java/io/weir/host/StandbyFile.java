@@ -10,7 +10,7 @@ import java.nio.file.Path;
 /**
  * The file whose presence keeps a node in standby, also after a reboot. It is empty, so that a full disk has room for it.
  *
- * @param untilReboot takes its place if the disk refuses even that
+ * @param untilReboot the fallback in the runtime directory, used if {@code path} cannot be created
  */
 public record StandbyFile(Path path, Path untilReboot) {
 

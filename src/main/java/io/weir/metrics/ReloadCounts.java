@@ -56,7 +56,7 @@ public final class ReloadCounts {
                 + (result == Result.REFUSED ? "; correct the file" : "; remove the cause") + ", then 'weir reload'");
     }
 
-    /** Counts a failure that leaves nothing to correct on this node. */
+    /** Counts a failed request without raising {@code reload_failed}, because the node's file is not at fault. */
     public synchronized void failedForCaller(Result result) {
         counts.merge(result, 1L, Long::sum);
     }

@@ -47,12 +47,12 @@ public record Group(List<Target> targets) {
                 : options().getOrDefault(target.destination(), TargetOptions.NONE);
     }
 
-    /** The host names that need no address when a node starts or a configuration is applied. */
+    /** The host names that may be unresolved when a node starts or a configuration is applied. */
     public Set<Destination> optional() {
         return AnnotatedList.note(targets, Set.of());
     }
 
-    /** @param optional addresses, and names that are not in this group, are ignored */
+    /** @param optional the targets to mark as optional. IP addresses, and names that are not in this group, are ignored */
     public Group withOptional(Set<Destination> optional) {
         Set<Destination> own = targets.stream()
                 .map(Target::destination)

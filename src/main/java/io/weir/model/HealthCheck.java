@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
  * @param type the kind of check
  * @param path of the HTTP request
  * @param interval between two checks
- * @param timeout of one check; it may exceed the interval, and the checks of a target never overlap
+ * @param timeout the time limit of one check; it may exceed the interval, and the checks of a target never overlap
  * @param healthyThreshold how many successes in a row make the target healthy
  * @param unhealthyThreshold how many failures in a row make the target unhealthy
  * @param expectedCodes the HTTP statuses that count as a success
@@ -72,7 +72,7 @@ public record HealthCheck(
         return withCodes(AnnotatedList.of(expectedCodes, options, CheckOptions.NONE));
     }
 
-    /** Whether the check begins with a PROXY header. Empty: if its proxy sends one, and the check uses the served port. */
+    /** Whether the check begins with a PROXY header. Empty for the default: a header is sent if the proxy sends one and the check uses the target's port. */
     public Optional<Boolean> proxyProtocol() {
         return AnnotatedList.note(expectedCodes, Optional.empty());
     }

@@ -116,7 +116,7 @@ public record Proxy(
                 .orElse(settings.control().loadBalancing().algorithm());
     }
 
-    /** These interfaces of its listener, and with {@link ProxyOption#LOCAL_CLIENTS} the loopback interface. */
+    /** Adds the loopback interface to the given interfaces if {@link ProxyOption#LOCAL_CLIENTS} is set. */
     public List<String> withLoopback(List<String> interfaces) {
         return option(ProxyOption.LOCAL_CLIENTS) && !interfaces.contains("lo")
                 ? Stream.concat(interfaces.stream(), Stream.of("lo")).toList()

@@ -27,7 +27,7 @@ public final class ProxyOption<T> {
     public static final ProxyOption<WhenNoName> WHEN_NO_NAME =
             new ProxyOption<>("whenNoName", WhenNoName.DEFAULT, _ -> {});
 
-    /** Whether programs on this host are served too: at the listener's addresses, and without any also at 127.0.0.1 and ::1. */
+    /** Whether programs on this host are served too: at the listener's addresses, and also at 127.0.0.1 and ::1 if it has no address. */
     public static final ProxyOption<Boolean> LOCAL_CLIENTS = new ProxyOption<>("localClients", false, _ -> {});
 
     /** How packets reach the targets. */

@@ -68,8 +68,7 @@ public final class Rules {
             Proxy proxy = proxies.get(i);
             rules.name(i, proxy.name());
             if (!listenAsBefore) {
-                // A listener that names neither an address nor an interface may be on any interface that another one
-                // names.
+                // A listener without address and interfaces may be on any interface that another listener names.
                 rules.listeners(
                         i,
                         proxy.listen(),

@@ -88,7 +88,7 @@ public final class EngineOperations implements Operations {
         engine.tell(withoutAddresses(hosts));
     }
 
-    /** As {@link #trial(Desired)} after {@link #allowUnresolved} for all its names. Looks no name up. */
+    /** As {@link #trial(Desired)} after {@link #allowUnresolved} for all its names. Makes no DNS lookup. */
     public Desired trialWithoutDns(Desired desired) {
         return outcome(
                 withoutAddresses(

@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node's copy of the lists of clients that are in force and that no revision stores. That is all lists of a node without revisions,
- * and those of a revision that an earlier version has made. The file has the lines of {@link StoredList}.
+ * A node's copy of the lists of clients that are active and that no revision stores: all lists of a node without revisions,
+ * and the lists of a revision that an earlier version created. The file has the lines of {@link StoredList}.
  */
 public record KeptLists(Path file) {
 
@@ -42,7 +42,7 @@ public record KeptLists(Path file) {
         return lists;
     }
 
-    /** If the copy cannot be written, the former one is removed, because a start must not bring older lists back. */
+    /** If the copy cannot be written, the previous copy is removed, so that a restart cannot restore outdated lists. */
     public void write(Collection<Prefixes> lists) {
         String text = StoredList.attach("", lists.stream().map(StoredList::of).toList());
         try {
@@ -68,8 +68,8 @@ public record KeptLists(Path file) {
     private void remove() {
         try {
             OwnFiles.remove(file);
-        } catch (IOException stays) {
-            LOG.debug("{} stays", file, stays);
+        } catch (IOException failure) {
+            LOG.debug("cannot remove {}", file, failure);
         }
     }
 }

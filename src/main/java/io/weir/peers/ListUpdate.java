@@ -20,7 +20,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The lists of clients whose files on this node differ from those in force. Only the node on which a list is maintained needs its file,
+ * The lists of clients whose files on this node differ from the active lists. Only the node on which a list is maintained needs its file,
  * so a reload on another node ignores a file that is stale there. A missing file never stops a reload: a host that was replaced or
  * restored from a backup has the list only in its revisions.
  *
@@ -29,14 +29,14 @@ import java.util.stream.Collectors;
  */
 public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
 
-    /** Makes a revision only if the running one does not store all lists in force. */
+    /** No changed list. Applying it creates a revision only if the running revision does not store all active lists. */
     public static final ListUpdate NONE = new ListUpdate(Map.of(), List.of());
 
     /**
-     * @param text of the running revision
-     * @param directory the only one in which files are read
+     * @param text the text of the running revision
+     * @param directory the only directory from which files may be read
      * @param self the name of this node
-     * @throws ConfigException if a file that counts cannot be read or has a wrong line
+     * @throws ConfigException if a file that is not stale cannot be read or has an invalid line
      */
     static ListUpdate read(String text, Map<Path, Prefixes> inForce, Optional<Path> directory, String self) {
         Map<Path, StoredList> stored = StoredList.in(text, "");
@@ -81,7 +81,7 @@ public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
         return new ListUpdate(changed, ignored);
     }
 
-    /** By ctime, because copying tools preserve the modification time. */
+    /** Compares the ctime, because copying tools preserve the modification time. */
     private static boolean isOlder(Path file, long time) {
         try {
             return ((FileTime) Files.getAttribute(file, "unix:ctime")).toMillis() < time;

@@ -46,8 +46,8 @@ final class RevisionRunner implements Runner {
     private final RevisionFiles files;
     private Optional<Revision> running;
 
-    /** Host names that a rollback has brought back without an address. */
-    private Set<String> excused;
+    /** Host names that a rollback has restored and that may stay unresolved. */
+    private Set<String> optionalHosts;
 
     private Optional<Checked> checked = Optional.empty();
 
@@ -64,35 +64,35 @@ final class RevisionRunner implements Runner {
         this.lists = start.lists();
         this.files = start.files();
         this.running = start.revision();
-        this.excused = start.excused();
+        this.optionalHosts = start.optionalHosts();
         running.ifPresent(revision -> record(revision, start.desired()));
     }
 
-    /** Stores what the next start needs to serve the same. */
+    /** Records the revision, its unresolved names and the lists that it does not store, for the next start. */
     private void record(Revision revision, Desired desired) {
         Map<Path, Prefixes> unstored = StoredList.usedBy(desired);
         unstored.keySet().removeAll(StoredList.in(revision.text(), "").keySet());
         KeptLists.of(desired.settings().pinPath()).write(unstored.values());
         Set<String> hosts = hosts(desired);
-        hosts.retainAll(excused);
-        excused = unresolved.apply(hosts);
-        excused.forEach(host -> LOG.warn(
+        hosts.retainAll(optionalHosts);
+        optionalHosts = unresolved.apply(hosts);
+        optionalHosts.forEach(host -> LOG.warn(
                 "revision {} runs although DNS has no address for {}",
                 revision.header().number(),
                 host));
-        files.markRunning(revision, excused);
+        files.markRunning(revision, optionalHosts);
     }
 
     private static Set<String> hosts(Desired desired) {
         return desired.proxies().stream().flatMap(Proxy::requiredHosts).collect(Collectors.toCollection(HashSet::new));
     }
 
-    /** @throws RefusedException if no frame or file could hold it */
+    /** @throws RefusedException if the revision exceeds {@link Revision#MAX_BYTES} */
     static void requireSendable(Revision revision) {
         if (revision.stored().getBytes(StandardCharsets.UTF_8).length > Revision.MAX_BYTES) {
             throw new RefusedException(
                     RefusedException.Reason.NO_ROOM,
-                    "a revision can have 16 MiB with its lists of clients, and this one has more: shorten the lists");
+                    "the revision exceeds the limit of 16 MiB, including its lists of clients: shorten the lists");
         }
     }
 
@@ -123,9 +123,9 @@ final class RevisionRunner implements Runner {
         return ListUpdate.read(running.map(Revision::text).orElse(""), StoredList.usedBy(present()), lists, self);
     }
 
-    /** Why a revision is only in memory. For any thread. */
-    Optional<String> storageTrouble() {
-        return files.trouble();
+    /** The error that keeps a revision from being stored, if any. Thread-safe. */
+    Optional<String> storageError() {
+        return files.storageError();
     }
 
     /** Gives the node other settings of its own. */
@@ -142,8 +142,8 @@ final class RevisionRunner implements Runner {
         try {
             Desired before = present();
             Desired desired = read(revision, before.settings());
-            // Going back must not depend on DNS. The engine keeps the last addresses of all names.
-            Optional<String> refusal = files.history().goesBack(revision.header())
+            // A rollback must not depend on DNS. The engine keeps the last addresses of all names.
+            Optional<String> refusal = files.history().isRollback(revision.header())
                     ? TrialPlan.shortage(engine.trialWithoutDns(desired))
                     : unresolved.apply(newHosts(before, desired)).stream()
                             .sorted()
@@ -193,11 +193,13 @@ final class RevisionRunner implements Runner {
                     .map(Checked::desired)
                     .orElseGet(() -> read(revision, before.settings()));
             checked = Optional.empty();
-            Set<String> returning = files.history().goesBack(revision.header()) ? newHosts(before, desired) : Set.of();
+            Set<String> returning =
+                    files.history().isRollback(revision.header()) ? newHosts(before, desired) : Set.of();
             engine.allowUnresolved(returning);
             engine.replace(desired);
             running = Optional.of(revision);
-            excused = Stream.concat(excused.stream(), returning.stream()).collect(Collectors.toSet());
+            optionalHosts =
+                    Stream.concat(optionalHosts.stream(), returning.stream()).collect(Collectors.toSet());
             record(revision, desired);
             Revision.Origin origin = revision.header().origin();
             LOG.info("revision {} by {} is in force: {}", revision.header().number(), origin.author(), origin.note());

@@ -307,7 +307,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
             view.history()
                     .get(revision.parent())
                     .filter(parent -> !parent.content().equals(revision.content()))
-                    .ifPresent(parent -> takeBack(revision, parent, String.join("; ", outcome.failures())));
+                    .ifPresent(parent -> revert(revision, parent, String.join("; ", outcome.failures())));
         }
         String nodes = Plural.of(
                 outcome.nodes() - outcome.silent().size() - outcome.failures().size(), "node");
@@ -336,14 +336,14 @@ public final class RevisionService implements Revisions, AutoCloseable {
     }
 
     /** Restores the parent on all nodes, and throws. A parent that was unconfirmed gets its timer again. */
-    private void takeBack(Header failed, Header parent, String failures) {
+    private void revert(Header failed, Header parent, String failures) {
         try {
             Author.as(AUTOMATIC, () -> rollback(Optional.of(parent.id()), false, parent.confirmSeconds()));
-        } catch (RefusedException stays) {
+        } catch (RefusedException failure) {
             throw refused("revision " + failed.number() + " has failed on " + failures
-                    + ", and taking it back has failed too: " + stays.getMessage());
+                    + ", and reverting it has failed too: " + failure.getMessage());
         }
-        throw refused("revision " + failed.number() + " is taken back, because it has failed on " + failures);
+        throw refused("revision " + failed.number() + " was reverted, because it failed on " + failures);
     }
 
     /** @throws io.weir.config.ConfigException if this node's file of a list has errors */
@@ -351,14 +351,14 @@ public final class RevisionService implements Revisions, AutoCloseable {
         return runner.readLists(self);
     }
 
-    /** The node's own settings with the revision that it runs, and with other contents of lists. */
+    /** Combines the node's own settings, the running revision and the changed lists. */
     public synchronized Desired completed(Desired own, ListUpdate lists) {
         return lists.changed().isEmpty()
                 ? runner.completed(own)
                 : runner.read(texts.withLists(lists.changed()), "the running revision", own.settings());
     }
 
-    /** Makes a revision of changed lists. */
+    /** Creates a revision with the changed lists. */
     public Result replaceLists(ListUpdate lists) {
         return propose(false, () -> {
             requireChangeable();
@@ -367,9 +367,9 @@ public final class RevisionService implements Revisions, AutoCloseable {
         });
     }
 
-    /** Why a revision is only in memory. */
-    public Optional<String> storageTrouble() {
-        return runner.storageTrouble();
+    /** The error that keeps a revision from being stored, if any. */
+    public Optional<String> storageError() {
+        return runner.storageError();
     }
 
     /** Takes only the node's own settings from a configuration. */

@@ -15,8 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Makes the text of a new revision, with the content of each list of clients that it uses. A list keeps its content unless the request
- * brings another one.
+ * Makes the text of a new revision, with the content of each list of clients that it uses. A list keeps its content unless the request supplies new content.
  *
  * @param self the name of this node
  */
@@ -26,7 +25,7 @@ record RevisionTexts(RevisionRunner runner, String self) {
     record Made(String text, Desired desired) {}
 
     /**
-     * Of an operator's text. Only files that neither it nor the head stores are read.
+     * Completes a text that an operator wrote. A list's file is read only if neither the text nor the head stores the list.
      *
      * @throws ConfigException with all errors
      */
@@ -40,7 +39,7 @@ record RevisionTexts(RevisionRunner runner, String self) {
         return new Made(StoredList.attach(SharedText.of(StoredList.strip(text)), used(desired, lists)), desired);
     }
 
-    /** Nodes do not decode a list whose checksum is that of one in force, so damage would show only at their next start. */
+    /** Nodes do not decode a list that has the same checksum as the active list, so damage would show only at their next start. */
     private static void requireIntact(StoredList list, String name) {
         try {
             var _ = list.prefixes();
@@ -49,7 +48,7 @@ record RevisionTexts(RevisionRunner runner, String self) {
         }
     }
 
-    /** The running text, changed to give another configuration. */
+    /** Edits the running text so that it yields the given configuration. */
     Made changed(Desired after) {
         String text = running();
         List<StoredList> lists = used(after, StoredList.in(text, ""));
@@ -61,7 +60,7 @@ record RevisionTexts(RevisionRunner runner, String self) {
         return new Made(StoredList.attach(patched, lists), after);
     }
 
-    /** The running text with other contents of some lists. */
+    /** The running text with new content for the given lists. */
     String withLists(Map<Path, Prefixes> changed) {
         Map<Path, Prefixes> lists = StoredList.usedBy(runner.present());
         lists.replaceAll(changed::getOrDefault);

@@ -39,10 +39,14 @@ import org.slf4j.LoggerFactory;
  *
  * @param lists the directory of the node's file
  * @param revision empty if neither the disk nor the file has proxies
- * @param excused host names without whose addresses the node starts, because it has gone back to a revision that has them
+ * @param optionalHosts host names that may be unresolved at this start, because a rollback has restored them
  */
 public record StoredRevisions(
-        RevisionFiles files, Optional<Path> lists, Optional<Revision> revision, Desired desired, Set<String> excused) {
+        RevisionFiles files,
+        Optional<Path> lists,
+        Optional<Revision> revision,
+        Desired desired,
+        Set<String> optionalHosts) {
 
     private static final Logger LOG = LoggerFactory.getLogger(StoredRevisions.class);
 
@@ -60,9 +64,9 @@ public record StoredRevisions(
     /** Removes the copy of the running revision, which belongs to one pinned data path of a node with revisions. */
     public static void removeCopy(Path pinPath) {
         try {
-            OwnFiles.remove(record(pinPath).inRun());
-        } catch (IOException stays) {
-            LOG.warn("cannot remove the copy of the running revision: {}", stays.getMessage());
+            OwnFiles.remove(record(pinPath).runtimeCopy());
+        } catch (IOException failure) {
+            LOG.warn("cannot remove the copy of the running revision: {}", failure.getMessage());
         }
     }
 
@@ -72,7 +76,7 @@ public record StoredRevisions(
     }
 
     /**
-     * Finds the revision that this node starts with. If it has never had one, the file's proxies are the first. Nothing is written.
+     * Finds the revision that this node starts with. If it has never had one, the file's proxies become the first revision. Nothing is written.
      *
      * @throws ConfigException if it cannot run that revision
      * @throws IllegalStateException if that revision is lost or cannot be read
@@ -95,7 +99,7 @@ public record StoredRevisions(
                     Revision revision = files.read(header);
                     Desired desired = read(revision, own.settings(), lists, kept.read());
                     return new StoredRevisions(
-                            files, lists, Optional.of(revision), desired, excused(files, header, desired));
+                            files, lists, Optional.of(revision), desired, optionalHosts(files, header, desired));
                 } catch (ConfigException unusable) {
                     refusals.add(unusable);
                 }
@@ -123,7 +127,7 @@ public record StoredRevisions(
         }
     }
 
-    /** Refuses a start with something older than the node has run. Without a record, any damaged file may have been running. */
+    /** Refuses to start with a revision older than the last one that ran. Without a run record, any damaged file may be that revision. */
     private static void requireNoLoss(RevisionFiles files, Optional<Header> start, Path directory, RunRecord record) {
         int number = start.map(Header::number).orElse(0);
         List<Path> damaged = files.unreadableAfter(number);
@@ -145,15 +149,15 @@ public record StoredRevisions(
                                 .collect(Collectors.joining(" ")));
     }
 
-    private static Set<String> excused(RevisionFiles files, Header start, Desired desired) {
-        boolean goesBack = files.history()
+    private static Set<String> optionalHosts(RevisionFiles files, Header start, Desired desired) {
+        boolean isRollback = files.history()
                 .head()
                 .filter(head -> files.isOverdue(head, System.currentTimeMillis())
                         ? head.parent().equals(start.id())
-                        : head.equals(start) && files.history().goesBack(head))
+                        : head.equals(start) && files.history().isRollback(head))
                 .filter(_ -> !files.lastRun().equals(Optional.of(start.id())))
                 .isPresent();
-        return goesBack
+        return isRollback
                 ? desired.proxies().stream().flatMap(Proxy::hosts).collect(Collectors.toSet())
                 : files.last().map(RunRecord.Entry::unresolved).orElse(Set.of());
     }

@@ -18,15 +18,15 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * A node's configuration file as a start reads it. An accident to the file of a list of clients neither stops the start nor opens the
- * service: a list that is missing, wrong or empty keeps the content that was in force.
+ * A node's configuration file as it is read at startup. If the file of a list of clients is missing, invalid or empty, the list keeps
+ * its previous content, so that the node still starts and still filters clients.
  *
- * @param keptLists a line for each such list
+ * @param listWarnings a warning for each list that keeps its previous content
  */
-public record NodeFile(ConfigFile content, List<String> keptLists) {
+public record NodeFile(ConfigFile content, List<String> listWarnings) {
 
     /**
-     * Reads the file with its lists. Once a node has revisions, the proxies of its file have no effect, and their lists may be wrong.
+     * Reads the file with its lists. Once a node has revisions, the proxies of its file have no effect, and errors in their lists are ignored.
      *
      * @throws ConfigException with all errors
      */
@@ -57,7 +57,7 @@ public record NodeFile(ConfigFile content, List<String> keptLists) {
         return atStart(file, KeptLists::of);
     }
 
-    /** @param copies by pin path */
+    /** @param copies finds the saved lists for a pin path */
     static NodeFile atStart(Path file, Function<Path, KeptLists> copies) {
         ConfigFile read;
         try {

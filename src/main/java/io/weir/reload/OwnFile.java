@@ -28,7 +28,7 @@ public final class OwnFile implements UnaryOperator<Wanted> {
 
     private static final int ATTEMPTS = 4;
 
-    /** A refusal that takes longer was no collision with another node's change. */
+    /** A collision with another node's change is refused within this time. Slower refusals are not retried. */
     private static final long COLLISION_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final RevisionService revisions;
@@ -73,7 +73,7 @@ public final class OwnFile implements UnaryOperator<Wanted> {
         lists.ignored().forEach(LOG::warn);
     }
 
-    /** The shared part of a file may stay as it was, be that of the revision in force, or be left out. */
+    /** Whether the shared part of a file was edited: it is not unchanged, not equal to the running revision, and not omitted. */
     static boolean hasSharedEdits(Desired file, Desired known, Desired served) {
         return Stream.of(known, served, new Desired(List.of(), Settings.DEFAULT))
                 .noneMatch(other -> SharedText.isSame(file, other));

@@ -83,7 +83,7 @@ public final class Reload {
         return run(why, reading, counts::failed);
     }
 
-    /** The same for a configuration in a request. A failure is no outage: the caller gets the error, and the file is not at fault. */
+    /** Applies a configuration from a request. A failure does not raise {@code reload_failed}: the caller gets the error, and the file is not at fault. */
     List<Change> runSent(String why, Supplier<Wanted> reading) {
         return run(why, reading, (result, _) -> counts.failedForCaller(result));
     }

@@ -41,12 +41,12 @@ public final class ReloadForecast {
                     })
                     .orElse(List.of());
         } catch (ConfigException | IllegalStateException unreadable) {
-            LOG.debug("cannot tell whether a reload would take {}", file, unreadable);
+            LOG.debug("cannot determine whether a reload would accept {}", file, unreadable);
             return List.of();
         }
     }
 
-    /** @param served gives the revision in force */
+    /** @param served supplies the configuration of the running revision */
     static List<String> refusals(Path record, Desired edited, Supplier<Desired> served) {
         Desired running = ConfigFile.loadWritten(ReloadRecord.configuration(record));
         List<String> refusals = new ArrayList<>();

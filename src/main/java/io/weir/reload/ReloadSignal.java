@@ -55,7 +55,7 @@ public final class ReloadSignal {
             }
             if (hasStatus(node.get().pid(), STOPPED)) {
                 throw new IllegalStateException("weir (process " + node.get().pid()
-                        + ") is stopped by a signal, and reloads when it continues: send it SIGCONT, or restart it");
+                        + ") is stopped by a signal, and will reload when it resumes: send it SIGCONT, or restart it");
             }
             TimeUnit.MILLISECONDS.sleep(POLL_MS);
         }

@@ -70,7 +70,7 @@ public record History(Map<String, Header> all) {
     }
 
     /** Whether a revision replaces the text of its parent with an earlier one. */
-    public boolean goesBack(Header header) {
+    public boolean isRollback(Header header) {
         return repeatsText(header)
                 && get(header.parent())
                         .filter(parent -> parent.content().equals(header.content()))
@@ -109,15 +109,15 @@ public record History(Map<String, Header> all) {
                 .toList();
     }
 
-    /** A replaced node stores today's lists in its first revision. Only nodes that begin together must have equal ones. */
+    /** A replaced node stores the current lists in its first revision. So lists are compared only while the chain has one revision. */
     private static boolean differsOnlyInLists(Header first, List<Header> chain) {
         return chain.stream()
                 .anyMatch(won -> first.withoutLists().equals(chain.size() > 1 ? won.withoutLists() : won.content()));
     }
 
     /**
-     * The chain ends at a damaged file, or where old revisions were removed. A revision before that gap is no sign of a split: a node
-     * that was away or replaced has such ones. The exception is a change that is newer than the oldest revision of a full chain.
+     * The chain ends at a damaged file, or where old revisions were removed. A revision before that gap does not indicate a split: a node
+     * that was offline or replaced has such revisions. The exception is a change that is newer than the oldest revision of a full chain.
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();

@@ -44,7 +44,7 @@ public record Revision(Header header, String stored) {
      * @param withoutLists for a first revision, a hash of the text without its stored lists of clients; otherwise {@code content}
      * @param confirmSeconds after which it takes itself back; 0: never
      * @param settles revisions that a split has left aside, and that somebody has looked at
-     * @param size of the stored form, in characters
+     * @param size the length of the stored form, in characters
      */
     public record Header(
             String id,

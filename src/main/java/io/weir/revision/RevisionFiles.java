@@ -40,12 +40,12 @@ public final class RevisionFiles implements RevisionStore {
     private final RunRecord record;
     private final Map<String, Revision> unwritten = new HashMap<>();
 
-    /** The running revision and its parent, with which the node can go on and go back if their files are lost. */
+    /** The running revision and its parent, kept in memory so that the node can continue or roll back if their files are lost. */
     private Map<String, Revision> inUse = Map.of();
 
     private Optional<RunRecord.Entry> last;
     private String staged = "";
-    private volatile Optional<String> trouble = Optional.empty();
+    private volatile Optional<String> storageError = Optional.empty();
 
     /**
      * Writes nothing.
@@ -135,7 +135,7 @@ public final class RevisionFiles implements RevisionStore {
         }
     }
 
-    /** Going back needs no room. */
+    /** A rollback must succeed on a full disk, so its write errors are ignored. */
     @Override
     public void stage(Revision revision) throws IOException {
         try {
@@ -183,13 +183,13 @@ public final class RevisionFiles implements RevisionStore {
     }
 
     private void noteFailure(IOException failed) {
-        trouble = Optional.of("cannot store revisions in " + directory + " (" + failed.getMessage()
-                + "), so only a rollback is possible: make room, or let this user write there");
+        storageError = Optional.of("cannot store revisions in " + directory + " (" + failed.getMessage()
+                + "), so only a rollback is possible: free disk space, or let Weir's user write to that directory");
     }
 
-    /** Why a revision is only in memory. For any thread. */
-    public Optional<String> trouble() {
-        return trouble;
+    /** The error that keeps a revision from being stored, if any. Thread-safe. */
+    public Optional<String> storageError() {
+        return storageError;
     }
 
     @Override
@@ -207,7 +207,7 @@ public final class RevisionFiles implements RevisionStore {
                         directory.resolve(revision.id()),
                         FileTime.fromMillis(listed.getOrDefault(revision.header(), 0L)));
             }
-            trouble = Optional.empty();
+            storageError = Optional.empty();
         } catch (IOException failed) {
             noteFailure(failed);
         }
@@ -234,7 +234,7 @@ public final class RevisionFiles implements RevisionStore {
     /**
      * Records that the node runs a revision.
      *
-     * @param unresolved its host names that have no address, and that the next start must not wait for
+     * @param unresolved the revision's host names that have no address, which must not block the next start
      */
     public void markRunning(Revision revision, Set<String> unresolved) {
         inUse = Stream.concat(
@@ -245,7 +245,7 @@ public final class RevisionFiles implements RevisionStore {
         record.write(revision, unresolved);
     }
 
-    /** What the node ran last, even if that revision is lost. */
+    /** The record of the revision that the node ran last, even if that revision is lost. */
     public Optional<RunRecord.Entry> last() {
         return last;
     }
@@ -255,7 +255,7 @@ public final class RevisionFiles implements RevisionStore {
         return last.map(RunRecord.Entry::id);
     }
 
-    /** The files of revisions after a number that cannot be read. */
+    /** The unreadable files of revisions newer than the given number. */
     public List<Path> unreadableAfter(int number) {
         return unreadable.stream()
                 .filter(id -> Revision.numberOf(id) > number)

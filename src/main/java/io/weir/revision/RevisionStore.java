@@ -50,12 +50,12 @@ public interface RevisionStore {
         return false;
     }
 
-    /** The revisions that a node may start with, the best first. None is older than what it ran, unless a timer has expired. */
+    /** The revisions that a node may start with, the best first. None is older than the last one that ran, unless a confirmation timer has expired. */
     default List<Header> candidates(long wall) {
         History history = history();
         Optional<Header> newest = history.head()
                 .map(head -> isOverdue(head, wall) ? history.get(head.parent()).orElse(head) : head);
-        // The fallback is stale if the disk was full when the node moved on.
+        // The fallback is stale if the disk was full when the node switched to a newer revision.
         Optional<String> fallback = fallback().map(id -> lastRun().orElse(id));
         return Stream.of(fallback.flatMap(history::get), newest, lastRun().flatMap(history::get))
                 .flatMap(Optional::stream)

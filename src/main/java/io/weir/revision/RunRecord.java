@@ -26,11 +26,11 @@ import org.slf4j.LoggerFactory;
  * the revision
  * </pre>
  *
- * @param onDisk has only the header of the revision. It is overwritten in place, which also works on a full disk.
- * @param inRun has the whole revision, until the host is rebooted
- * @param isAdopted whether a data path is pinned. If none is, {@code inRun} is stale.
+ * @param onDisk the persistent file, with only the revision's header. It is overwritten in place, which also works on a full disk.
+ * @param runtimeCopy the file with the whole revision, which is lost at a reboot
+ * @param isAdopted whether a data path is pinned. If none is, {@code runtimeCopy} is stale.
  */
-public record RunRecord(Path onDisk, Path inRun, boolean isAdopted) {
+public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
 
     private static final Logger LOG = LoggerFactory.getLogger(RunRecord.class);
     private static final String VERSION = "weir-running 1";
@@ -72,7 +72,7 @@ public record RunRecord(Path onDisk, Path inRun, boolean isAdopted) {
 
     /** The files that a start would read. */
     public List<Path> files() {
-        return Stream.concat(Stream.of(inRun).filter(_ -> isAdopted), Stream.of(onDisk))
+        return Stream.concat(Stream.of(runtimeCopy).filter(_ -> isAdopted), Stream.of(onDisk))
                 .filter(Files::exists)
                 .toList();
     }
@@ -101,9 +101,9 @@ public record RunRecord(Path onDisk, Path inRun, boolean isAdopted) {
                         Stream.of(revision.id(), revision.header().content()), new TreeSet<>(unresolved).stream())
                 .collect(Collectors.joining(" ", VERSION + "\n", "\n"));
         try {
-            OwnFiles.replace(inRun, start + revision.stored(), OwnFiles.FOR_GROUP);
+            OwnFiles.replace(runtimeCopy, start + revision.stored(), OwnFiles.FOR_GROUP);
         } catch (IOException failed) {
-            discard(inRun, failed);
+            discard(runtimeCopy, failed);
         }
         byte[] header = (start + headerOf(revision.stored())).getBytes(StandardCharsets.UTF_8);
         ByteBuffer block = ByteBuffer.allocate(Math.max(BLOCK_BYTES, header.length))
@@ -124,8 +124,8 @@ public record RunRecord(Path onDisk, Path inRun, boolean isAdopted) {
         LOG.warn("cannot record the running revision in {}: {}", file, failed.getMessage());
         try {
             OwnFiles.remove(file);
-        } catch (IOException stays) {
-            LOG.debug("{} stays", file, stays);
+        } catch (IOException failure) {
+            LOG.debug("cannot remove {}", file, failure);
         }
     }
 }

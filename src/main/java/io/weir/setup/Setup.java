@@ -73,7 +73,7 @@ public final class Setup {
      * The VIPs and source addresses that the service must add to this host at each start, as {@code ADDRESS/BITS dev INTERFACE}. They
      * are in one of its networks, and nothing else configures them.
      *
-     * @param added those that an earlier setup has let the service add, so that the host has them now
+     * @param added the addresses that the service already adds because of an earlier setup
      */
     public List<String> addressesToAdd(List<String> added) {
         return ownAddresses()
@@ -83,7 +83,7 @@ public final class Setup {
                 .toList();
     }
 
-    /** The same for addresses outside this host's networks. The host needs them only if no router leads them here. */
+    /** The missing addresses outside this host's networks. The host needs them only if they are not routed to it. */
     public List<String> missingAddresses() {
         return ownAddresses()
                 .filter(address -> !isOnLink(address.getKey()) && !isHeld(address.getKey()))
@@ -91,7 +91,7 @@ public final class Setup {
                 .toList();
     }
 
-    /** With their interfaces. A pair has none, because keepalived moves its addresses. */
+    /** The addresses that a single node needs, with their interfaces. A pair has none, because keepalived moves its addresses. */
     private Stream<Map.Entry<IpAddress, String>> ownAddresses() {
         Map<IpAddress, String> wanted = new LinkedHashMap<>(wish.peering().isPresent() ? Map.of() : place.clients());
         place.sources().forEach((source, beside) -> wanted.put(source, beside.interfaceName()));

@@ -251,7 +251,7 @@ class MembershipTest {
     }
 
     @Test
-    void a_forgotten_node_is_neither_listed_nor_missed_and_can_join_again() throws IOException {
+    void a_forgotten_node_is_not_listed_or_reported_missing_and_can_rejoin() throws IOException {
         try (Fabric fabric = new Fabric(2)) {
             Membership first = fabric.start(1);
             fabric.start(2);

@@ -99,7 +99,7 @@ class VipChecksTest {
     }
 
     @Test
-    void a_keepalived_that_was_left_as_it_was_for_haproxy_is_diagnosed() throws IOException {
+    void keepalived_still_configured_for_haproxy_is_diagnosed() throws IOException {
         String file = """
                 vrrp_script check { script "SCRIPT" }
                 vrrp_instance clients { virtual_ipaddress { ADDRESS } }

@@ -18,14 +18,14 @@ class StandbyFileTest {
     }
 
     @Test
-    void the_file_needs_no_block_of_the_disk() throws IOException {
+    void the_file_is_empty_so_that_it_fits_on_a_full_disk() throws IOException {
         file().set(true);
 
         assertThat(file().path()).isEmptyFile();
     }
 
     @Test
-    void a_standby_until_the_reboot_ends_like_any_other() throws IOException {
+    void leaving_standby_also_removes_the_runtime_file() throws IOException {
         file().setUntilReboot();
         assertThat(file().exists()).isTrue();
 

@@ -186,7 +186,7 @@ class RevisionsTest {
 
     @Test
     @Order(7)
-    void going_back_needs_neither_DNS_nor_a_disk() throws IOException {
+    void a_rollback_needs_neither_DNS_nor_a_writable_disk() throws IOException {
         Files.writeString(lab.file("hosts"), hostsFile + "192.0.2.22 old.test\n192.0.2.99 office.test\n");
         String named = PROXIES.replace("\"192.0.2.21:80\"", "\"old.test:80\"")
                 .replace(":mode", ":source-routes [{:source \"office.test\" :target \"192.0.2.21:80\"}] :mode");
@@ -225,7 +225,7 @@ class RevisionsTest {
         Await.until(
                 "lb-2 knows the new interface",
                 () -> api(1, "revisions/rollback?dry-run=true", "{}").contains("2 nodes can run it"));
-        assertThat(api(1, "revisions/rollback", "{}")).contains("is taken back, because it has failed on lb-2");
+        assertThat(api(1, "revisions/rollback", "{}")).contains("was reverted, because it failed on lb-2");
 
         assertThat(servers()).containsOnly("web1");
         assertThat(apply(PROXIES, "")).contains("in force on 2 nodes");

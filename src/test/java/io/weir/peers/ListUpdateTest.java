@@ -24,7 +24,7 @@ class ListUpdateTest {
     @TempDir
     Path directory;
 
-    /** A reload on lb-1 of a list that a node has loaded at some time. */
+    /** Reloads on lb-1 a list that the given node loaded at the given time. */
     private ListUpdate reload(Path file, String node, long time) {
         Prefixes inForce = Prefixes.of(List.of(Cidr.parse("10.0.0.0/8")), file);
         String text = StoredList.attach("", List.of(StoredList.of(inForce, node, time)));
@@ -32,7 +32,7 @@ class ListUpdateTest {
     }
 
     @Test
-    void a_changed_file_is_taken_unless_another_node_has_loaded_a_newer_one() throws IOException {
+    void a_changed_file_is_loaded_unless_another_node_has_loaded_a_newer_one() throws IOException {
         Path file = Files.writeString(directory.resolve("list"), "192.0.2.1\n");
 
         assertThat(reload(file, "lb-1", AFTER_THE_FILE).summary()).isEqualTo(file + " has 1 prefix");
@@ -55,7 +55,7 @@ class ListUpdateTest {
     }
 
     @Test
-    void a_wrong_line_is_refused() throws IOException {
+    void an_invalid_line_is_refused() throws IOException {
         Path file = Files.writeString(directory.resolve("list"), "<html>\n");
 
         assertThatThrownBy(() -> reload(file, "lb-2", BEFORE_THE_FILE)).hasMessageContaining("line 1 is no prefix");

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a node starts with after an accident. */
+/** The revision and lists that a node starts with after files were lost or damaged. */
 class StoredRevisionsTest {
 
     private static final Cidr STAFF = Cidr.parse("198.51.100.0/24");
@@ -89,7 +89,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void a_typo_in_a_list_changes_nothing() throws IOException {
+    void an_invalid_list_file_does_not_replace_the_stored_list() throws IOException {
         runWithList();
         Files.writeString(list, "198.51.100.0/244\n");
 
@@ -98,7 +98,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void the_first_revision_stores_its_lists_alike_on_all_nodes() throws IOException {
+    void the_first_revision_stores_its_lists_identically_on_all_nodes() throws IOException {
         Files.writeString(file, "{" + proxies(":deny {:file \"" + list + "\"}") + " :settings {:revisions true}}");
         revisions = directory.resolve("empty");
 
@@ -194,7 +194,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void a_revision_that_was_fetched_and_cannot_run_leaves_the_last_one() throws IOException {
+    void the_node_starts_with_its_last_revision_if_a_fetched_one_cannot_run() throws IOException {
         Revision running = runWithList();
         store("{" + proxies(":notify \"unknown\"") + "}", 0);
 
@@ -204,12 +204,12 @@ class StoredRevisionsTest {
     @Test
     void names_need_no_address_if_the_timer_has_expired_while_the_node_was_down() throws IOException {
         Revision good = run("{" + proxies("").replace("10.0.0.1", "old.example") + "}");
-        assertThat(start(false).excused()).isEmpty();
+        assertThat(start(false).optionalHosts()).isEmpty();
         Revision unconfirmed = store("{" + proxies("") + "}", 60);
         files.markRunning(unconfirmed, Set.of());
         Files.setLastModifiedTime(revisions.resolve(unconfirmed.id()), FileTime.fromMillis(0));
 
         assertThat(start(false).revision()).contains(good);
-        assertThat(start(false).excused()).containsExactly("old.example");
+        assertThat(start(false).optionalHosts()).containsExactly("old.example");
     }
 }

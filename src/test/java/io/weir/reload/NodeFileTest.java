@@ -45,7 +45,7 @@ class NodeFileTest {
             <html>    | 192.0.2.1 | line 1 is no prefix
                       | 192.0.2.1 | it does not exist
             """)
-    void a_start_takes_a_good_file_and_otherwise_the_list_that_was_in_force(String content, String denied, String why)
+    void startup_uses_a_valid_file_and_otherwise_the_previous_list(String content, String denied, String why)
             throws IOException {
         kept.write(List.of(Prefixes.of(List.of(Cidr.parse("192.0.2.1")), list)));
         if (content != null) {
@@ -55,11 +55,11 @@ class NodeFileTest {
         NodeFile read = NodeFile.atStart(file, _ -> kept);
 
         assertThat(StoredList.usedBy(read.content().desired()).get(list).all()).containsExactly(Cidr.parse(denied));
-        assertThat(read.keptLists()).hasSize(why.isEmpty() ? 0 : 1).allMatch(line -> line.contains(why));
+        assertThat(read.listWarnings()).hasSize(why.isEmpty() ? 0 : 1).allMatch(line -> line.contains(why));
     }
 
     @Test
-    void a_wrong_list_that_was_never_in_force_stops_the_start() throws IOException {
+    void an_invalid_list_without_a_saved_copy_stops_the_start() throws IOException {
         Files.writeString(list, "<html>");
 
         assertThatThrownBy(() -> NodeFile.atStart(file, _ -> kept)).hasMessageContaining("line 1 is no prefix");

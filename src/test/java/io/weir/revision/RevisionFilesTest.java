@@ -105,7 +105,7 @@ class RevisionFilesTest {
     }
 
     @Test
-    void only_a_rollback_works_without_room_and_it_outlives_a_reboot() throws IOException {
+    void only_a_rollback_works_on_a_full_disk_and_it_survives_a_reboot() throws IOException {
         RevisionFiles files = open();
         Revision first = Revision.parse(FORMAT_1);
         Revision bad = after(first, "bad");
@@ -120,13 +120,13 @@ class RevisionFilesTest {
         files.add(back);
         files.markRunning(back, Set.of());
 
-        assertThat(files.trouble()).isPresent();
+        assertThat(files.storageError()).isPresent();
         assertThat(open().candidates(0)).containsExactly(back.header());
         assertThat(open().read(back.header())).isEqualTo(back);
 
         Files.delete(obstacle);
         files.repair();
-        assertThat(files.trouble()).isEmpty();
+        assertThat(files.storageError()).isEmpty();
         assertThat(directory.resolve(back.id())).hasContent(back.stored());
     }
 

@@ -308,7 +308,7 @@ class SetupTest {
     }
 
     @Test
-    void an_address_that_the_host_has_is_added_by_the_service_only_if_it_was_before() {
+    void the_service_adds_an_existing_address_only_if_an_earlier_setup_listed_it() {
         Setup setup = Setup.of(single(Protocol.TCP, List.of("80"), "192.0.2.251", "10.0.0.1:80"), new FirstHost());
         assertThat(setup.addressesToAdd(List.of())).isEmpty();
         assertThat(setup.addressesToAdd(List.of("192.0.2.251/32 dev eth0", "192.0.2.99/32 dev eth0")))

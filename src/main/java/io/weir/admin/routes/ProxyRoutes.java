@@ -57,8 +57,8 @@ final class ProxyRoutes {
                         .answers(Shape.of(ProxyView.class))
                         .by(this::replaceTargets),
                 Route.put("proxies/{name}/weights/{target}", "Change the weight of one target, and nothing else")
-                        .with("name", "of the proxy")
-                        .with("target", "its destination as the API lists it, or its :name")
+                        .with("name", "the proxy's name")
+                        .with("target", "the target's destination as the API lists it, or its :name")
                         .query("weight", "0 to " + OneTargetRoutes.MAX_WEIGHT, Shape.of(int.class))
                         .query("source", "the source route that has the target", Shape.of(String.class))
                         .query("sni-hostname", "the SNI route that has the target", Shape.of(String.class))

@@ -25,7 +25,7 @@ public final class Request implements AutoCloseable {
     /** Enough for ten thousand proxies with a route each. */
     public static final int MAX_BODY = 4 << 20;
 
-    /** A revision has up to 16 MiB with its lists, and JSON adds escapes. Reading it takes several times its size of the heap. */
+    /** A revision has up to 16 MiB with its lists, and JSON adds escapes. Parsing a body needs several times its size in heap memory. */
     static final int MAX_REVISION_BODY = Math.clamp(Heap.LIMIT / 16, MAX_BODY, 24 << 20);
 
     /** A smaller body never waits for the heap, so that a drain does not queue behind whole configurations. */

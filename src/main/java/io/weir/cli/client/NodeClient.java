@@ -240,7 +240,7 @@ public final class NodeClient {
             http.disconnect();
             return false;
         } catch (IOException failed) {
-            // A reload that moves the API closes the port, and still answers its own request.
+            // Other errors do not mean a frozen node: a reload that moves the API closes the port first.
             return failed instanceof SocketTimeoutException;
         }
     }
@@ -249,8 +249,8 @@ public final class NodeClient {
         return new CommandFailure(
                 ExitCode.UNREACHABLE,
                 "the node at " + address.url()
-                        + " took the connection, and does not answer: its process is stopped or hangs; see its log, or restart it"
-                        + (isChange ? ". The request may still take effect when it continues" : ""));
+                        + " accepted the connection but does not answer: its process is stopped or hangs; see its log, or restart it"
+                        + (isChange ? ". The request may still take effect when the node resumes" : ""));
     }
 
     private Response exchange(String method, String path, Optional<Map<String, ?>> body, Consumer<byte[]> prefix) {

@@ -49,7 +49,7 @@ final class Unreachable {
         return failed.getCause() == null ? failed : innermost(failed.getCause());
     }
 
-    /** Java has no type for this, but says so in each of its messages about names. */
+    /** Java has no exception type for a host name mismatch, so only the message identifies it. */
     private static boolean isForAnotherName(SSLException refused) {
         String why = String.valueOf(refused.getMessage());
         return why.contains("subject alternative") || why.contains("No name matching");

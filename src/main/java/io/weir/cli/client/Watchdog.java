@@ -12,8 +12,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Tells a slow request from a frozen node, whose kernel still accepts connections. Some requests rightly take a minute, so a short
- * timeout will not do. Instead, the node is probed while a request waits.
+ * Distinguishes a slow request from a frozen node, whose kernel still accepts connections. Some valid requests take a minute, so a short
+ * timeout does not work. Instead, the node is probed while a request waits.
  *
  * @param interval the time before each probe
  * @param timeout the time that the node has to answer a probe
@@ -25,8 +25,8 @@ record Watchdog(Duration interval, Duration timeout) {
     /**
      * Runs a request on another thread, and waits for its result.
      *
-     * @param timesOut sends a probe with the given timeout
-     * @param frozen is thrown if a probe times out
+     * @param timesOut sends a probe with the given timeout, and returns whether it timed out
+     * @param frozen supplies the failure to throw if a probe times out
      */
     <T> T await(Supplier<T> request, Predicate<Duration> timesOut, Supplier<CommandFailure> frozen) {
         CompletableFuture<T> result =

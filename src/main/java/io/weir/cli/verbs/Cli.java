@@ -148,7 +148,7 @@ public final class Cli {
         if (!unknown.isEmpty()) {
             throw new UnmatchedArgumentException(parsed.commandSpec().commandLine(), unknown);
         }
-        if (parsed.hasSubcommand() && !asksForHelp(parsed)) { // the help has colours, and no foreign text
+        if (parsed.hasSubcommand() && !asksForHelp(parsed)) { // help uses colours, and has no untrusted text
             CommandLine line = parsed.commandSpec().commandLine();
             line.setOut(ControlCharacters.escaping(line.getOut()));
             line.setErr(ControlCharacters.escaping(line.getErr()));

@@ -114,7 +114,7 @@ final class HealthTrust {
         return assignment
                 .check(target)
                 .map(check -> check.interval()
-                        // A slow check skips the times at which it is still running.
+                        // Checks never overlap, so a slow check can take several intervals.
                         .multipliedBy(Math.ceilDiv(
                                 check.timeout().toMillis(),
                                 Math.max(1, check.interval().toMillis())))

@@ -236,7 +236,7 @@ public final class EdnReader {
         return new Edn.Table(entries, line);
     }
 
-    /** Errors do not quote the arguments of programs, because they reach the log and the read-only key. */
+    /** Errors do not quote the arguments of programs, because errors are logged and shown to callers with the read-only key. */
     private Form commands(int depth) {
         try {
             return form(depth);

@@ -31,7 +31,7 @@ public final class Secrets {
         return words.size() == 1 ? List.of(program) : List.of(program, "***");
     }
 
-    /** The same for programs by name. */
+    /** Hides the arguments of each program in a map of {@code :commands}. */
     public static Map<String, List<String>> withoutArguments(Map<?, ?> commands) {
         Map<String, List<String>> hidden = new LinkedHashMap<>();
         commands.forEach((name, words) -> hidden.put(String.valueOf(name), withoutArguments((List<?>) words)));

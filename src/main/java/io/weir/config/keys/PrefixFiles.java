@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
 /** The files of {@code :allow} and {@code :deny}. Parsing a configuration reads them, unless the caller supplies their content. */
 public final class PrefixFiles {
 
-    /** More than the longest prefixes need, with a comment for each. */
+    /** Enough for a full list of IPv6 prefixes with a comment on each line. */
     private static final int MAX_BYTES = 64 << 20;
 
     private static final Pattern SECOND_PREFIX = Pattern.compile(";\\s*[0-9a-fA-F]*[.:][0-9a-fA-F.:/]+(;.*)?");
@@ -34,7 +34,7 @@ public final class PrefixFiles {
     /**
      * Parses a configuration with lists from another source.
      *
-     * @param source is asked once for each file, and throws {@link IllegalArgumentException} with a message for the operator
+     * @param source returns the content of a file. It is called once for each file, and may throw {@link IllegalArgumentException} with a message for the operator
      */
     public static <T> T from(Function<Path, Prefixes> source, Supplier<T> parsing) {
         Map<Path, Prefixes> known = new HashMap<>();
@@ -43,7 +43,7 @@ public final class PrefixFiles {
                 .call(parsing::get);
     }
 
-    /** Parses a configuration whose lists only name their files. */
+    /** Parses a configuration without reading the files of its lists. */
     public static <T> T unread(Supplier<T> parsing) {
         return ScopedValue.where(SOURCE, UnaryOperator.identity()).call(parsing::get);
     }
@@ -52,7 +52,7 @@ public final class PrefixFiles {
         return SOURCE.isBound() ? SOURCE.get().apply(named) : read(named.file().orElseThrow());
     }
 
-    /** @throws IllegalArgumentException if the file cannot be read or has a wrong line */
+    /** @throws IllegalArgumentException if the file cannot be read or has an invalid line */
     public static Prefixes read(Path file) {
         try {
             if (Files.readAttributes(file, BasicFileAttributes.class).isRegularFile()
@@ -72,7 +72,7 @@ public final class PrefixFiles {
         throw new IllegalArgumentException(file + " is no regular file of at most " + (MAX_BYTES >> 20) + " MiB");
     }
 
-    /** Published lists have comments after # or ;. A wrong line is not quoted, because the file may be a secret that was named by mistake. */
+    /** Published lists have comments after # or ;. An invalid line is not quoted, because the file may be a secret that was named by mistake. */
     private static List<Cidr> parse(String text) {
         List<Cidr> prefixes = new ArrayList<>();
         int number = 0;

@@ -22,7 +22,7 @@ public record Value(Edn edn, String path, Findings findings) {
         return refuse("found " + description(edn) + "; " + allowed);
     }
 
-    /** Describes this value, or a part of it. A string that can be the API key or a program's argument is not quoted. */
+    /** Describes this value, or a part of it. Strings that may be the API key or a program's argument are not shown. */
     String description(Edn part) {
         boolean mayBeSecret = path.equals("settings.admin-api") || path.startsWith(Secrets.COMMANDS);
         if (path.startsWith(Secrets.COMMANDS) && (part instanceof Edn.Foreign || part instanceof Edn.Whole)) {

@@ -54,7 +54,7 @@ public sealed interface Event {
     record ReplaceTargets(String proxy, Optional<SourceRoute.Source> route, Group group) implements Command {}
 
     /**
-     * Changes the weight of one target, and nothing else of its group. Without a source and a host name, that is the default group.
+     * Changes the weight of one target, and nothing else of its group. Without a source and a host name, the target is in the default group.
      *
      * @param hostname the name of an SNI route, as {@link SniRoute} has it
      * @param target the destination's text, or the target's name

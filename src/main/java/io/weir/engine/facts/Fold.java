@@ -207,7 +207,8 @@ public final class Fold {
             }
         }
         throw new RefusedException(
-                Reason.UNKNOWN_TARGET, "that group of proxy '" + set.proxy() + "' has no target " + set.target());
+                Reason.UNKNOWN_TARGET,
+                "the selected group of proxy '" + set.proxy() + "' has no target " + set.target());
     }
 
     private static State attached(State state, List<String> names) {

@@ -108,7 +108,7 @@ final class Refusals {
         Map<String, String> unresolved = new LinkedHashMap<>();
         for (int i = 0; i < positions.length; i++) {
             Source source = routes.get(i).source();
-            // A name that is entered without addresses is known to have none, and is accepted.
+            // An entry with no addresses marks a name that may stay unresolved.
             if (positions[i] < 0
                     && source instanceof Source.Host host
                     && !observed.names().containsKey(host.name())) {
