@@ -156,7 +156,7 @@ class SwitchoverTest {
     }
 
     @Test
-    void keepalived_finds_nothing_new_to_complain_about() throws IOException {
+    void the_adapted_file_causes_no_new_keepalived_warnings() throws IOException {
         assertThat(Run.shell("keepalived --version 2>&1")).startsWith("Keepalived");
         List<String> before = complaints();
         switchOver();

@@ -96,7 +96,7 @@ final class HaproxyCheck {
     }
 
     /**
-     * Without a timeout for the answer, the whole check may take the interval. That timeout begins when the connection stands, so
+     * Without a timeout for the answer, the whole check may take the interval. That timeout begins when the connection is established, so
      * connecting gets what is left of the interval, and a check that only connects never uses it.
      */
     private static long timeout(Map<String, String> keys, long interval, Map<String, Long> timeouts) {

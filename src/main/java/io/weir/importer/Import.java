@@ -125,16 +125,16 @@ public final class Import {
     /**
      * keepalived's file as it must be once Weir has replaced the imported program; empty if keepalived moves no address.
      *
-     * @param ofHost keepalived's file on this host, which need not exist. It is not read if the input is keepalived's
+     * @param hostFile keepalived's file on this host, which need not exist. It is not read if the input is keepalived's
      */
-    public Optional<VrrpFile> vrrp(Path ofHost, Host host) throws UnreadableException {
-        if (dialect == Dialect.KEEPALIVED || !Files.exists(ofHost)) {
+    public Optional<VrrpFile> vrrp(Path hostFile, Host host) throws UnreadableException {
+        if (dialect == Dialect.KEEPALIVED || !Files.exists(hostFile)) {
             return keepalived;
         }
         Draft beside = new Draft();
         try {
             KeepalivedReader reader = new KeepalivedReader(beside, host.name());
-            List<Directive> directives = reader.directives(ofHost, beside.files.lines(ofHost));
+            List<Directive> directives = reader.directives(hostFile, beside.files.lines(hostFile));
             Optional<VrrpFile> file = new VrrpText(beside, reader)
                     .withoutTracking(Optional.of(dialect.program()).filter(_ -> !mayHaveSites()), directives);
             if (beside.remarks.refusals().isEmpty()) {
@@ -144,7 +144,7 @@ public final class Import {
             beside.remarks.refused(refusal);
         } catch (IOException unreadable) {
             throw new UnreadableException(
-                    List.of(ofHost + " " + InputFiles.why(unreadable) + "; run the command as root"));
+                    List.of(hostFile + " " + InputFiles.why(unreadable) + "; run the command as root"));
         }
         throw new UnreadableException(beside.remarks.refusals());
     }

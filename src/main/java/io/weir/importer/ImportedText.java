@@ -76,7 +76,7 @@ final class ImportedText {
         List<Remarks.Remark> general = new ArrayList<>();
         Map<Draft.Service, List<Remarks.Remark>> remarks = new IdentityHashMap<>();
         for (List<Remarks.Remark> same : Remarks.grouped(draft.remarks.all())) {
-            // What breaks stands at each proxy, because each needs an edit.
+            // A remark that breaks is repeated at each proxy, because each needs an edit.
             boolean isGeneral = same.getFirst().severity() == Remarks.Severity.DIFFERS
                     && same.stream().anyMatch(remark -> !isInSameProxy(remark, same.getFirst()));
             for (Remarks.Remark remark : same) {
@@ -113,7 +113,7 @@ final class ImportedText {
         return String.join("\n", text) + (endsInComment ? "\n  ]" : "]") + settings(further) + "}\n";
     }
 
-    /** By name, which is unique: comparing two proxies would compare all their routes. */
+    /** Compares the unique names, because comparing two proxies would compare all their routes. */
     private boolean isInSameProxy(Remarks.Remark one, Remarks.Remark other) {
         return Optional.ofNullable(places.get(one.about()))
                 .map(Draft.Service::name)

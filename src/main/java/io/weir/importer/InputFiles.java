@@ -66,7 +66,7 @@ final class InputFiles {
         return text.lines().toList();
     }
 
-    /** Before the text is split, because each part then takes many times its own size. */
+    /** Enforces the limits before the text is split, because splitting multiplies its memory use. */
     private void countLinesAndWords(Path file, String text) {
         char before = ' ';
         for (int i = 0; i < text.length(); i++) {

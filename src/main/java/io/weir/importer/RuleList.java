@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Rules of which the first that matches decides. {@link Routing} asks once for each name and prefix, so trying all rules each time
+ * An ordered list of rules in which the first match wins. {@link Routing} asks once for each name and prefix, so trying all rules each time
  * would take quadratic time. They are indexed by the keys of their conditions instead.
  */
 final class RuleList<T> {

@@ -21,7 +21,7 @@ final class Server {
     int portOffset;
     int weight = 1;
     boolean isBackup;
-    /** Whether its program starts although the name has no address. */
+    /** Whether the original program starts even if this server's name does not resolve. */
     boolean isOptional;
 
     int maxConnections;

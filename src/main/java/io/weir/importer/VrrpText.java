@@ -13,7 +13,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** keepalived's file without what Weir replaces, and with the lines by which Weir and VRRP know of each other. */
+/** keepalived's file without what Weir replaces, and with the readiness tracking and notifications that Weir needs. */
 final class VrrpText {
 
     private static final String FIFO = "/run/weir/vrrp";
@@ -52,7 +52,7 @@ final class VrrpText {
         this.reader = reader;
     }
 
-    /** For an import of this file. Empty if it has no VRRP instance, so that keepalived is no longer needed. */
+    /** Adapts the file when it is the imported one. Empty if it has no VRRP instance, so that keepalived is no longer needed. */
     Optional<VrrpFile> withoutIpvs(List<Directive> top) {
         if (instances(top).isEmpty()) {
             return Optional.empty();
@@ -63,7 +63,7 @@ final class VrrpText {
     }
 
     /**
-     * For an import of another program's file. Empty if this file has no VRRP instance.
+     * Adapts the file when another program's file is imported. Empty if this file has no VRRP instance.
      *
      * @param stopped the program that Weir replaces; empty if it keeps running
      */
@@ -104,7 +104,7 @@ final class VrrpText {
                 .toList();
     }
 
-    /** Writes a block anew without these names, because its entries may share their lines with its braces. */
+    /** Rewrites a block without these names, because its entries may share their lines with its braces. */
     private void untrack(Directive block, Set<String> names) {
         if (block.block.stream().noneMatch(entry -> names.contains(entry.keyword()))) {
             return;

@@ -8,7 +8,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** What decides in keepalived's file whether, and how soon, a host gives its VIPs up. */
+/** The tracking scripts and timers in keepalived's file, which decide whether and how soon a host releases its VIPs. */
 final class VrrpTracking {
 
     private static final String DEFINITIONS = "vrrp_script|vrrp_track_process";
@@ -24,7 +24,7 @@ final class VrrpTracking {
                 .toList();
     }
 
-    /** Those that are neither Weir's nor among the given ones. */
+    /** The scripts and tracked processes that are neither Weir's nor in {@code known}. */
     static List<Directive> others(List<Directive> known, List<Directive> top) {
         return definitions(top)
                 .filter(definition ->

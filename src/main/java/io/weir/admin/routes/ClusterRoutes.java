@@ -45,7 +45,7 @@ final class ClusterRoutes {
                         .by(request -> Answer.ok(ClusterViews.nodes(cluster))),
                 Route.delete(
                                 "cluster/nodes/{node}",
-                                "Forget a node that is dead or has left, here and on the living peers")
+                                "Forget a node that is dead or has left, on this node and its running peers")
                         .with("node", "its name or id")
                         .by(this::forget),
                 Route.get("cluster/sync", "Whether facts and connections of the peers are known here")

@@ -173,7 +173,7 @@ public final class SetupFiles {
         }
     }
 
-    /** Known after {@link #requireValid}. */
+    /** Warns if a stored revision overrides the new file. Call {@link #requireValid} first. */
     public Optional<String> warning() {
         return Optional.of(
                         "warning: this host has stored revisions, so the node starts with the last of them, and not with the proxies of the new file."

@@ -84,7 +84,7 @@ public final class SetupUndo {
         return record.copies().getOrDefault(file, Optional.of(file)).isPresent();
     }
 
-    /** What {@link #run} does, a line each. */
+    /** The steps of {@link #run}, one per line. */
     public List<String> plan() {
         List<String> lines = new ArrayList<>();
         before.forEach(command -> lines.add("  " + String.join(" ", command)));
@@ -123,7 +123,7 @@ public final class SetupUndo {
         if (runsCommands) {
             after.forEach(command -> services.run(command).ifPresent(failures::add));
         } else {
-            out.println("No command was run, because --etc names another directory than /etc.");
+            out.println("No command was run, because --etc is not /etc.");
         }
         if (!record.file().toFile().delete()) {
             failures.add("cannot remove " + record.file() + ": remove it by hand");

@@ -52,7 +52,7 @@ public final class Switchover {
         return new Import.Host(services.network().hostName(), services::environment, services::errors);
     }
 
-    /** The files of a single host, or of a host of a pair that imports its services itself. */
+    /** The files for a host that imports its own services, alone or in a pair. */
     public SetupFiles files(Optional<IpAddress> peer, boolean isShared) {
         Map<String, String> settings = new LinkedHashMap<>();
         settings.put("dns-cache-path", "\"/var/lib/weir/dns\"");
@@ -78,7 +78,7 @@ public final class Switchover {
         return new SetupFiles(etc, configuration, vrrp.map(VrrpFile::text), hasPeer, keys, imported.dialect());
     }
 
-    /** Both hosts, because a host that joins later gets a copy of this file. */
+    /** The seeds list both hosts, because a host that joins later gets a copy of this file. */
     private String seeds(IpAddress peer) {
         Optional<IpAddress> own =
                 network.addressTowards(peer, vrrp.map(VrrpFile::addresses).orElse(List.of()));
@@ -118,8 +118,8 @@ public final class Switchover {
         vrrp.ifPresent(file -> steps.addAll(file.notes()));
         steps.addAll(List.of(aboutPeer));
         steps.addAll(List.of(
-                "This host's firewall will not see the clients of these services: what it keeps out goes into :allow or :deny.",
-                "To switch over, of a pair on the backup first. Connections through "
+                "This host's firewall will not see the clients of these services: move its rules for them to :allow or :deny.",
+                "To switch over (in a pair, start with the backup). Connections through "
                         + imported.dialect().program() + " end, and their clients connect again:",
                 "  " + (imported.mayHaveSites() ? "take the stream block out of nginx's file, then: " : "")
                         + String.join(" && ", switchCommands()),

@@ -22,7 +22,9 @@ final class ApplyCommand extends TextCommand {
     @Parameters(paramLabel = "FILE", description = "The new configuration; -c names the node's own file")
     private Path file = Path.of("");
 
-    @Option(names = "--restore", description = "Apply a saved 'weir history current', whatever has changed since")
+    @Option(
+            names = "--restore",
+            description = "Restore a backup made with 'weir history current', replacing all later changes")
     private boolean restore;
 
     ApplyCommand(CommandServices services) {

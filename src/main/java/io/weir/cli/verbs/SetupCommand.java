@@ -245,7 +245,7 @@ final class SetupCommand implements Callable<Integer> {
         if (hasOptionsBesides("from|peer|shared") || peers.size() > 1) {
             throw new CommandFailure(
                     ExitCode.USAGE,
-                    "--from takes the services from its file, and of a pair one --peer and --shared: leave the other options out");
+                    "--from takes the services from its file, and accepts only one --peer and --shared: leave the other options out");
         }
         Import imported = Switchover.read(services, file, Optional.empty());
         imported.remarks().forEach(out::println);
@@ -275,7 +275,7 @@ final class SetupCommand implements Callable<Integer> {
                 || hasOptionsBesides("join|token|token-file|" + (from == null ? "interface" : "from"))) {
             throw new CommandFailure(
                     ExitCode.USAGE,
-                    "--join needs --token or --token-file, and besides these only takes --interface or --from: 'weir cluster invite' on one of its nodes prints the command");
+                    "--join needs --token or --token-file, and otherwise accepts only --interface or --from: 'weir cluster invite' on a node of the cluster prints the command");
         }
         // The token works only once, so this host's files are read first.
         Optional<Switchover> switchover = Optional.ofNullable(from)

@@ -49,7 +49,7 @@ abstract class TextCommand extends RevisingCommand {
     }
 
     /**
-     * With the content of the lists of clients, which a backup needs and an editor does not. Control characters between tokens become
+     * The revision's text with its lists of clients, which a backup needs and an editor does not. Control characters between tokens become
      * spaces, because their escapes in the output would not be valid EDN there.
      */
     static String markedWithLists(JsonNode revision) {

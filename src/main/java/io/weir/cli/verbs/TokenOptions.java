@@ -17,13 +17,13 @@ final class TokenOptions {
 
     private static final int MAX_BYTES = 4096;
 
-    /** Alone, or anywhere in the output of {@code weir cluster invite}. */
+    /** Matches a bare token, or the token in the output of {@code weir cluster invite}. */
     private static final Pattern TOKEN = Pattern.compile("(?<!\\p{Alnum})\\p{XDigit}{64}(?!\\p{Alnum})");
 
     @Option(
             names = "--token",
             paramLabel = "TOKEN",
-            description = "Of that invitation; other users of the host can see it")
+            description = "The token from 'weir cluster invite'; other users of the host can see it")
     private @Nullable String token;
 
     @Option(

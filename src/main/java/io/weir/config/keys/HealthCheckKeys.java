@@ -57,7 +57,10 @@ public final class HealthCheckKeys {
         check = check.withProxyProtocol(keys.key(
                         "proxy-protocol",
                         "whether a check over TCP begins with a PROXY header: the proxy's version, or else version 1")
-                .maybe(Kind.flag(), "as the proxy, but none to another `:port`", HealthCheck::proxyProtocol)
+                .maybe(
+                        Kind.flag(),
+                        "the proxy's setting; `false` for a check of another `:port`",
+                        HealthCheck::proxyProtocol)
                 .or(() -> keys.defaults().flatMap(HealthCheck::proxyProtocol)));
         keys.close();
         if (check.type() == HealthCheck.Type.COMMAND

@@ -86,7 +86,7 @@ public final class ProxyKeys {
         OptionKeys options = new OptionKeys(keys);
         options.optional(
                 "local-clients",
-                "programs on this host are served too: at the listener's addresses, and without any also at 127.0.0.1 and ::1",
+                "programs on this host are served too: at the listener's addresses, and also at 127.0.0.1 and ::1 if it has no address",
                 Kind.flag(),
                 ProxyOption.LOCAL_CLIENTS);
         Targets kinds = targets(

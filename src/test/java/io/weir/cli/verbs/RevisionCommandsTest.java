@@ -101,7 +101,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void an_empty_backup_is_refused_by_its_name() throws IOException {
+    void an_empty_backup_is_refused_and_the_error_names_the_file() throws IOException {
         Path backup = Files.createFile(directory.resolve("backup.edn"));
 
         assertThat(run("apply", "--restore", backup.toString(), "--yes")).isEqualTo(ExitCode.USAGE);
@@ -131,7 +131,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
         "undrain 10.0.0.9:80,              1",
         "drain 10.0.0.9:80,                1"
     })
-    void if_needed_accepts_what_is_done_already_but_no_other_refusal(String command, int exitCode) {
+    void if_needed_accepts_a_repeated_command_but_no_other_refusal(String command, int exitCode) {
         assertThat(run("drain", "10.0.0.1:8080")).isEqualTo(ExitCode.DONE);
 
         assertThat(run(command.split(" "))).isEqualTo(ExitCode.FAILED);
@@ -142,7 +142,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void if_needed_still_does_what_is_left_to_do() {
+    void if_needed_still_applies_a_needed_change() {
         rig.put("/api/v1/proxies/web/targets", "[\"10.0.0.1:8080\", \"[2001:db8::1]:80\"]");
 
         assertThat(run("target", "add", "web", "10.0.0.1:8080", "5", "--if-needed"))
