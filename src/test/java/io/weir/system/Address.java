@@ -20,6 +20,9 @@ record Address(int net, int host) {
     static final Address ROUTED_CLIENT = new Address(17, 10);
     static final Address DENIED_CLIENT = new Address(18, 10);
 
+    /** From the first accident on, the files of the access lists block one of these clients and admit the other. */
+    static final List<Address> LISTED_CLIENTS = List.of(new Address(19, 10), new Address(19, 11));
+
     enum Family {
         V4,
         V6;

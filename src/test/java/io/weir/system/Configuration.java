@@ -2,7 +2,6 @@
 package io.weir.system;
 
 import static io.weir.system.Feature.BGP;
-import static io.weir.system.Feature.CLIENTS_BEHIND_NAT;
 import static io.weir.system.Feature.CLIENTS_ON_NODES;
 import static io.weir.system.Feature.DUAL_STACK;
 import static io.weir.system.Feature.GATEWAY;
@@ -30,12 +29,18 @@ import io.weir.system.Service.Route;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Writes the configuration file of a scenario. */
-record Configuration(Scenario scenario, Version version) {
+/**
+ * Writes the configuration file of a scenario.
+ *
+ * @param lists present from the first accident on
+ * @param hasNamedSource whether each proxy has a source route for a host name, which only then has an address
+ */
+record Configuration(Scenario scenario, Version version, Optional<ListFiles> lists, boolean hasNamedSource) {
 
     static final int CLUSTER_PORT = 7946;
     static final int HELLO_TIMEOUT_MS = 2500;
@@ -43,11 +48,30 @@ record Configuration(Scenario scenario, Version version) {
     /** The server that a change removes. */
     static final int REMOVED = 1;
 
+    /** No client has this address. */
+    private static final Address NAMED_SOURCE = new Address(19, 99);
+
     /** What reloads and revisions switch between. */
     enum Version {
         FIRST,
         SERVER_REMOVED,
         WEIGHTS_CHANGED
+    }
+
+    Configuration(Scenario scenario, Version version) {
+        this(scenario, version, Optional.empty(), false);
+    }
+
+    Configuration with(Version other) {
+        return new Configuration(scenario, other, lists, hasNamedSource);
+    }
+
+    Configuration with(ListFiles files) {
+        return new Configuration(scenario, version, Optional.of(files), hasNamedSource);
+    }
+
+    Configuration withNamedSource(boolean has) {
+        return new Configuration(scenario, version, lists, has);
     }
 
     /** The file of one node. */
@@ -97,10 +121,9 @@ record Configuration(Scenario scenario, Version version) {
         List<String> lines = new ArrayList<>();
         lines.add(":name \"%s\" :listen %s".formatted(proxy, listen(service, proxy)));
         lines.add(":default-target " + group(service, proxy, Route.DEFAULT));
-        service.features().stream()
-                .map(feature -> keys(feature, service, proxy))
-                .filter(keys -> !keys.isEmpty())
-                .forEach(lines::add);
+        service.features().forEach(feature -> lines.add(keys(feature, service, proxy)));
+        lines.addAll(List.of(sourceRoutes(service, proxy), list(service, Feature.ALLOW), list(service, Feature.DENY)));
+        lines.removeIf(String::isEmpty);
         return "{" + String.join("\n   ", lines) + "}";
     }
 
@@ -145,13 +168,6 @@ record Configuration(Scenario scenario, Version version) {
                                 service.targetsHavePort()
                                         ? ""
                                         : " :port " + service.ports(proxy).getFirst());
-            case SOURCE_ROUTE ->
-                service.families().stream()
-                        .map(family -> "{:source \"%s\" %s}"
-                                .formatted(
-                                        prefix(service, Address.ROUTED_CLIENT, family),
-                                        route(service, proxy, Route.BY_SOURCE)))
-                        .collect(Collectors.joining(" ", ":source-routes [", "]"));
             case SNI ->
                 ":sni-routes [{:sni-hostname \"%s\" %s}]"
                         .formatted(Service.ROUTED_NAME, route(service, proxy, Route.BY_NAME));
@@ -186,25 +202,34 @@ record Configuration(Scenario scenario, Version version) {
             case NO_FAILBACK -> ":failback false";
             case RETRIES -> ":retries 2";
             case RESET_UNHEALTHY -> ":on-unhealthy :reset";
-            case ALLOW ->
-                ":allow "
-                        + strings(service.families().stream()
-                                .flatMap(family -> Stream.of(
-                                        prefix(service, Address.CLIENTS.getFirst(), family),
-                                        prefix(service, Address.ROUTED_CLIENT, family),
-                                        Address.router(Address.FRONT).network(family),
-                                        Address.router(Address.BACK).network(family))));
-            case DENY ->
-                ":deny "
-                        + strings(service.families().stream()
-                                .map(family -> prefix(service, Address.DENIED_CLIENT, family)));
             case NOTIFY -> ":notify \"notify\"";
             default -> "";
         };
     }
 
-    private static String prefix(Service service, Address client, Family family) {
-        return (service.has(CLIENTS_BEHIND_NAT) ? client.translated() : client).network(family);
+    private String sourceRoutes(Service service, String proxy) {
+        List<String> sources = new ArrayList<>();
+        for (Family family : service.families()) {
+            if (service.has(Feature.SOURCE_ROUTE)) {
+                sources.add(service.seen(Address.ROUTED_CLIENT).network(family));
+            }
+            if (hasNamedSource) {
+                sources.add(hostName(NAMED_SOURCE, family));
+            }
+        }
+        return sources.isEmpty()
+                ? ""
+                : sources.stream()
+                        .map(source -> "{:source \"%s\" %s}".formatted(source, route(service, proxy, Route.BY_SOURCE)))
+                        .collect(Collectors.joining(" ", ":source-routes [", "]"));
+    }
+
+    /** {@code :allow} or {@code :deny}. */
+    private String list(Service service, Feature list) {
+        if (lists.isPresent() && list == ListFiles.listOf(service)) {
+            return ":%s {:file \"%s\"}".formatted(list, lists.get().file(service));
+        }
+        return service.has(list) ? ":" + list + " " + strings(ListFiles.fixedPrefixes(service, list)) : "";
     }
 
     private String route(Service service, String proxy, Route route) {
@@ -250,10 +275,20 @@ record Configuration(Scenario scenario, Version version) {
         return "{" + String.join(" ", keys) + "}";
     }
 
-    /** The lines of /etc/hosts for the targets. */
+    /** How the admin API names a target of the configuration. */
+    static String destination(Service service, int server, Family family) {
+        String id = service.targetId(service.name(), server, family);
+        return service.has(HOST_NAMES)
+                ? hostName(service.server(server), family) + id.substring(id.lastIndexOf(':'))
+                : id;
+    }
+
+    /** The lines of /etc/hosts. */
     String hosts() {
-        return scenario.services().stream()
-                .flatMap(service -> Service.SERVERS.stream().map(service::server))
+        return Stream.concat(
+                        scenario.services().stream()
+                                .flatMap(service -> Service.SERVERS.stream().map(service::server)),
+                        Stream.of(NAMED_SOURCE).filter(_ -> hasNamedSource))
                 .distinct()
                 .flatMap(address -> Stream.of(Family.values())
                         .map(family -> address.text(family) + " " + hostName(address, family) + "\n"))

@@ -52,14 +52,23 @@ final class Connection {
         }
     }
 
-    /** @param port the VIP's */
-    record Plan(Service service, String proxy, int port, Family family, Address client, Kind kind, Opening opening) {
+    /**
+     * @param port the VIP's
+     * @param isBlocked whether an access list denies the client at this time
+     */
+    record Plan(
+            Service service,
+            String proxy,
+            int port,
+            Family family,
+            Address client,
+            Kind kind,
+            Opening opening,
+            boolean isBlocked) {
 
         /** The client's address as it arrives at Weir. */
         Address arrivesFrom() {
-            return service.has(Feature.CLIENTS_BEHIND_NAT) && client.net() > Address.ROUTED
-                    ? client.translated()
-                    : client;
+            return service.seen(client);
         }
 
         InetSocketAddress vip() {
@@ -67,8 +76,7 @@ final class Connection {
         }
 
         boolean isDenied() {
-            return client.equals(Address.DENIED_CLIENT)
-                    || service.has(Feature.REJECT_NO_NAME) && kind != Kind.UDP && opening == Opening.PLAIN;
+            return isBlocked || service.has(Feature.REJECT_NO_NAME) && kind != Kind.UDP && opening == Opening.PLAIN;
         }
 
         Route route() {

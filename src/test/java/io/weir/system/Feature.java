@@ -94,13 +94,26 @@ enum Feature {
     SERVER_RESETS(Kind.TRAFFIC),
     UDP(Kind.TRAFFIC),
     SERVER_SPEAKS_FIRST(Kind.OPTION),
-    SMALL_BACKLOG(Kind.OPTION);
+    SMALL_BACKLOG(Kind.OPTION),
 
-    /** The first three belong to a whole scenario, the others to each of its services. */
+    LIST_TYPO(Kind.ACCIDENT),
+    LIST_EMPTY(Kind.ACCIDENT),
+    LIST_MISSING(Kind.ACCIDENT),
+    BROKEN_FILE(Kind.ACCIDENT),
+    LOST_REVISIONS(Kind.ACCIDENT),
+    LOST_STATE(Kind.ACCIDENT),
+    DAMAGED_REVISION(Kind.ACCIDENT),
+    ROLLBACK(Kind.ACCIDENT),
+    ROLLBACK_WITHOUT_DNS(Kind.ACCIDENT),
+    RESTORE(Kind.ACCIDENT);
+
+    /** The first four belong to a whole scenario, the others to each of its services. */
     enum Kind {
         NETWORK,
         SITE,
         EVENT,
+        /** An event that concerns files or revisions. */
+        ACCIDENT,
         MODE,
         FAMILY,
         OPTION,
@@ -110,6 +123,10 @@ enum Feature {
             return Arrays.stream(Feature.values())
                     .filter(feature -> feature.kind == this)
                     .toList();
+        }
+
+        boolean isEvent() {
+            return this == EVENT || this == ACCIDENT;
         }
 
         /** Whether exactly one feature of this kind is chosen. */
@@ -137,6 +154,8 @@ enum Feature {
             case MIN_TARGETS, ALL_BACKUPS, NO_FAILBACK -> List.of(BACKUP, HEALTH_CHECK);
             case HELLO_TIMEOUT, REJECT_NO_NAME -> List.of(SNI);
             case PERSISTENCE_PREFIX -> List.of(STORED_PERSISTENCE);
+            case LOST_REVISIONS, LOST_STATE, DAMAGED_REVISION, ROLLBACK, ROLLBACK_WITHOUT_DNS, RESTORE ->
+                List.of(REVISION);
             default -> List.of();
         };
     }

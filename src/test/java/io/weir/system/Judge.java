@@ -152,6 +152,10 @@ record Judge(History history) {
 
     private static boolean isPersistent(Connection one) {
         Service service = one.plan.service();
+        // These begin during the traffic, and a client's first connections may go to different servers.
+        if (Address.LISTED_CLIENTS.contains(one.plan.client()) && !service.has(HASHED_PERSISTENCE)) {
+            return false;
+        }
         // A UDP client is stored only when its flow has lasted.
         return service.has(HASHED_PERSISTENCE) || service.has(STORED_PERSISTENCE) && one.plan.kind() != Kind.UDP;
     }

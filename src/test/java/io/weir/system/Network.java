@@ -105,7 +105,8 @@ final class Network {
     }
 
     private static List<Address> allClients() {
-        return Stream.concat(Address.CLIENTS.stream(), Stream.of(Address.ROUTED_CLIENT, Address.DENIED_CLIENT))
+        return Stream.of(Address.CLIENTS, List.of(Address.ROUTED_CLIENT, Address.DENIED_CLIENT), Address.LISTED_CLIENTS)
+                .flatMap(List::stream)
                 .toList();
     }
 

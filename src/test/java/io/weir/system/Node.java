@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** A load balancer: its host, its process and its admin API. */
 final class Node {
@@ -35,6 +36,7 @@ final class Node {
     private final Path checkout;
     private final List<Program> processes = new ArrayList<>();
     private int boots;
+    private String hosts = "";
     private volatile Host host;
     private volatile boolean isPowered;
 
@@ -90,37 +92,76 @@ final class Node {
 
     void configure(Configuration configuration) {
         lab.write(this + "-weir.edn", configuration.file(index, pins(), file("bird.ctl")));
-        lab.write(this + "-hosts", Run.command("cat", "/etc/hosts") + "\n" + configuration.hosts());
+        // A name that is not in the hosts file fails at once, because no DNS server listens here.
+        lab.write(this + "-resolv.conf", "nameserver 127.0.0.1\n");
+        writeHosts(configuration);
+    }
+
+    void writeHosts(Configuration configuration) {
+        String text = Run.command("cat", "/etc/hosts") + "\n" + configuration.hosts();
+        // The file is rewritten in place, so a lookup at that moment would find it empty.
+        if (!text.equals(hosts)) {
+            lab.write(this + "-hosts", text);
+            hosts = text;
+        }
     }
 
     /**
-     * Starts the process, with its own /etc/hosts and /run/weir. A real host has its own processors. Here, a session of its own
-     * gives the node its share of them on a busy machine.
+     * A command of the program, with the node's own /etc/hosts, /etc/resolv.conf and /run/weir. A real host has its own processors.
+     * Here, a session of its own gives the command its share of them on a busy machine.
      */
-    void start() {
+    private String[] words(String... arguments) {
         List<String> words = new ArrayList<>(List.of(
                 "setsid",
                 "unshare",
                 "--mount",
                 "sh",
                 "-ec",
-                "mount --bind %s /etc/hosts; mount --bind %s /run/weir; STATE_DIRECTORY=%s exec \"$@\""
-                        .formatted(file("hosts"), runDirectory(), file("state")),
+                ("mount --bind %s /etc/hosts; mount --bind %s /etc/resolv.conf; mount --bind %s /run/weir;"
+                                + " STATE_DIRECTORY=%s exec \"$@\"")
+                        .formatted(file("hosts"), file("resolv.conf"), runDirectory(), file("state")),
                 "sh"));
-        words.addAll(
-                BuiltProgram.wordsOf(checkout, "run", "-c", file("weir.edn").toString()));
-        processes.add(host.start(words.toArray(String[]::new)));
+        words.addAll(BuiltProgram.wordsOf(checkout, arguments));
+        words.addAll(List.of("-c", file("weir.edn").toString()));
+        return words.toArray(String[]::new);
+    }
+
+    /** Runs a command such as {@code weir history}, which must succeed, and returns its output. */
+    List<String> command(String... arguments) {
+        Program process = host.start(words(arguments));
+        String name = this + ": weir " + String.join(" ", arguments);
+        OPERATIONS_SUCCEED.await(TIMEOUT, () -> Violation.unless(!process.isAlive(), name + " does not end"));
+        Program.End end = process.stop();
+        if (end.status() != 0) {
+            throw OPERATIONS_SUCCEED.violated(name + " has failed: " + end);
+        }
+        return end.output();
+    }
+
+    void start() {
+        processes.add(host.start(words("run")));
+    }
+
+    void startAndAwait() {
+        start();
+        awaitStart();
     }
 
     void awaitStart() {
-        Program process = processes.getLast();
-        OPERATIONS_SUCCEED.await(TIMEOUT, () -> {
-            if (!process.isAlive()) {
-                throw OPERATIONS_SUCCEED.violated(this + " has ended: " + process.errors());
-            }
-            return Violation.unless(
-                    process.errors().stream().anyMatch(line -> line.contains(" ready: ")), this + " does not start");
+        awaitStartOrEnd().ifPresent(end -> {
+            throw OPERATIONS_SUCCEED.violated(this + " has ended: " + end.errors());
         });
+    }
+
+    /** Empty if the node has started. */
+    Optional<Program.End> awaitStartOrEnd() {
+        Program process = processes.getLast();
+        OPERATIONS_SUCCEED.await(
+                TIMEOUT,
+                () -> Violation.unless(
+                        !process.isAlive() || process.errors().stream().anyMatch(line -> line.contains(" ready: ")),
+                        this + " does not start"));
+        return process.isAlive() ? Optional.empty() : Optional.of(process.stop());
     }
 
     void kill() {

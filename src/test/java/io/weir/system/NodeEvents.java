@@ -10,14 +10,19 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /** What happens to nodes. Each event ends with a whole cluster that is in sync. */
 record NodeEvents(Site site, History history) {
 
     private static final Duration HANDOVER = Duration.ofSeconds(30);
 
-    /** The data path forwards without the process, so nothing is excused. */
-    void restart(boolean kills) {
+    /**
+     * The data path forwards without the process, so nothing is excused.
+     *
+     * @param start gets the stopped node, and returns when it runs
+     */
+    void restart(boolean kills, Consumer<Node> start) {
         Node node = site.steering.active();
         history.log((kills ? "kill " : "stop ") + node);
         if (kills) {
@@ -25,14 +30,13 @@ record NodeEvents(Site site, History history) {
         } else {
             node.stop();
         }
-        node.start();
-        node.awaitStart();
+        start.accept(node);
         site.awaitSync();
     }
 
-    void powerOff() {
+    void powerOff(Consumer<Node> start) {
         Node node = site.steering.active();
-        reboot(node, true);
+        reboot(node, true, start);
         join(node);
     }
 
@@ -53,7 +57,7 @@ record NodeEvents(Site site, History history) {
         history.log("the VIPs have left " + node);
         command.join();
         if (reboots) {
-            reboot(node, false);
+            reboot(node, false, Node::startAndAwait);
         } else {
             Trial.letTrafficRun();
         }
@@ -69,7 +73,7 @@ record NodeEvents(Site site, History history) {
     }
 
     /** Takes a node's power, and boots it when a peer has noticed. Its servers and clients die with it. */
-    private void reboot(Node node, boolean isActive) {
+    private void reboot(Node node, boolean isActive, Consumer<Node> start) {
         List<Service> hosted = site.scenario.services().stream()
                 .filter(service -> service.isOnNode(node.index))
                 .toList();
@@ -94,8 +98,7 @@ record NodeEvents(Site site, History history) {
         history.log("boot " + node);
         node.powerOn();
         hosted.forEach(service -> site.startServer(service, node.index));
-        node.start();
-        node.awaitStart();
+        start.accept(node);
         site.awaitSync();
         hosted.forEach(new Pools(site)::restore);
         changes.forEach(Period::end);

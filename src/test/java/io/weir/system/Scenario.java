@@ -38,7 +38,40 @@ record Scenario(long seed, Set<Feature> features, List<Feature> events, List<Ser
             sprinkle(own, Kind.TRAFFIC, 0.6, random);
             services.add(new Service(number, own));
         }
-        return new Scenario(seed, features, events, services);
+        return new Scenario(seed, features, events, services).withAccidents();
+    }
+
+    /**
+     * Puts accidents between the events. They have their own random numbers and add no other feature, so a seed has the same
+     * scenario with and without them. Few seeds have revisions, so those get more accidents.
+     */
+    private Scenario withAccidents() {
+        Random random = Seed.random(~seed);
+        List<Feature> accidents = shuffled(Kind.ACCIDENT, random).stream()
+                .filter(accident -> features.containsAll(accident.needs()))
+                .limit(has(Feature.REVISION) ? 4 : random.nextInt(2))
+                .toList();
+        List<Feature> all = new ArrayList<>(events);
+        accidents.forEach(accident -> all.add(random.nextInt(all.size() + 1), accident));
+        return new Scenario(
+                seed,
+                union(features, accidents),
+                all,
+                services.stream()
+                        .map(service -> new Service(service.number(), union(service.features(), accidents)))
+                        .toList());
+    }
+
+    private static Set<Feature> union(Set<Feature> features, List<Feature> more) {
+        Set<Feature> all = EnumSet.copyOf(features);
+        all.addAll(more);
+        return all;
+    }
+
+    Scenario withoutAccidents() {
+        List<String> parts = new ArrayList<>(parts());
+        Kind.ACCIDENT.features().forEach(accident -> parts.remove(accident.toString()));
+        return keep(parts);
     }
 
     /** Adds so many features of a kind, and returns them. */
@@ -88,7 +121,12 @@ record Scenario(long seed, Set<Feature> features, List<Feature> events, List<Ser
 
     /** The server that an event hits, 0 or 1. It does not change when other events are left out. */
     int victim(Feature event) {
-        return Seed.random(seed + event.ordinal()).nextInt(2);
+        return choice(event, 2);
+    }
+
+    /** One of so many variants of an event. */
+    int choice(Feature event, int variants) {
+        return Seed.random(seed + event.ordinal()).nextInt(variants);
     }
 
     /** The names of the services and of the features that can be left out. */
@@ -132,6 +170,6 @@ record Scenario(long seed, Set<Feature> features, List<Feature> events, List<Ser
 
     @Override
     public String toString() {
-        return features.stream().filter(feature -> feature.kind != Kind.EVENT).toList() + " " + events;
+        return features.stream().filter(feature -> !feature.kind.isEvent()).toList() + " " + events;
     }
 }

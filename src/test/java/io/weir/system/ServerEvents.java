@@ -83,15 +83,7 @@ record ServerEvents(Site site, History history, int server) {
 
     private void apply(Version version) {
         history.log((site.scenario.has(REVISION) ? "revision " : "reload ") + version);
-        Configuration configuration = new Configuration(site.scenario, version);
-        if (site.scenario.has(REVISION)) {
-            site.nodes.getLast().call("POST", "revisions", Map.of("text", configuration.shared()));
-            return;
-        }
-        for (Node node : site.nodes) {
-            node.configure(configuration);
-            node.call("POST", "reload", Map.of());
-        }
+        site.apply(site.configuration().with(version));
     }
 
     private void takeOut(Runnable out, Runnable in) {

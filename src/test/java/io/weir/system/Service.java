@@ -97,6 +97,11 @@ record Service(int number, Set<Feature> features) {
         return !(keepsPort() && has(PORT_RANGE));
     }
 
+    /** A client's address as it arrives at Weir. */
+    Address seen(Address client) {
+        return has(Feature.CLIENTS_BEHIND_NAT) && client.net() > Address.ROUTED ? client.translated() : client;
+    }
+
     int serverNet() {
         return has(ONE_SWITCH) ? Address.FRONT : Address.BACK;
     }

@@ -26,14 +26,21 @@ final class Site {
     final Scenario scenario;
     final History history;
     final Network network;
+
+    /** Has the files of all nodes. */
+    final Path directory;
+
     final List<Node> nodes = new ArrayList<>();
     final Steering steering;
     private final Map<Service, List<Server>> servers = new HashMap<>();
     private final Set<Node> inService = ConcurrentHashMap.newKeySet();
+    private Configuration configuration;
 
     Site(Lab lab, Scenario scenario, History history, Path checkout) {
         this.scenario = scenario;
         this.history = history;
+        configuration = new Configuration(scenario, Version.FIRST);
+        directory = lab.file("");
         network = new Network(lab, scenario);
         for (int index = 0; index < scenario.nodes(); index++) {
             nodes.add(new Node(index, lab, network, checkout));
@@ -51,13 +58,32 @@ final class Site {
 
     void start() {
         for (Node node : nodes) {
-            node.configure(new Configuration(scenario, Version.FIRST));
+            node.configure(configuration);
             node.start();
         }
         nodes.forEach(Node::awaitStart);
         awaitSync();
         nodes.forEach(steering::join);
         inService.addAll(nodes);
+    }
+
+    /** The configuration that was applied last. */
+    Configuration configuration() {
+        return configuration;
+    }
+
+    /** Changes all nodes, by a revision or by reloads. */
+    void apply(Configuration next) {
+        configuration = next;
+        if (scenario.has(Feature.REVISION)) {
+            nodes.forEach(node -> node.writeHosts(next));
+            nodes.getLast().call("POST", "revisions", Map.of("text", next.shared()));
+            return;
+        }
+        for (Node node : nodes) {
+            node.configure(next);
+            node.call("POST", "reload", Map.of());
+        }
     }
 
     Server server(Service service, int number) {

@@ -12,6 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -71,6 +72,38 @@ class SystemScenariosTest {
                 .doesNotContain(Set.of(Feature.GUE, Feature.SNI));
         scenarios(1000).forEach(coverage::add);
         assertThat(coverage.missing()).isEmpty();
+    }
+
+    @Test
+    void accidents_leave_the_rest_of_a_scenario_as_it_is() {
+        scenarios(50).forEach(scenario -> {
+            Scenario plain = scenario.withoutAccidents();
+            assertThat(plain.events()).hasSize(3).allMatch(event -> event.kind == Feature.Kind.EVENT);
+            assertThat(scenario.events()).containsSubsequence(plain.events());
+            assertThat(new Configuration(plain, Version.FIRST).shared())
+                    .isEqualTo(new Configuration(scenario, Version.FIRST).shared());
+        });
+    }
+
+    @Test
+    void a_failure_shrinks_to_an_accident_and_the_revisions_that_it_needs() {
+        Function<Scenario, Outcome> trial = scenario -> new Outcome(
+                scenario,
+                0,
+                0,
+                scenario.events().contains(Feature.ROLLBACK)
+                        ? List.of(Invariant.DENIED_ARE_NOT_SERVED.violated("p2: served"))
+                        : List.of(),
+                List.of(),
+                List.of());
+        Outcome failed = scenarios(100)
+                .map(trial)
+                .filter(outcome -> !outcome.passed())
+                .findFirst()
+                .orElseThrow();
+
+        assertThat(Shrinker.shrink(failed, 100, trial).scenario().parts())
+                .containsExactly("p2", "revision", "rollback");
     }
 
     @Test

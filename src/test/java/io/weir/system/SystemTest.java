@@ -7,6 +7,7 @@ import static io.weir.system.Feature.DRAIN;
 import static io.weir.system.Feature.GATEWAY;
 import static io.weir.system.Feature.HAIRPIN;
 import static io.weir.system.Feature.KILL;
+import static io.weir.system.Feature.LIST_EMPTY;
 import static io.weir.system.Feature.MAX_CONNECTIONS;
 import static io.weir.system.Feature.ONE_SWITCH;
 import static io.weir.system.Feature.PROXY_V1;
@@ -37,7 +38,7 @@ class SystemTest {
     private static final Map<Long, Set<Feature>> SEEDS = Map.of(
             4L, Set.of(GATEWAY, PROXY_V1, SMALL_BACKLOG, SYN_COOKIES, DRAIN, STANDBY, MAX_CONNECTIONS),
             22L, Set.of(ONE_SWITCH, HAIRPIN, CLIENTS_BEHIND_NAT, TWO_MASTERS, SPLIT, MAX_CONNECTIONS),
-            16L, Set.of(BGP, KILL, SERVER_STOPS_LISTENING, RESET_UNHEALTHY));
+            16L, Set.of(BGP, KILL, SERVER_STOPS_LISTENING, RESET_UNHEALTHY, LIST_EMPTY));
 
     @Test
     void the_invariants_hold_in_each_network() {

@@ -28,6 +28,9 @@ public final class SystemTestCommand implements Callable<Integer> {
     @Option(names = "--against", paramLabel = "REV", description = "Test this revision or built checkout.")
     Optional<Path> against = Optional.empty();
 
+    @Option(names = "--accidents", description = "Do not leave the accidents out with --against.")
+    boolean accidents;
+
     @Option(names = "--keep", paramLabel = "PART", split = ",", description = "Run only these services and features.")
     List<String> keep = new ArrayList<>();
 
@@ -59,7 +62,7 @@ public final class SystemTestCommand implements Callable<Integer> {
         long next = seed;
         do {
             Scenario scenario = keep.isEmpty() || next != seed
-                    ? Scenario.of(next)
+                    ? whole(next)
                     : Scenario.of(next).keep(keep);
             Outcome outcome = trial(scenario);
             System.out.println(outcome.summary());
@@ -78,6 +81,12 @@ public final class SystemTestCommand implements Callable<Integer> {
                 coverage,
                 failed.isEmpty() ? "all passed" : "failed: " + failed);
         return failed.isEmpty() ? 0 : 1;
+    }
+
+    /** Earlier versions lack commands that the accidents use. */
+    private Scenario whole(long number) {
+        Scenario scenario = Scenario.of(number);
+        return against.isPresent() && !accidents ? scenario.withoutAccidents() : scenario;
     }
 
     private Optional<String> usageError() {
@@ -112,8 +121,9 @@ public final class SystemTestCommand implements Callable<Integer> {
             System.out.println("  " + (outcome.passed() ? "passes" : "fails") + " with " + smaller.parts());
             return outcome;
         });
-        System.out.println(
-                smallest.report() + against.map(path -> " --against " + path).orElse(""));
+        System.out.println(smallest.report()
+                + against.map(path -> " --against " + path + (accidents ? " --accidents" : ""))
+                        .orElse(""));
         if (smallest != failed) {
             System.out.println("details: " + smallest.save(directory));
         }

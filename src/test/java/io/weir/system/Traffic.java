@@ -36,6 +36,10 @@ final class Traffic implements AutoCloseable {
     private final Random random;
     private int nextPort = 33_000;
     private volatile boolean running;
+
+    /** The listed client that must not be served. Empty while neither of them connects. */
+    private Optional<Address> blocked = Optional.empty();
+
     private CompletableFuture<Void> opener = CompletableFuture.completedFuture(null);
 
     Traffic(Site site) {
@@ -61,7 +65,27 @@ final class Traffic implements AutoCloseable {
         opener.join();
     }
 
+    /** From now on, one listed client must be denied and the other served. */
+    synchronized void expectBlocked(Address client) {
+        blocked = Optional.of(client);
+    }
+
+    /** The listed clients open no more connections, because the lists are about to change. */
+    synchronized void pauseListedClients() {
+        blocked = Optional.empty();
+    }
+
+    /** The blocked client tries each time, so that it also finds a list that is absent only for a moment. */
+    private synchronized void openListed(Service service) {
+        for (Address client : Address.LISTED_CLIENTS) {
+            if (blocked.isPresent() && (client.equals(blocked.get()) || random.nextInt(5) == 0)) {
+                open(plan(service, Kind.CLIENT_CLOSES, client));
+            }
+        }
+    }
+
     private void openSome(Service service) {
+        openListed(service);
         List<Kind> brief = new ArrayList<>(List.of(Kind.CLIENT_CLOSES));
         for (Kind kind : Kind.values()) {
             if (kind == Kind.CLIENT_CLOSES || !service.has(Feature.valueOf(kind.name()))) {
@@ -107,7 +131,7 @@ final class Traffic implements AutoCloseable {
         return clients;
     }
 
-    Plan plan(Service service, Kind kind, Address client) {
+    synchronized Plan plan(Service service, Kind kind, Address client) {
         List<Opening> openings = new ArrayList<>(List.of(Opening.PLAIN));
         if (service.has(SNI) && kind != Kind.UDP) {
             openings.addAll(List.of(Opening.ROUTED_NAME, Opening.ROUTED_NAME, Opening.OTHER_NAME));
@@ -116,8 +140,16 @@ final class Traffic implements AutoCloseable {
             }
         }
         String proxy = any(service.proxies());
+        boolean isBlocked = client.equals(Address.DENIED_CLIENT) || blocked.equals(Optional.of(client));
         return new Plan(
-                service, proxy, any(service.ports(proxy)), any(service.families()), client, kind, any(openings));
+                service,
+                proxy,
+                any(service.ports(proxy)),
+                any(service.families()),
+                client,
+                kind,
+                any(openings),
+                isBlocked);
     }
 
     private <T> T any(List<T> some) {

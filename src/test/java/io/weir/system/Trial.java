@@ -69,7 +69,12 @@ final class Trial {
         site.scenario
                 .events()
                 .forEach(event -> steps.add(() -> {
-                    happen(event);
+                    if (event.kind == Feature.Kind.ACCIDENT) {
+                        new Accidents(site, traffic, event).happen();
+                    } else {
+                        happen(event);
+                    }
+                    history.log(event + " is over");
                     letTrafficRun();
                 }));
         steps.add(this::settle);
@@ -116,7 +121,8 @@ final class Trial {
                                         family,
                                         client,
                                         Kind.CLIENT_CLOSES,
-                                        Opening.PLAIN))
+                                        Opening.PLAIN,
+                                        false))
                                 .ifPresent(Traffic.Prepared::run));
             }
         }
@@ -155,8 +161,8 @@ final class Trial {
         NodeEvents nodes = new NodeEvents(site, history);
         ServerEvents servers = new ServerEvents(site, history, site.scenario.victim(event));
         switch (event) {
-            case KILL, RESTART -> nodes.restart(event == Feature.KILL);
-            case POWER_OFF -> nodes.powerOff();
+            case KILL, RESTART -> nodes.restart(event == Feature.KILL, Node::startAndAwait);
+            case POWER_OFF -> nodes.powerOff(Node::startAndAwait);
             case STANDBY, PLANNED_REBOOT -> nodes.standby(event == Feature.PLANNED_REBOOT);
             case SPLIT, TWO_MASTERS -> nodes.split(event == Feature.TWO_MASTERS);
             case RELOAD, REVISION -> new ServerEvents(site, history, Configuration.REMOVED).reconfigure();
@@ -166,7 +172,6 @@ final class Trial {
             case DELETE_CONNECTIONS -> servers.deleteConnections();
             default -> throw new IllegalArgumentException(event + " is no event");
         }
-        history.log(event + " is over");
     }
 
     private void settle() {

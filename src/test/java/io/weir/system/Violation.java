@@ -31,6 +31,8 @@ final class Violation extends RuntimeException {
         PERSISTENCE_HOLDS,
         EXPLAIN_AGREES,
         NO_FALSE_OUTAGE,
+        /** A node that refuses a reload or a start after an accident names the file. */
+        REFUSALS_SAY_WHY,
         /** Nodes start, find each other, notice failures and accept commands. */
         OPERATIONS_SUCCEED;
 

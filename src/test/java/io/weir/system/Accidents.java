@@ -1,0 +1,260 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import static io.weir.system.Feature.REVISION;
+import static io.weir.system.Violation.Invariant.NEW_CONNECTIONS_SUCCEED;
+import static io.weir.system.Violation.Invariant.NO_FALSE_OUTAGE;
+import static io.weir.system.Violation.Invariant.REFUSALS_SAY_WHY;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.lab.Program;
+import io.weir.system.History.Period;
+import io.weir.system.History.Rule;
+import io.weir.testing.Run;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * What happens to files and revisions. Afterwards a node must serve what it served before, or refuse to start and say why.
+ *
+ * <p>Each accident begins with a change of the access lists, which blocks one listed client and admits the other. So the sockets show
+ * if a node serves an older configuration, or one without its lists. It ends with all files in order.
+ */
+record Accidents(Site site, Traffic traffic, Feature accident) {
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+    /** The outages that concern the configuration. Others may remain from the event before, and the trial checks them at its end. */
+    private static final Set<String> ALARMS = Set.of(
+            "reload_failed",
+            "config_differs",
+            "config_unsaved",
+            "revision_refused",
+            "revision_fork",
+            "revision_unconfirmed",
+            "state_not_stored");
+
+    void happen() {
+        ListFiles lists = site.configuration()
+                .lists()
+                .map(ListFiles::swapped)
+                .orElseGet(() -> new ListFiles(site.directory, Address.LISTED_CLIENTS.getFirst()));
+        change(site.configuration().with(lists).withNamedSource(accident == Feature.ROLLBACK_WITHOUT_DNS));
+        switch (accident) {
+            case LIST_TYPO -> typo(lists);
+            case LIST_EMPTY, LIST_MISSING -> changeWeights(lists);
+            case BROKEN_FILE -> breakFile();
+            case LOST_REVISIONS -> loseRevision("rm -r revisions*");
+            case LOST_STATE -> loseRevision("rm -r ./*");
+            case DAMAGED_REVISION -> {
+                JsonNode running = runningRevision();
+                loseRevision("truncate -s 100 revisions*/%s revisions*/%s"
+                        .formatted(
+                                running.path("id").asText(),
+                                running.path("parent").asText()));
+            }
+            case ROLLBACK -> goBack(node -> node.call("POST", "revisions/rollback", Map.of()));
+            case ROLLBACK_WITHOUT_DNS -> {
+                String id = runningRevision().path("id").asText();
+                goBack(node -> node.call("POST", "revisions/rollback?to=" + id, Map.of()));
+            }
+            case RESTORE -> {
+                Path backup = site.directory.resolve("backup.edn");
+                write(backup, String.join("\n", site.nodes.getLast().command("history", "current")) + "\n");
+                goBack(node -> node.command("apply", "--restore", "--yes", backup.toString()));
+            }
+            default -> throw new IllegalArgumentException(accident + " is no accident");
+        }
+        awaitNoAlarm();
+    }
+
+    /** Applies a configuration and the content of its lists. */
+    private void change(Configuration next) {
+        ListFiles lists = next.lists().orElseThrow();
+        changeLists(lists, () -> {
+            write(lists, lists::text);
+            site.apply(next);
+            if (site.scenario.has(REVISION)) {
+                site.nodes.getLast().call("POST", "reload", Map.of());
+            }
+        });
+    }
+
+    /** No connection of a listed client is under way during the change, so each one has exactly one correct result. */
+    private void changeLists(ListFiles next, Runnable change) {
+        traffic.pauseListedClients();
+        NEW_CONNECTIONS_SUCCEED.await(
+                TIMEOUT,
+                () -> site.history
+                        .connections()
+                        .filter(one -> Address.LISTED_CLIENTS.contains(one.plan.client()) && one.isOpenAtClient())
+                        .filter(one -> one.plan.isDenied() || !site.history.mayBeLost(one))
+                        .map(one -> one + "; it does not end")
+                        .findFirst());
+        change.run();
+        site.history.log("the lists block " + next.blocked().text(Address.Family.V4) + " and its IPv6 address");
+        traffic.expectBlocked(next.blocked());
+    }
+
+    private void typo(ListFiles lists) {
+        site.history.log("the lists get a typo");
+        write(lists, service -> "10.19.0.0/244\n" + lists.text(service));
+        Runnable repair = () -> write(lists, lists::text);
+        Node restarted = site.steering.active();
+        restart(node -> startOrRefuse(node, lists.file(services().getFirst()).getFileName(), repair));
+        Trial.letTrafficRun();
+        if (!site.scenario.has(REVISION)) {
+            repair.run();
+            restarted.call("POST", "reload", Map.of());
+        }
+        awaitNoAlarm();
+        repair.run();
+    }
+
+    /** The files are empty or missing for a moment, as while a job downloads them. */
+    private void changeWeights(ListFiles lists) {
+        site.history.log(
+                "a weight changes while the lists are " + (accident == Feature.LIST_EMPTY ? "empty" : "missing"));
+        if (accident == Feature.LIST_EMPTY) {
+            write(lists, _ -> "");
+        } else {
+            services().forEach(service -> Run.command("rm", lists.file(service).toString()));
+        }
+        Period changes = site.history.begin(Rule.POOL_CHANGES, one -> !Judge.staysWhenOthersFail(one));
+        for (Service service : services()) {
+            String target =
+                    Configuration.destination(service, 0, service.families().getFirst());
+            String path = "proxies/" + service.name() + "/%s/" + target + "?weight=7";
+            if (site.scenario.has(REVISION)) {
+                site.nodes.getLast().call("PUT", path.formatted("targets"), Map.of());
+            } else {
+                site.nodes.forEach(node -> node.call("PUT", path.formatted("weights"), Map.of()));
+            }
+        }
+        Trial.letTrafficRun();
+        site.history.log("the lists and the weights are as before");
+        write(lists, lists::text);
+        site.apply(site.configuration());
+        services().forEach(new Pools(site)::restore);
+        changes.end();
+    }
+
+    private void breakFile() {
+        Node victim = site.steering.active();
+        Path file = victim.file("weir.edn");
+        String text = Run.command("cat", file.toString());
+        site.history.log("the file of " + victim + " loses its second half, and is reloaded");
+        write(file, text.substring(0, text.length() / 2));
+        Node.Answer answer = victim.request("POST", "reload", Map.of());
+        if (answer.status() / 100 != 4 || !answer.body().toString().contains(file.toString())) {
+            throw REFUSALS_SAY_WHY.violated(victim + " answers the reload of a broken file with " + answer);
+        }
+        Trial.letTrafficRun();
+        restart(node -> startOrRefuse(node, file, () -> write(file, text)));
+    }
+
+    /** @param damage a shell command, which runs in the state directory of the stopped node */
+    private void loseRevision(String damage) {
+        String id = runningRevision().path("id").asText();
+        restart(node -> {
+            Path state = node.file("state");
+            String directory = Run.shell("ls -d " + state + "/revisions*").strip();
+            Path peer = site.nodes.get(node.index == 0 ? 1 : 0).file("state");
+            site.history.log(node + ": " + damage);
+            Run.shell("cd " + state + "; " + damage);
+            startOrRefuse(
+                    node,
+                    Path.of(directory, id),
+                    () -> Run.shell("mkdir -p %s; cp -p %s/revisions*/%s %1$s".formatted(directory, peer, id)));
+        });
+        Trial.letTrafficRun();
+    }
+
+    /** Makes a wrong change on one node, which also removes the named source from the hosts files, and undoes it on another. */
+    private void goBack(Consumer<Node> undo) {
+        Configuration good = site.configuration().withNamedSource(false);
+        ListFiles lists = good.lists().orElseThrow();
+        change(good.with(lists.swapped()));
+        Trial.letTrafficRun();
+        site.history.log(accident + " on " + site.nodes.getFirst());
+        changeLists(lists, () -> undo.accept(site.nodes.getFirst()));
+        Trial.letTrafficRun();
+        awaitNoAlarm();
+        write(lists, lists::text);
+        site.apply(good);
+    }
+
+    /** The seed chooses how the active node ends. A reboot also removes its data path and /run/weir. */
+    private void restart(Consumer<Node> start) {
+        NodeEvents nodes = new NodeEvents(site, site.history);
+        switch (site.scenario.choice(accident, 3)) {
+            case 0 -> nodes.restart(true, start);
+            case 1 -> nodes.restart(false, start);
+            default -> nodes.powerOff(start);
+        }
+    }
+
+    /** A node that refuses to start must name the file that is at fault, and must start when that is repaired. */
+    private void startOrRefuse(Node node, Path cause, Runnable repair) {
+        node.start();
+        Optional<Program.End> refusal = node.awaitStartOrEnd();
+        if (refusal.isEmpty()) {
+            return;
+        }
+        Program.End end = refusal.get();
+        if (end.status() == 0 || end.errors().stream().noneMatch(line -> line.contains(cause.toString()))) {
+            throw REFUSALS_SAY_WHY.violated(node + " must fail and name " + cause + ", but ends with " + end);
+        }
+        site.history.log(node + " refuses to start, and " + cause.getFileName() + " is repaired");
+        repair.run();
+        node.startAndAwait();
+    }
+
+    private JsonNode runningRevision() {
+        return site.nodes
+                .getLast()
+                .get("revisions")
+                .path("revisions")
+                .valueStream()
+                .filter(revision -> revision.path("state").asText().equals("running"))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private void awaitNoAlarm() {
+        NO_FALSE_OUTAGE.await(
+                TIMEOUT,
+                () -> site.onAnyNode(node -> node.get("status")
+                        .path("outages")
+                        .valueStream()
+                        .filter(outage ->
+                                ALARMS.contains(outage.required("kind").asText()))
+                        .map(JsonNode::toString)
+                        .findFirst()));
+    }
+
+    private List<Service> services() {
+        return site.scenario.services();
+    }
+
+    private void write(ListFiles lists, Function<Service, String> text) {
+        services().forEach(service -> write(lists.file(service), text.apply(service)));
+    }
+
+    private static void write(Path file, String text) {
+        try {
+            Files.writeString(file, text);
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+}

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import static io.weir.system.Feature.ALLOW;
+import static io.weir.system.Feature.DENY;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * A file with an access list for each service. All nodes read the same files.
+ *
+ * @param blocked the one of {@link Address#LISTED_CLIENTS} that the lists keep out
+ */
+record ListFiles(Path directory, Address blocked) {
+
+    /** The list of a service that is in a file: {@link Feature#ALLOW} or {@link Feature#DENY}. */
+    static Feature listOf(Service service) {
+        return service.has(ALLOW) ? ALLOW : DENY;
+    }
+
+    /** The prefixes that a service's list has from the start. */
+    static Stream<String> fixedPrefixes(Service service, Feature list) {
+        List<Address> members = list == ALLOW
+                ? List.of(
+                        Address.CLIENTS.getFirst(),
+                        Address.ROUTED_CLIENT,
+                        Address.router(Address.FRONT),
+                        Address.router(Address.BACK))
+                : List.of(Address.DENIED_CLIENT);
+        return service.families().stream()
+                .filter(_ -> service.has(list))
+                .flatMap(family ->
+                        members.stream().map(member -> service.seen(member).network(family)));
+    }
+
+    Path file(Service service) {
+        return directory.resolve(service.name() + "-" + listOf(service) + ".txt");
+    }
+
+    String text(Service service) {
+        Address listed = service.seen(listOf(service) == ALLOW ? admitted() : blocked);
+        return Stream.concat(
+                        fixedPrefixes(service, listOf(service)),
+                        service.families().stream().map(listed::text))
+                .collect(Collectors.joining("\n", "", "\n"));
+    }
+
+    /** The same files, in which the two clients have changed places. */
+    ListFiles swapped() {
+        return new ListFiles(directory, admitted());
+    }
+
+    private Address admitted() {
+        return Address.LISTED_CLIENTS.get(1 - Address.LISTED_CLIENTS.indexOf(blocked));
+    }
+}
