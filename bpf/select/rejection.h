@@ -24,7 +24,8 @@ __noinline bool is_rejected(struct packet *packet, enum reason reason)
 	if (is_always_answered(reason))
 		return true;
 	/* A program that connects to localhost may try ::1 first, and tries 127.0.0.1 only when that has failed. */
-	if (packet && (reason == REASON_NO_TARGET_OF_FAMILY || reason == REASON_DENIED) &&
+	if (packet &&
+	    (reason == REASON_NO_TARGET_OF_FAMILY || reason == REASON_DENIED || reason == REASON_OWN_CLIENT) &&
 	    address_is_loopback(packet->family, packet->key.source))
 		return true;
 	if (!packet || !settings ||

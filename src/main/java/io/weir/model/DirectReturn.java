@@ -39,6 +39,10 @@ public record DirectReturn(Encapsulation encapsulation, int guePort) {
             found.add(
                     "in :mode :dsr a target's refusal goes straight to the client, so Weir cannot retry: leave :retries out");
         }
+        if (proxy.option(ProxyOption.LOCAL_CLIENTS)) {
+            found.add(
+                    "in :mode :dsr a target's answers cannot reach programs on this host, because both have the VIP: leave :local-clients out, or write :mode :full-nat");
+        }
         if (proxy.option(ProxyOption.PROXY_PROTOCOL).isPresent()) {
             found.add(
                     "in :mode :dsr targets see the client itself, and can get no PROXY header: leave :proxy-protocol out");

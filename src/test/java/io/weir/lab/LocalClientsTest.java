@@ -47,6 +47,7 @@ class LocalClientsTest {
                         + everywhere(86, List.of(Office.FAR.v4()), FULL)
                         + Office.proxies(87, Office.FAR, SERVED, FULL)
                         + Office.proxies(88, Office.FAR, SERVED, ":local-clients true")
+                        + everywhere(90, Office.FAR.both(), ":local-clients true")
                         + everywhere(89, Office.FAR.both(), FULL + " :allow [\"127.0.0.1\"]"),
                 "");
     }
@@ -108,6 +109,14 @@ class LocalClientsTest {
     void a_vip_serves_them_in_full_nat_and_in_nat() throws IOException {
         assertServed(Office.VIP, 87, "far");
         assertServed(Office.VIP, 88, "far");
+    }
+
+    @Test
+    void nat_without_hairpin_serves_them_at_the_hosts_address_and_refuses_them_at_loopback() throws IOException {
+        assertServed(Office.BALANCER, 90, "far");
+        for (String ip : LOOPBACK.both()) {
+            assertThatThrownBy(() -> Conversation.tcp(office.balancer, ip, 90)).isInstanceOf(ConnectException.class);
+        }
     }
 
     @Test

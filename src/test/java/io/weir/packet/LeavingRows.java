@@ -163,12 +163,13 @@ final class LeavingRows {
                                     .rewritten(Reason.LOCAL_TARGET, syn.toward(LOOPBACK_TARGET));
                         })
                         .counting(Reason.LOCAL_TARGET),
-                Row.of("but no other target in NAT", story -> {
+                Row.of("but with another target in NAT it is refused at once", story -> {
                             story.node(setup -> setup.withholding(false, LOOPBACK_TARGET));
                             Packet syn = story.syn(LOOPBACK_TARGET, VIP);
-                            story.here(Side.LOOPBACK, syn).dropped(Reason.OWN_CLIENT);
+                            story.here(Side.LOOPBACK, syn)
+                                    .rejected(RejectRows.reset(syn, RST | ACK, 0, Story.CLIENT_ISN + 1));
                         })
-                        .counting(Reason.OWN_CLIENT),
+                        .counting(Reason.REJECTED),
                 Row.of("what a target says to its own connection of a client's port is left to it", story -> {
                             Packet syn = story.syn(CLIENT, VIP);
                             story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));

@@ -9,9 +9,11 @@ import io.weir.config.schema.AddressText;
 import io.weir.config.schema.Words;
 import io.weir.model.Announce;
 import io.weir.model.Desired;
+import io.weir.model.Destination;
 import io.weir.model.Encapsulation;
 import io.weir.model.Group;
 import io.weir.model.HealthCheck;
+import io.weir.model.IpAddress;
 import io.weir.model.Mode;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
@@ -186,20 +188,25 @@ public final class Ineffective {
     private void localClients() {
         for (int i = 0; i < desired.proxies().size(); i++) {
             Proxy proxy = desired.proxies().get(i);
-            if (!proxy.option(ProxyOption.LOCAL_CLIENTS) || proxy.translatesSource()) {
-                continue;
-            }
-            String path = Paths.key(Paths.item("proxies", i), "local-clients");
-            if (proxy.directReturn().isPresent()) {
+            boolean hasKey = proxy.option(ProxyOption.LOCAL_CLIENTS);
+            boolean takesLoopback = proxy.listen().addresses().stream().anyMatch(IpAddress::isLoopback)
+                    || (hasKey && proxy.listen().address().isEmpty());
+            if (takesLoopback
+                    && proxy.option(ProxyOption.MODE) == Mode.NAT
+                    && !proxy.translatesSource()
+                    && !proxy.groups()
+                            .flatMap(group -> group.targets().stream())
+                            .allMatch(Ineffective::isLoopback)) {
                 tell(
-                        path,
-                        "with :mode :dsr, serves only programs that bind to an address of this host other than the VIP: a target keeps its answers to the VIP");
-            } else if (proxy.listen().address().isEmpty()) {
-                tell(
-                        path,
+                        Paths.key(Paths.item("proxies", i), hasKey ? "local-clients" : "listen"),
                         "with :mode :nat, clients of 127.0.0.1 and ::1 reach only targets on a loopback address: write :hairpin true");
             }
         }
+    }
+
+    private static boolean isLoopback(Target target) {
+        return target.destination() instanceof Destination.Fixed fixed
+                && fixed.endpoint().address().isLoopback();
     }
 
     private void sourceKeys() {

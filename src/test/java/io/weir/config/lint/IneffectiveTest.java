@@ -25,7 +25,7 @@ final class IneffectiveTest {
     @CsvSource(delimiter = '|', textBlock = """
         :listen {:port 80} :failback false                   | proxies[0].failback: does nothing without a target with :backup true
         :listen {:port 80} :local-clients true               | proxies[0].local-clients: with :mode :nat, clients of 127.0.0.1
-        :listen {:port 80 :address "192.0.2.80"} :mode :dsr :local-clients true | proxies[0].local-clients: with :mode :dsr
+        :listen {:port 80 :address "127.0.0.1" :interfaces ["lo"]} | proxies[0].listen: with :mode :nat, clients of 127.0.0.1
         :listen {:port 80 :protocols [:udp]} :retries 1      | proxies[0].retries: does nothing in a proxy that takes no TCP
         :listen {:port 80 :protocols [:udp]} :health-check {} | takes only UDP, but its targets are checked by TCP on the same port
         """)
@@ -35,6 +35,19 @@ final class IneffectiveTest {
                 .singleElement()
                 .asString()
                 .contains(warning);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        :listen {:port 80} :hairpin true         | 10.0.0.1:80
+        :listen {:port 80} :mode :full-nat       | 10.0.0.1:80
+        :listen {:port 80 :address "192.0.2.80"} | 10.0.0.1:80
+        :listen {:port 80}                       | 127.0.0.1:8000
+        """)
+    void local_clients_that_are_all_served_get_no_warning(String keys, String target) {
+        String text =
+                "{:proxies [{:name \"p\" :local-clients true :default-target \"%s\" %s}]}".formatted(target, keys);
+        assertThat(ConfigFile.read(text, "web.edn").warnings()).noneMatch(warning -> warning.contains("local-clients"));
     }
 
     @ParameterizedTest
