@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.importer;
 
+import io.weir.importer.Difference.Effect;
 import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
 import java.nio.file.Path;
@@ -79,13 +80,22 @@ final class Draft {
 
     private void requireFamily(Listener listener, Routing routing) {
         IpAddress.Family family = listener.address().family();
+        String clients = family == IpAddress.Family.V6 ? "IPv6" : "IPv4";
         if (routing.pools().stream()
                 .noneMatch(pool -> pool.options.containsKey("encapsulation")
                         || pool.servers.stream().anyMatch(server -> server.mayServe(family)))) {
-            String clients = family == IpAddress.Family.V6 ? "IPv6" : "IPv4";
             throw new Unsupported("Weir sends " + clients + " clients only to " + clients
                     + " servers, and there is none; name the servers' " + clients
                     + " addresses too, or remove this listener");
+        }
+        if (routing.pools().stream()
+                .anyMatch(pool -> !pool.options.containsKey("encapsulation")
+                        && pool.servers.stream().anyMatch(server -> !server.mayServe(family)))) {
+            remarks.differs(
+                    listener.origin(),
+                    Effect.clientsOf(family),
+                    "Weir sends " + clients + " clients only to " + clients
+                            + " servers, so the others get none of them; name their " + clients + " addresses too");
         }
         List<Server> serving = routing.pools().stream()
                 .flatMap(pool -> pool.servers.stream())
@@ -96,6 +106,7 @@ final class Draft {
                 && serving.stream().allMatch(Server::isNamed)) {
             remarks.differs(
                     listener.origin(),
+                    Effect.IPV6_CLIENTS,
                     "IPv6 clients are served only if the servers' names have IPv6 addresses; look that up before you switch");
         }
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.importer;
 
+import io.weir.importer.Difference.Effect;
 import io.weir.model.Cidr;
 import io.weir.model.PortRange;
 import java.nio.file.Path;
@@ -151,19 +152,19 @@ final class HaproxyConditions {
         for (String text : patterns) {
             NamePattern pattern = switch (method) {
                 case "", "str" -> NamePattern.exact(text);
-                case "reg" -> NamePattern.regex(text, why -> draft.remarks.differs(origin, why));
+                case "reg" -> NamePattern.regex(text, why -> draft.remarks.differs(origin, Effect.LONGER_NAMES, why));
                 case "end" -> NamePattern.suffix(text);
                 default -> {
                     if (!Patterns.matches(method, "sub|dom") || !Patterns.matches(text, ".*\\w\\.\\w.*\\w")) {
                         throw cannotAsk(origin, "a part of that name");
                     }
-                    draft.remarks.differs(origin, NamePattern.TAKEN_AS_END);
+                    draft.remarks.differs(origin, Effect.LONGER_NAMES, NamePattern.TAKEN_AS_END);
                     yield NamePattern.suffix(text);
                 }
             };
             matchKeys.add(pattern);
             if (pattern.below()) {
-                draft.remarks.differs(origin, NamePattern.ONE_LABEL);
+                draft.remarks.differs(origin, Effect.LONGER_NAMES, NamePattern.ONE_LABEL);
             }
             names.add(Condition.of(pattern));
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.importer;
 
+import io.weir.importer.Difference.Effect;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -119,6 +120,9 @@ final class HaproxyFile {
 
     /** Other hosts may decide by a monitor page whether this one gets clients. */
     private void ownPage(Directive section) {
+        if (!section.keyword().equals("backend")) {
+            remarks.affects(section, Effect.OWN_PAGE);
+        }
         effective.getOrDefault(section, List.of()).stream()
                 .filter(line -> line.keyword().equals("monitor-uri") || line.words.equals(List.of("mode", "health")))
                 .findFirst()

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.importer;
 
+import io.weir.importer.Difference.Effect;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -49,6 +50,7 @@ final class HaproxyRules {
                 servers.add(conditions.of(line, 2), line.word(1));
                 remarks.differs(
                         line,
+                        Effect.SERVER_DOWN,
                         "while this server is down, its clients are refused and not balanced; give its route a :backup if you want that");
             }
             case "tcp-request" -> ofTcp(line);

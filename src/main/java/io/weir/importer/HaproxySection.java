@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.importer;
 
+import io.weir.importer.Difference.Effect;
 import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
 import java.util.ArrayList;
@@ -277,7 +278,7 @@ final class HaproxySection {
                     line,
                     "Weir limits the connections of each server, not of a listener; give the targets :max-connections if they need it");
         } else if (isHttp) {
-            remarks.differs(line, "Weir spreads connections, not requests, and sends no error pages");
+            remarks.differs(line, Effect.OWN_PAGE, "Weir spreads connections, not requests, and sends no error pages");
         }
     }
 }

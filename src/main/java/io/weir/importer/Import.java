@@ -158,6 +158,13 @@ public final class Import {
         return draft.remarks.anyBreaks();
     }
 
+    /** The remarks that change who is served. */
+    public List<Difference> differences() {
+        return draft.remarks.effects().stream()
+                .map(effect -> Difference.of(effect.getValue(), effect.getKey(), draft.services))
+                .toList();
+    }
+
     /** A line for each remark, with all places in a file that it is about, and a last one for what has no meaning here. */
     public List<String> remarks() {
         List<String> lines = new ArrayList<>();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.importer;
 
+import io.weir.importer.Difference.Effect;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -51,6 +52,7 @@ final class NginxFile {
     }
 
     private void http(Directive http) {
+        http.all("server").filter(NginxFile::isStatusPage).forEach(page -> remarks.affects(page, Effect.OWN_PAGE));
         if (http.all("server").anyMatch(server -> !isStatusPage(server))) {
             remarks.breaks(
                     http,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.importer;
 
+import io.weir.importer.Difference.Effect;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -179,6 +180,7 @@ final class NginxUpstreams {
         if (use.isUdp()) {
             remarks.differs(
                     pool.origin,
+                    Effect.SERVER_DOWN,
                     "datagrams leave a dead server only when a check fails; give the proxy a :health-check of :type :dns, :udp or :ping");
         } else {
             if (retries > 0) {

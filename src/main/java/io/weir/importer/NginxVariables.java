@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.importer;
 
+import io.weir.importer.Difference.Effect;
 import io.weir.model.Cidr;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -175,12 +176,13 @@ final class NginxVariables {
 
     NamePattern pattern(Directive entry, String text, boolean hasWildcards) {
         NamePattern pattern = text.startsWith("~")
-                ? NamePattern.regex(text.replaceFirst("^~\\*?", ""), why -> remarks.differs(entry, why))
+                ? NamePattern.regex(
+                        text.replaceFirst("^~\\*?", ""), why -> remarks.differs(entry, Effect.LONGER_NAMES, why))
                 : hasWildcards && Patterns.matches(text, "\\*?\\..*")
                         ? NamePattern.suffix(text.substring(1))
                         : NamePattern.exact(text);
         if (pattern.below()) {
-            remarks.differs(entry, NamePattern.ONE_LABEL);
+            remarks.differs(entry, Effect.LONGER_NAMES, NamePattern.ONE_LABEL);
         }
         return pattern;
     }

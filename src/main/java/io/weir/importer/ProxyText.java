@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.importer;
 
+import io.weir.importer.Difference.Effect;
 import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
 import io.weir.model.PortRange;
@@ -93,7 +94,7 @@ final class ProxyText {
         keys.put("listen", listen());
         keys.putAll(options);
         if (mode.equals(":full-nat")) {
-            pools.forEach(pool -> pool.servers.forEach(this::remarkLoopback));
+            remarkServersOnThisHost();
         }
         clients("allow", routing.allow(), keys);
         clients("deny", denied(), keys);
@@ -130,18 +131,25 @@ final class ProxyText {
         if (first.address().isUnspecified() && !first.device().isEmpty()) {
             remarks.differs(
                     first.origin(),
+                    Effect.LOCAL_CLIENTS,
                     "programs on this host are not served; :local-clients true serves them, but also at 127.0.0.1");
             return false;
         }
         return true;
     }
 
-    private void remarkLoopback(Server server) {
-        if (!server.isNamed() && IpAddress.parse(server.host).isLoopback()) {
-            remarks.differs(
-                    server.origin,
-                    "a server on this host sees the client's address, and no longer a loopback address; change its access rules and trusted proxies if they rely on that");
-        }
+    private void remarkServersOnThisHost() {
+        Set<IpAddress> own = service.listeners().stream().map(Listener::address).collect(Collectors.toSet());
+        pools.stream()
+                .flatMap(pool -> pool.servers.stream())
+                .filter(server -> !server.isNamed())
+                .filter(server ->
+                        IpAddress.parse(server.host).isLoopback() || own.contains(IpAddress.parse(server.host)))
+                .forEach(
+                        server -> remarks.differs(
+                                server.origin,
+                                Effect.CLIENT_ADDRESS,
+                                "a server on this host sees the client's address, and no longer one of this host; change its access rules and trusted proxies if they rely on that"));
     }
 
     private String listen() {
@@ -174,27 +182,27 @@ final class ProxyText {
         return Forms.map(keys);
     }
 
-    /** Weir's {@code :local} has both families. An IPv6 client that the original never saw would get past a list of denied IPv4 clients. */
+    /** Weir's {@code :local} has both families. A client of the family that the original never saw would get past the denied ones. */
     private List<Cidr> denied() {
         List<Cidr> denied = routing.deny();
-        Cidr allOfIpv6 = new Cidr(Listener.ANY_V6, 0);
-        if (denied.contains(allOfIpv6)
-                || !service.listeners().stream()
-                        .allMatch(listener -> listener.address().equals(Listener.ANY_V4))
-                || pools.stream()
-                        .flatMap(pool -> pool.servers.stream())
-                        .noneMatch(server -> server.isNamed() || server.host.contains(":"))) {
+        Listener first = service.listeners().getFirst();
+        boolean isV4 = first.address().equals(Listener.ANY_V4);
+        Cidr others = new Cidr(isV4 ? Listener.ANY_V6 : Listener.ANY_V4, 0);
+        IpAddress.Family family = others.address().family();
+        if (denied.contains(others)
+                || !first.address().isUnspecified()
+                || !service.listeners().stream().allMatch(one -> one.address().equals(first.address()))
+                || pools.stream().flatMap(pool -> pool.servers.stream()).noneMatch(server -> server.mayServe(family))) {
             return denied;
         }
-        Directive bind = service.listeners().getFirst().origin();
-        String text =
-                "Weir also takes this port on the host's IPv6 addresses, for servers that have one; name the :address, or add ::/0 to :deny";
+        String text = "Weir also takes this port on the host's " + (isV4 ? "IPv6" : "IPv4")
+                + " addresses, for servers that have one; name the :address, or add " + others + " to :deny";
         if (denied.isEmpty()) {
-            remarks.differs(bind, text);
+            remarks.differs(first.origin(), Effect.clientsOf(family), text);
         } else if (service.files().containsValue(Set.copyOf(denied))) {
-            remarks.breaks(bind, text);
+            remarks.breaks(first.origin(), text);
         } else {
-            return Stream.concat(denied.stream(), Stream.of(allOfIpv6)).toList();
+            return Stream.concat(denied.stream(), Stream.of(others)).toList();
         }
         return denied;
     }

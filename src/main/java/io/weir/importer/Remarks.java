@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.importer;
 
+import io.weir.importer.Difference.Effect;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -41,12 +42,29 @@ final class Remarks {
     private final Set<Remark> remarks = new LinkedHashSet<>();
     private final Set<String> refusals = new LinkedHashSet<>();
     private final Set<Directive> meaningless = new LinkedHashSet<>();
+    private final Set<Map.Entry<Directive, Effect>> effects = new LinkedHashSet<>();
 
     void differs(Directive about, String text) {
         remarks.add(new Remark(about, Severity.DIFFERS, text));
     }
 
+    /** For a remark that changes who is served. */
+    void differs(Directive about, Effect effect, String text) {
+        differs(about, text);
+        affects(about, effect);
+    }
+
+    /** Records the effect of a directive that is reported in another way. */
+    void affects(Directive about, Effect effect) {
+        effects.add(Map.entry(about, effect));
+    }
+
+    Set<Map.Entry<Directive, Effect>> effects() {
+        return effects;
+    }
+
     void breaks(Directive about, String text) {
+        affects(about, Effect.ANYTHING);
         remarks.add(new Remark(about, Severity.BREAKS, text));
     }
 

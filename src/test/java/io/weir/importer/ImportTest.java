@@ -69,6 +69,7 @@ class ImportTest {
             H acl a req_ssl_sni -i A.example.com¶use-server b if a => {:sni-hostname "a.example.com" :targets [{:name "b"
             H tcp-request content reject if { src 10.1.0.0/255.255.0.0 } !{ src 10.1.2.3 } => :allow ["0.0.0.0/0" "::/0" "10.1.2.3"] :deny ["10.1.0.0/16"]
             H acl bad src 10.1.1.1¶tcp-request connection reject if bad¶acl bad src 10.2.2.2 => :deny ["10.1.1.1" "10.2.2.2"]
+            - listen s¶bind :::80 v6only¶tcp-request connection reject if { src 2001:db8::1 }¶server a app.example.com => :deny ["2001:db8::1" "0.0.0.0/0"]
             H mode http¶http-request deny unless { src 10.0.0.0/8 } => :allow ["10.0.0.0/8"]
             - defaults d¶default-server weight 3¶defaults¶listen s from d¶bind :80¶server a 10.0.0.1:1¶server b 10.0.0.2:1 weight 1 => :port 1 :weight 3}
             - listen s :80¶server a db.example.com => {:name "a" :host "db.example.com" :port 80}
@@ -240,6 +241,9 @@ class ImportTest {
             - frontend p¶bind :9¶mode http¶monitor-uri /up¶listen s¶bind :80¶server a 10.0.0.1 => /ready
             V alpha => it is UDP
             V // web => begin comments with #
+            - listen s¶bind :::80 v6only¶server a app.example.com:80 => also takes this port on the host's IPv4 addresses
+            - listen s¶bind 192.0.2.80:80¶server a 10.0.0.1¶server b [2001:db8::1]:80 => sends IPv4 clients only to IPv4 servers, so the others
+            - listen s¶bind 192.0.2.80:80¶server a 192.0.2.80:81 => a server on this host sees the client's address
             - listen s¶bind :::80¶server a app.example.com:80 => only if the servers' names have IPv6 addresses
             - frontend f¶bind :1¶default_backend b¶backend b¶mode http¶server a 10.0.0.1 => connections, not requests
             - frontend f¶bind :1¶default_backend b¶backend b¶use_backend b if { hdr(a) b }¶server a 10.0.0.1 => ignores this in a backend
