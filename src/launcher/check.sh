@@ -166,6 +166,15 @@ run_system_test() {
         -Dweir.root="$ROOT" -cp "$(test_class_path)" io.weir.system.SystemTestCommand "${arguments[@]}"
 }
 
+run_comparison() {
+    need_packages "${RUNTIME_PACKAGES[@]}" "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}" libnginx-mod-stream
+    find_java
+    build_everything
+    mount_bpffs
+    exec "$JAVA_HOME/bin/java" --enable-native-access=ALL-UNNAMED -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx512m \
+        -Dweir.root="$ROOT" -cp "$(test_class_path)" io.weir.lab.CompareCommand "$@"
+}
+
 # Builds a revision of this repository, in the same directory as the upgrade tests do.
 build_revision() {
     local tree=$TARGET/upgrade/$1 commit

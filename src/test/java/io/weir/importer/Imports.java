@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Imports texts, and reads the results as a node would. */
-final class Imports {
+public final class Imports {
 
     static final Path SAMPLES = Path.of(System.getProperty("weir.root", "."), "src/test/resources/io/weir/importer");
     static final Map<String, String> ENVIRONMENT = Map.of("PORT", "5432", "OPTIONS", "check backup");
@@ -34,7 +34,8 @@ final class Imports {
         return of(Files.writeString(directory.resolve("in"), text));
     }
 
-    private static Map<Integer, String> errors(String text) {
+    /** The errors that {@code weir check} finds in a text, by their lines. */
+    public static Map<Integer, String> errors(String text) {
         try {
             ConfigFile.parse(text, "");
             return Map.of();

@@ -3,40 +3,26 @@ package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.importer.Dialect;
+import io.weir.model.IpAddress;
+import io.weir.model.Protocol;
 import io.weir.model.Settings.XdpMode;
 import io.weir.testing.LabTest;
 import io.weir.testing.Run;
-import java.io.BufferedReader;
-import java.io.Closeable;
-import java.io.EOFException;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.net.DatagramPacket;
-import java.net.DatagramSocket;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
-import java.net.Socket;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
-import java.util.concurrent.Callable;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import javax.net.ssl.SNIHostName;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLEngine;
-import javax.net.ssl.SSLParameters;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -59,6 +45,7 @@ class ImportLabTest {
     private static final Path FILES = ROOT.resolve("src/test/resources/io/weir/importer");
     private static final String IPVS = ROOT.resolve("src/test/kernels/ipvs.sh").toString();
     private static final int CONNECTIONS = 12;
+    private static final int GAP_MS = 250;
     private static final Duration EMULATED_BOOT = Duration.ofMinutes(3);
 
     static List<String> files() throws IOException {
@@ -87,19 +74,20 @@ class ImportLabTest {
         });
     }
 
+    static Stream<String> filesOfProxies() throws IOException {
+        return files().stream().filter(name -> !name.startsWith("keepalived"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("filesOfProxies")
+    void the_import_names_every_difference_in_the_network_that_the_file_implies(String name) throws Exception {
+        assertThat(new ImportComparison(FILES.resolve(name)).run(text -> text).unnamed())
+                .isEmpty();
+    }
+
     private static void original(Office office, Path file) {
         String name = file.getFileName().toString();
-        if (name.startsWith("haproxy")) {
-            office.balancer.start("haproxy", "-db", "-f", file.toString());
-        } else if (name.startsWith("nginx")) {
-            Path main = office.lab.write("nginx.conf", """
-                    load_module /usr/lib/nginx/modules/ngx_stream_module.so;
-                    daemon off; master_process off; error_log stderr; pid %s;
-                    events {}
-                    stream { include %s; }
-                    """.formatted(office.lab.file("nginx.pid"), file));
-            office.balancer.start("nginx", "-c", main.toString());
-        } else {
+        if (name.startsWith("keepalived")) {
             office.balancer
                     .start(
                             "bash",
@@ -107,6 +95,11 @@ class ImportLabTest {
                             file.toString(),
                             office.lab.file("guest").toString())
                     .await(line -> line.contains("Startup complete"), EMULATED_BOOT);
+        } else {
+            Dialect dialect = name.startsWith("nginx") ? Dialect.NGINX : Dialect.HAPROXY;
+            List<String> words = new ArrayList<>(List.of("unshare", "--mount"));
+            words.addAll(office.balancer.in(() -> OriginalProgram.words(office.lab, file, dialect)));
+            office.balancer.start(words.toArray(String[]::new));
         }
     }
 
@@ -119,15 +112,16 @@ class ImportLabTest {
         try (Office office = new Office(XdpMode.TC)) {
             office.client.address("eth0", "198.51.100.70/24", "198.51.100.71/24", "198.51.100.130/24");
             office.near.address("eth0", "192.0.2.23/24");
-            List<Closeable> ofA = serve(office.neighbour, "a");
-            serve(office.near, "b");
+            List<MockServer> ofA = serve(office.neighbour, "a", Office.NEIGHBOUR.v4());
+            serve(office.near, "b", Office.NEAR.v4());
+            mocks(office.near, "c", "192.0.2.23");
             balancer.accept(office);
             for (int phase : List.of(1, 2)) {
                 for (String[] question : questions) {
                     AtomicReference<String> last = new AtomicReference<>();
                     try {
                         Await.present("it answers", Await.LONG, () -> {
-                            last.set(office.client.in(() -> ask(List.of(question[0].split(" ")), question[phase])));
+                            last.set(ask(office.client, List.of(question[0].split(" ")), question[phase]));
                             return Optional.of(last.get()).filter(question[phase]::equals);
                         });
                     } catch (AssertionError never) {
@@ -136,148 +130,47 @@ class ImportLabTest {
                                 never);
                     }
                 }
-                for (Closeable socket : ofA) {
-                    socket.close();
-                }
+                ofA.forEach(MockServer::close);
             }
         }
     }
 
     /** Its answers to clients pass the balancer, but for those from the VIP of direct routing. */
-    private static List<Closeable> serve(Host host, String name) {
+    private static List<MockServer> serve(Host host, String name, String address) {
         host.run("""
                 sysctl -qw net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2 net.ipv4.conf.all.accept_redirects=0 net.ipv4.conf.eth0.accept_redirects=0
                 ip address add 192.0.2.81/32 dev lo
                 ip route add 198.51.100.0/24 via 192.0.2.1
                 ip route add default via 192.0.2.254 table 100
                 ip rule add from 192.0.2.81 table 100""");
-        List<Closeable> sockets = new ArrayList<>();
-        for (int port : List.of(8000, 8001)) {
-            ServerSocket server = host.lab().closes(host.in(() -> new ServerSocket(port)));
-            sockets.add(server);
-            Thread.ofVirtual()
-                    .start(() -> untilClosed(() -> {
-                        Socket socket = server.accept();
-                        return Thread.ofVirtual().start(() -> untilClosed(() -> answer(socket, name)));
-                    }));
-        }
-        for (String address : name.equals("b") ? List.of("192.0.2.21", "192.0.2.23") : List.<String>of()) {
-            DatagramSocket server =
-                    host.lab().closes(host.in(() -> new DatagramSocket(new InetSocketAddress(address, 8000))));
-            Thread.ofVirtual()
-                    .start(() -> untilClosed(() -> {
-                        DatagramPacket packet = new DatagramPacket(new byte[64], 64);
-                        server.receive(packet);
-                        packet.setData(who(name, server.getLocalAddress(), packet.getAddress())
-                                .getBytes(StandardCharsets.US_ASCII));
-                        server.send(packet);
-                        return packet;
-                    }));
-        }
-        return sockets;
+        return Stream.of(address, Office.SPARE.v4())
+                .flatMap(one -> mocks(host, name, one).stream())
+                .toList();
     }
 
-    private static void untilClosed(Callable<?> step) {
-        try {
-            while (true) {
-                step.call();
-            }
-        } catch (Exception closed) {
-            // The socket has been closed.
-        }
+    private static List<MockServer> mocks(Host host, String name, String address) {
+        return Stream.of(8000, 8001)
+                .map(port -> new MockServer(
+                        host, new InetSocketAddress(address, port), name, MockServer.Checks.plain(!name.equals("c"))))
+                .toList();
     }
 
-    private static String who(String name, InetAddress own, InetAddress client) {
-        return (own.getHostAddress().endsWith(".23") ? "c" : name)
-                + (client.getHostAddress().startsWith("198.") ? "@client" : "");
-    }
-
-    private static String answer(Socket socket, String name) throws IOException {
-        try (socket) {
-            byte[] bytes = new byte[4096];
-            String request =
-                    new String(bytes, 0, Math.max(0, socket.getInputStream().read(bytes)), StandardCharsets.ISO_8859_1);
-            String who = who(name, socket.getLocalAddress(), socket.getInetAddress());
-            boolean isHttp = request.contains(" HTTP/1.");
-            String answer = isHttp
-                    ? "HTTP/1.0 " + (who.equals("c") ? 503 : 200) + " X\r\nContent-Length: 0\r\n\r\n"
-                    : request.startsWith("PING")
-                            ? (who.equals("c") ? "-ERR\r\n" : "+PONG\r\n")
-                            : who
-                                    + (request.startsWith("PROXY TCP4 198.")
-                                            ? "+v1"
-                                            : request.contains("\nQUIT\n") ? "+v2" : "")
-                                    + "\n";
-            socket.getOutputStream().write(answer.getBytes(StandardCharsets.US_ASCII));
-            if (!isHttp) {
-                socket.getInputStream().readAllBytes();
-            }
-            return answer;
-        }
-    }
-
-    /** All connections stay open until the last one is answered, so that those which count them have something to count. */
-    private static String ask(List<String> words, String wanted) throws Exception {
-        InetSocketAddress vip = new InetSocketAddress(
-                words.contains("direct") ? Office.SPARE.v4() : Office.VIP.v4(), Integer.parseInt(words.getFirst()));
-        InetSocketAddress own = new InetSocketAddress(
-                "198.51.100." + (words.contains("from") ? words.get(words.indexOf("from") + 1) : "2"), 0);
-        byte[] request = words.contains("name") ? hello(words.getLast()) : "who\n".getBytes(StandardCharsets.US_ASCII);
-        Map<String, Integer> counts = new TreeMap<>();
-        List<Closeable> open = new ArrayList<>();
-        try {
-            for (int i = 0; i < CONNECTIONS; i++) {
-                counts.merge(
-                        words.contains("udp") ? byUdp(own, vip, request, open) : byTcp(own, vip, request, open),
-                        1,
-                        Integer::sum);
-            }
-        } catch (IOException unanswered) {
-            return counts.isEmpty() ? "none" : counts + " and then " + unanswered;
-        } finally {
-            for (Closeable socket : open) {
-                socket.close();
-            }
+    private static String ask(Host client, List<String> words, String wanted) {
+        Question question = new Question(
+                List.of(IpAddress.parse(
+                        "198.51.100." + (words.contains("from") ? words.get(words.indexOf("from") + 1) : "2"))),
+                IpAddress.parse(words.contains("direct") ? Office.SPARE.v4() : Office.VIP.v4()),
+                Integer.parseInt(words.getFirst()),
+                words.contains("udp") ? Protocol.UDP : Protocol.TCP,
+                Optional.of(words.getLast()).filter(_ -> words.contains("name")));
+        Map<String, Integer> counts = question.ask(client, CONNECTIONS, GAP_MS);
+        if (counts.keySet().equals(Set.of(Question.NONE))) {
+            return Question.NONE;
         }
         return wanted.equals("one") && counts.size() == 1
                 ? "one"
                 : counts.entrySet().stream()
                         .map(count -> count.getKey() + (wanted.contains(":") ? ":" + count.getValue() : ""))
                         .collect(Collectors.joining(" "));
-    }
-
-    private static String byTcp(InetSocketAddress own, InetSocketAddress vip, byte[] request, List<Closeable> open)
-            throws IOException {
-        Socket socket = new Socket();
-        open.add(socket);
-        socket.bind(own);
-        socket.connect(vip, 1500);
-        socket.setSoTimeout(1500);
-        socket.getOutputStream().write(request);
-        String line = new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII))
-                .readLine();
-        return Optional.ofNullable(line).orElseThrow(EOFException::new);
-    }
-
-    private static String byUdp(InetSocketAddress own, InetSocketAddress vip, byte[] request, List<Closeable> open)
-            throws IOException {
-        DatagramSocket socket = new DatagramSocket(own);
-        open.add(socket);
-        socket.setSoTimeout(1500);
-        socket.send(new DatagramPacket(request, request.length, vip));
-        DatagramPacket answer = new DatagramPacket(new byte[64], 64);
-        socket.receive(answer);
-        return new String(answer.getData(), 0, answer.getLength(), StandardCharsets.US_ASCII);
-    }
-
-    private static byte[] hello(String name) throws Exception {
-        SSLEngine engine = SSLContext.getDefault().createSSLEngine();
-        SSLParameters parameters = engine.getSSLParameters();
-        parameters.setServerNames(List.of(new SNIHostName(name)));
-        engine.setSSLParameters(parameters);
-        engine.setUseClientMode(true);
-        ByteBuffer hello = ByteBuffer.allocate(engine.getSession().getPacketBufferSize());
-        engine.wrap(ByteBuffer.allocate(0), hello);
-        return Arrays.copyOf(hello.array(), hello.position());
     }
 }

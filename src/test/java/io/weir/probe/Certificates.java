@@ -10,12 +10,12 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
 /** A self-signed certificate, and a TLS context that trusts it. */
-record Certificates(SSLContext server, SSLContext client) {
+public record Certificates(SSLContext server, SSLContext client) {
 
     private static final char[] PASSWORD = "password".toCharArray();
 
     /** @param names as keytool writes them: {@code dns:web.example} */
-    static Certificates selfSigned(Path directory, String names) throws Exception {
+    public static Certificates selfSigned(Path directory, String names) throws Exception {
         Path file = directory.resolve("store.p12");
         Run.command(
                 Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),

@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import io.weir.importer.Dialect;
+import io.weir.lab.ImpliedNetwork.Place;
+import io.weir.model.IpAddress;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+
+/**
+ * An {@link ImpliedNetwork} in three namespaces, from which no link leads anywhere else. The links have addresses that are reserved for
+ * benchmarks (RFC 2544, RFC 5180), and all other addresses are routed one by one.
+ *
+ * <pre>clients ── balancer ── servers</pre>
+ */
+final class ImpliedSite implements AutoCloseable {
+
+    static final List<IpAddress> BALANCER = List.of(IpAddress.parse("198.18.0.1"), IpAddress.parse("2001:2::1"));
+    static final List<IpAddress> CLIENT = List.of(IpAddress.parse("198.18.0.2"), IpAddress.parse("2001:2::2"));
+    /** Enough addresses for a hash to reach every server. */
+    static final List<IpAddress> CROWD = IntStream.range(100, 196)
+            .mapToObj(last -> IpAddress.parse("198.18.0." + last))
+            .toList();
+
+    private static final int GAP_MS = 20;
+
+    private final Lab lab = new Lab();
+    private final ImpliedNetwork network;
+    private final Map<Place, MockServer> mocks = new LinkedHashMap<>();
+    private final Host balancer = lab.host("lb");
+    private final Host clients = lab.host("clients");
+    private final Host servers = lab.host("servers");
+
+    ImpliedSite(ImpliedNetwork network) {
+        this.network = network;
+    }
+
+    void build(Supplier<SSLContext> tls) {
+        lab.link(balancer, network.device, clients, "eth0");
+        lab.link(balancer, "servers", servers, "eth0");
+        List<IpAddress> remote = network.sockets.keySet().stream()
+                .map(Place::address)
+                .distinct()
+                .filter(address -> !isOnBalancer(address))
+                .toList();
+        configure(
+                clients,
+                "eth0",
+                "198.18.0",
+                "2001:2::",
+                2,
+                Stream.of(CROWD, network.clients).flatMap(all -> all.stream()));
+        configure(servers, "eth0", "198.18.1", "2001:2:0:1::", 2, remote.stream());
+        configure(balancer, network.device, "198.18.0", "2001:2::", 1, network.ownAddresses.stream());
+        balancer.address("servers", "198.18.1.1/24", "2001:2:0:1::1/64");
+        batch(
+                balancer,
+                remote.stream()
+                        .map(address ->
+                                "route add " + address + " via " + (isV4(address) ? "198.18.1.2" : "2001:2:0:1::2")));
+        network.sockets.forEach((place, checks) -> mocks.put(
+                place,
+                new MockServer(
+                        isOnBalancer(place.address()) ? balancer : servers,
+                        new InetSocketAddress(place.address().toInetAddress(), place.port()),
+                        network.name(place),
+                        new MockServer.Checks(checks, true, tls))));
+        serveNames();
+    }
+
+    /** @param own 1 or 2, the host's number on the link. Its default routes lead to the other end */
+    private void configure(Host host, String device, String v4, String v6, int own, Stream<IpAddress> further) {
+        batch(
+                host,
+                Stream.concat(
+                        Stream.of(
+                                "address add %s.%d/24 dev %s".formatted(v4, own, device),
+                                "address add %s%d/64 dev %s nodad".formatted(v6, own, device),
+                                "route add default via %s.%d".formatted(v4, 3 - own),
+                                "route add ::/0 via %s%d".formatted(v6, 3 - own)),
+                        further.map(address ->
+                                "address replace " + address + " dev " + device + (isV4(address) ? "" : " nodad"))));
+    }
+
+    private void batch(Host host, Stream<String> commands) {
+        host.run("ip -batch " + lab.write("batch", commands.collect(Collectors.joining("\n", "", "\n"))));
+    }
+
+    private void serveNames() {
+        Path hosts = lab.write(
+                "hosts",
+                network.hosts.entrySet().stream()
+                        .map(host -> host.getValue() + " " + host.getKey() + "\n")
+                        .collect(Collectors.joining("", "127.0.0.1 localhost\n", "")));
+        lab.write("resolv.conf", "nameserver 127.0.0.1\n");
+        if (!network.nameServers.isEmpty()) {
+            List<String> words =
+                    new ArrayList<>(List.of(("dnsmasq --keep-in-foreground --conf-file=/dev/null --user=root"
+                                    + " --pid-file= --log-facility=- --no-resolv --no-hosts --local=/#/ --bind-interfaces")
+                            .split(" ")));
+            words.add("--addn-hosts=" + hosts);
+            network.nameServers.forEach(address -> words.add("--listen-address=" + address));
+            balancer.start(words.toArray(String[]::new));
+            Await.until(
+                    "dnsmasq listens",
+                    () -> balancer.run("ss -Hlun sport = :53").contains(":53"));
+        }
+    }
+
+    static boolean isV4(IpAddress address) {
+        return address.family() == IpAddress.Family.V4;
+    }
+
+    boolean isOnBalancer(IpAddress address) {
+        return address.isLoopback() || BALANCER.contains(address) || network.ownAddresses.contains(address);
+    }
+
+    /** Starts a program on the balancer that knows only the names of this network. */
+    private Program start(List<String> program) {
+        String names = "mount --bind %s /etc/hosts; mount --bind %s /etc/resolv.conf; exec \"$@\""
+                .formatted(lab.file("hosts"), lab.file("resolv.conf"));
+        return balancer.start(Stream.concat(Stream.of("unshare", "--mount", "sh", "-ec", names, "-"), program.stream())
+                .toArray(String[]::new));
+    }
+
+    Program startOriginal(Path file, Dialect dialect) throws IOException {
+        // A transparent proxy gets the servers' replies to its clients' addresses only by such a rule.
+        balancer.run("""
+                ip rule add iif servers table 100; ip route add local default dev lo table 100
+                ip -6 rule add iif servers table 100; ip -6 route add local default dev lo table 100""");
+        return start(OriginalProgram.words(lab, file, dialect));
+    }
+
+    /** @param configuration returns the file's text with these further settings */
+    Program startWeir(Function<Map<String, String>, String> configuration) {
+        Weir weir = new Weir(balancer, "weir");
+        weir.write(configuration.apply(Map.of("pin-path", "\"" + weir.pins() + "\"", "xdp-mode", ":tc")));
+        return start(weir.words("run", "-c", lab.file("weir.edn").toString()));
+    }
+
+    /** The lines of {@code ss} for the sockets on which a program listens. */
+    List<String> listeningSockets(Program program) {
+        return balancer.run("ss -Hlntup")
+                .lines()
+                .filter(line -> line.contains("pid=" + program.pid() + ","))
+                .toList();
+    }
+
+    SortedMap<String, Integer> ask(Question question, int connections) {
+        return question.ask(isOnBalancer(question.clients().getFirst()) ? balancer : clients, connections, GAP_MS);
+    }
+
+    /** The HTTP checks that the servers have received. */
+    Set<String> httpChecks() {
+        Set<String> checks = new TreeSet<>();
+        mocks.forEach(
+                (place, mock) -> mock.httpChecks().forEach(check -> checks.add(network.name(place) + " " + check)));
+        return checks;
+    }
+
+    void stop(String server) {
+        network.socketsOf(server).map(mocks::get).forEach(MockServer::close);
+    }
+
+    @Override
+    public void close() {
+        lab.close();
+    }
+}

@@ -1,0 +1,288 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import io.weir.config.ConfigFile;
+import io.weir.importer.Dialect;
+import io.weir.importer.Difference;
+import io.weir.importer.Difference.Effect;
+import io.weir.importer.Import;
+import io.weir.importer.Imports;
+import io.weir.model.Desired;
+import io.weir.model.HealthCheck;
+import io.weir.probe.Certificates;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import javax.net.ssl.SSLContext;
+
+/**
+ * Runs a file with HAProxy or nginx, and its import with Weir, in two equal networks. It compares which servers each kind of client
+ * reaches and what they see of it: with all servers up, and then with one server of each port down.
+ */
+final class ImportComparison {
+
+    /** Connections that are still closing can change an answer, so only a difference that stays is reported. */
+    private static final int ATTEMPTS = 3;
+
+    private static final int CONNECTIONS_PER_SERVER = 16;
+    private static final Duration START = Duration.ofMinutes(2);
+
+    /** @param namedBy the import's remarks that announce it; none if the import did not name it */
+    record Finding(String subject, Set<String> original, Set<String> weir, List<Difference> namedBy) {}
+
+    /** @param served the number of questions that the original program passed to a server */
+    record Result(int questions, int served, List<Finding> findings) {
+
+        List<Finding> unnamed() {
+            return findings.stream()
+                    .filter(finding -> finding.namedBy().isEmpty())
+                    .toList();
+        }
+    }
+
+    /** The file cannot be compared; the message says why. */
+    static final class NotComparedException extends Exception {
+
+        private static final long serialVersionUID = 1;
+
+        NotComparedException(String why) {
+            super(why);
+        }
+    }
+
+    private final Path file;
+    private final Import imported;
+    private final List<Difference> named;
+    private final Desired desired;
+    private final ImpliedNetwork network;
+    private final Set<String> down = new LinkedHashSet<>();
+    /** The original's answers in the current phase, by port. */
+    private final Map<Integer, Set<String>> answered = new TreeMap<>();
+
+    /** The ports on which the original sends some clients to the server that is down. */
+    private final Set<Integer> withoutFailover = new TreeSet<>();
+
+    private final List<Finding> findings = new ArrayList<>();
+    private int asked;
+    private int served;
+
+    ImportComparison(Path file) throws Exception {
+        this.file = file.toAbsolutePath();
+        this.imported = Import.of(
+                this.file,
+                Optional.empty(),
+                new Import.Host("balancer", name -> Optional.ofNullable(System.getenv(name)), Imports::errors));
+        if (imported.dialect() == Dialect.KEEPALIVED) {
+            throw new NotComparedException("it is a file of keepalived");
+        }
+        this.named = imported.differences();
+        this.desired = ConfigFile.parse(imported.configuration(Map.of()), "the imported file");
+        this.network = new ImpliedNetwork(this.file, imported.dialect() == Dialect.NGINX, desired);
+    }
+
+    boolean breaks() {
+        return imported.breaks();
+    }
+
+    /** @param edit changes Weir's file, so that a test can show that differences are found */
+    Result run(UnaryOperator<String> edit) throws Exception {
+        try (Lab files = new Lab();
+                ImpliedSite original = new ImpliedSite(network);
+                ImpliedSite weir = new ImpliedSite(network)) {
+            boolean needsTls = network.sockets.values().stream()
+                    .flatMap(List::stream)
+                    .anyMatch(check -> check.type() == HealthCheck.Type.TLS || check.type() == HealthCheck.Type.HTTPS);
+            Optional<SSLContext> tls = needsTls
+                    ? Optional.of(
+                            Certificates.selfSigned(files.file(""), "dns:mock").server())
+                    : Optional.empty();
+            original.build(tls::orElseThrow);
+            Program program = original.startOriginal(file, imported.dialect());
+            Await.until(
+                    "it listens",
+                    () -> !program.isAlive()
+                            || !original.listeningSockets(program).isEmpty());
+            if (!program.isAlive()) {
+                throw new NotComparedException(imported.dialect().program() + " does not start: "
+                        + String.join("\n    ", program.end().errors()));
+            }
+            weir.build(tls::orElseThrow);
+            Program node = weir.startWeir(settings -> edit.apply(imported.configuration(settings)));
+            Await.until(
+                    "Weir is ready",
+                    START,
+                    () -> !node.isAlive() || node.errors().stream().anyMatch(line -> line.contains(" ready: ")));
+            if (!node.isAlive()) {
+                findings.add(new Finding(
+                        "the start",
+                        Set.of("runs"),
+                        new LinkedHashSet<>(node.end().errors()),
+                        breaking()));
+                return new Result(0, 0, findings);
+            }
+            List<Question> questions = Questions.of(original.listeningSockets(program), desired, network);
+            phase(questions, original, weir);
+            requireServed();
+            compareChecks(original.httpChecks(), weir.httpChecks());
+            chooseDown();
+            down.forEach(server -> List.of(original, weir).forEach(site -> site.stop(server)));
+            phase(questions, original, weir);
+            return new Result(asked, served, findings);
+        }
+    }
+
+    private void phase(List<Question> questions, ImpliedSite original, ImpliedSite weir) throws InterruptedException {
+        // Before this time the programs would agree even if one of them misjudged a server, and the original shows no
+        // condition to await.
+        Thread.sleep(network.detectionTime());
+        answered.clear();
+        int connections = Math.min(CONNECTIONS_PER_SERVER * network.largestPool(), ImpliedSite.CROWD.size());
+        for (Question question : questions) {
+            Optional<Finding> finding;
+            Set<String> expected;
+            int attempts = 0;
+            do {
+                var actual = CompletableFuture.supplyAsync(
+                        () -> weir.ask(question, connections), Thread::startVirtualThread);
+                expected = original.ask(question, connections).keySet();
+                answered.computeIfAbsent(question.port(), _ -> new TreeSet<>()).addAll(expected);
+                if (question.clients().size() > 1 && expected.size() > 1 && expected.contains(Question.NONE)) {
+                    withoutFailover.add(question.port());
+                }
+                finding = compare(
+                        question,
+                        original.isOnBalancer(question.clients().getFirst()),
+                        expected,
+                        actual.join().keySet());
+            } while (finding.filter(one -> one.namedBy().isEmpty()).isPresent() && ++attempts < ATTEMPTS);
+            finding.ifPresent(findings::add);
+            asked++;
+            served += servers(expected).isEmpty() ? 0 : 1;
+        }
+    }
+
+    private static List<String> servers(Set<String> answers) {
+        return answers.stream()
+                .filter(answer -> !answer.equals(Question.NONE) && !answer.equals(Question.ITSELF))
+                .map(Question::server)
+                .toList();
+    }
+
+    /** Two programs that serve nobody prove nothing. */
+    private void requireServed() throws NotComparedException {
+        for (var proxy : desired.proxies()) {
+            int port = proxy.listen().ports().getFirst().first();
+            if (findings.stream().allMatch(finding -> !finding.namedBy().isEmpty())
+                    && servers(answered.getOrDefault(port, Set.of())).isEmpty()) {
+                throw new NotComparedException(imported.dialect().program() + " serves no client on port " + port
+                        + "; the mock servers may fail its checks");
+            }
+        }
+    }
+
+    private void chooseDown() {
+        for (Set<String> answers : answered.values()) {
+            List<String> servers = servers(answers);
+            if (!servers.isEmpty() && servers.stream().noneMatch(down::contains)) {
+                down.add(servers.getFirst());
+            }
+        }
+    }
+
+    private void compareChecks(Set<String> original, Set<String> weir) {
+        if (!original.equals(weir)) {
+            findings.add(new Finding("HTTP checks", original, weir, breaking()));
+        }
+    }
+
+    private List<Difference> breaking() {
+        return named.stream()
+                .filter(difference -> difference.effect() == Effect.ANYTHING)
+                .toList();
+    }
+
+    private Optional<Finding> compare(Question question, boolean isLocal, Set<String> original, Set<String> weir) {
+        if (areAlike(question, original, weir)) {
+            return Optional.empty();
+        }
+        List<Difference> namedBy = new ArrayList<>();
+        Set<String> expected = original;
+        Set<String> actual = weir;
+        for (Difference difference :
+                named.stream().filter(one -> one.appliesTo(question.port())).toList()) {
+            Set<String> expectedBefore = expected;
+            Set<String> actualBefore = actual;
+            boolean coversQuestion = switch (difference.effect()) {
+                case OWN_PAGE -> {
+                    expected = replace(expected, answer -> answer.equals(Question.ITSELF) ? Question.NONE : answer);
+                    yield false;
+                }
+                case CLIENT_ADDRESS -> {
+                    actual = replace(
+                            actual, answer -> isOnBalancer(answer) ? answer.replace(Question.SAW_CLIENT, "") : answer);
+                    yield false;
+                }
+                case IPV4_CLIENTS -> ImpliedSite.isV4(question.address());
+                case IPV6_CLIENTS -> !ImpliedSite.isV4(question.address());
+                case LOCAL_CLIENTS -> isLocal;
+                case LONGER_NAMES ->
+                    question.serverName().filter(this::isLonger).isPresent();
+                case SERVER_DOWN -> !down.isEmpty();
+                case ANYTHING -> true;
+            };
+            if (coversQuestion) {
+                return Optional.of(new Finding(subject(question), original, weir, List.of(difference)));
+            }
+            if (!expected.equals(expectedBefore) || !actual.equals(actualBefore)) {
+                namedBy.add(difference);
+            }
+        }
+        return Optional.of(new Finding(
+                subject(question), original, weir, areAlike(question, expected, actual) ? namedBy : List.of()));
+    }
+
+    /** A name of the file, or one label below it, must keep its route. */
+    private boolean isLonger(String name) {
+        return name.startsWith("b.a.") && !network.serverNames.contains(name);
+    }
+
+    private boolean isOnBalancer(String answer) {
+        return network.socketsOf(Question.server(answer))
+                .anyMatch(place -> place.address().isLoopback() || network.ownAddresses.contains(place.address()));
+    }
+
+    private static Set<String> replace(Set<String> answers, UnaryOperator<String> change) {
+        return answers.stream().map(change).collect(Collectors.toSet());
+    }
+
+    /** The programs hash differently, so a single client may stay with another server of the same pool. */
+    private boolean areAlike(Question question, Set<String> original, Set<String> weir) {
+        if (original.equals(weir) || question.clients().size() > 1 || original.size() > 1 || weir.size() > 1) {
+            return original.equals(weir);
+        }
+        String one = original.iterator().next();
+        String other = weir.iterator().next();
+        if (one.equals(Question.NONE) || other.equals(Question.NONE)) {
+            String reached = Question.server(one.equals(Question.NONE) ? other : one);
+            return withoutFailover.contains(question.port())
+                    && down.stream().anyMatch(server -> network.areInterchangeable(server, reached));
+        }
+        return one.substring(Question.server(one).length())
+                        .equals(other.substring(Question.server(other).length()))
+                && network.areInterchangeable(Question.server(one), Question.server(other));
+    }
+
+    private String subject(Question question) {
+        return question + (down.isEmpty() ? "" : ", with " + String.join(" and ", down) + " down");
+    }
+}

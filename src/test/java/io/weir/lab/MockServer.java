@@ -1,0 +1,262 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.weir.model.CheckOptions.Payload;
+import io.weir.model.HealthCheck;
+import java.io.ByteArrayInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+
+/** A server on one TCP and UDP port. It answers a {@link Question} with its name and what it saw of the client, and passes checks. */
+final class MockServer implements AutoCloseable {
+
+    /** Followed by the name, the source address, and the version and client of a PROXY header. */
+    static final String ANSWER = "X-Server: ";
+
+    private static final String PROXY_V2 = "\r\n\r\n\0\r\nQUIT\n";
+    private static final String LDAP_SUCCESS = bytes("300c02010161070a010004000400");
+    private static final String MYSQL_GREETING = "\nmock-5.7\0" + "\1".repeat(12) + "\0" + "\2".repeat(31);
+
+    /**
+     * How a server treats checks.
+     *
+     * @param expected the checks whose expectations it meets
+     * @param passes false if it answers HTTP and Redis checks with an error
+     */
+    record Checks(List<HealthCheck> expected, boolean passes, Supplier<SSLContext> tls) {
+
+        static Checks plain(boolean passes) {
+            return new Checks(List.of(), passes, () -> {
+                throw new IllegalStateException("this server has no certificate");
+            });
+        }
+    }
+
+    /** One step of a check's dialogue. */
+    private record Reply(boolean followsRequest, String text) {}
+
+    /** @param header the version and client of its PROXY header; empty without one */
+    private record Request(String header, String text) {}
+
+    private final String name;
+    private final Checks checks;
+    private final List<Reply> dialogue;
+    private final ServerSocket tcp;
+    private final DatagramSocket udp;
+    private final Set<String> httpChecks = ConcurrentHashMap.newKeySet();
+
+    MockServer(Host host, InetSocketAddress address, String name, Checks checks) {
+        this.name = name;
+        this.checks = checks;
+        this.dialogue = checks.expected().stream()
+                .map(MockServer::dialogue)
+                .filter(replies -> !replies.isEmpty())
+                .findFirst()
+                .orElse(List.of());
+        this.tcp = host.lab().closes(host.in(() -> new ServerSocket(address.getPort(), 256, address.getAddress())));
+        this.udp = host.lab().closes(host.in(() -> new DatagramSocket(address)));
+        repeat(() -> {
+            Socket socket = tcp.accept();
+            return Thread.ofVirtual().start(() -> serve(socket));
+        });
+        repeat(() -> {
+            DatagramPacket packet = new DatagramPacket(new byte[2048], 2048);
+            udp.receive(packet);
+            packet.setData(answer(packet.getAddress(), "").getBytes(ISO_8859_1));
+            udp.send(packet);
+            return packet;
+        });
+    }
+
+    private static void repeat(Callable<?> step) {
+        Thread.ofVirtual().start(() -> {
+            try {
+                while (true) {
+                    step.call();
+                }
+            } catch (Exception closed) {
+                // The socket has been closed.
+            }
+        });
+    }
+
+    /** The method, path and PROXY version of each HTTP check so far. */
+    Set<String> httpChecks() {
+        return Set.copyOf(httpChecks);
+    }
+
+    private String answer(InetAddress source, String header) {
+        return "HTTP/1.0 200 OK\r\n" + ANSWER + name + " " + source.getHostAddress() + " " + header
+                + "\r\nContent-Length: 0\r\n\r\n";
+    }
+
+    private void serve(Socket socket) {
+        try (socket) {
+            boolean usesTls = checks.expected().stream().anyMatch(check -> check.type() == HealthCheck.Type.TLS);
+            List<Reply> rest = usesTls ? dialogue : greet(socket);
+            Request request = request(socket);
+            if (request.text().contains(Question.MARK)) {
+                write(socket, answer(socket.getInetAddress(), request.header()));
+                socket.getInputStream().readAllBytes();
+            } else if (request.text().matches("(?s)\26.{8}\3\0.*")) {
+                // HAProxy's ssl-hello-chk speaks SSLv3, which servers answer with an alert.
+                write(socket, bytes("15030000020228"));
+            } else if (request.text().startsWith("\26")) {
+                var hello = new ByteArrayInputStream(request.text().getBytes(ISO_8859_1));
+                try (Socket secured = checks.tls().get().getSocketFactory().createSocket(socket, hello, true)) {
+                    rest = greet(secured);
+                    check(secured, new Request(request.header(), read(secured)), rest);
+                }
+            } else {
+                check(socket, request, rest);
+            }
+        } catch (IOException gone) {
+            // Checks close or reset their connection as soon as they have their answer.
+        }
+    }
+
+    /** Returns the rest of the dialogue. */
+    private List<Reply> greet(Socket socket) throws IOException {
+        for (Reply reply :
+                dialogue.stream().takeWhile(first -> !first.followsRequest()).toList()) {
+            write(socket, reply.text());
+        }
+        return dialogue.stream().dropWhile(first -> !first.followsRequest()).toList();
+    }
+
+    private void check(Socket socket, Request request, List<Reply> replies) throws IOException {
+        if (!replies.isEmpty()) {
+            for (int i = 0; i < replies.size(); i++) {
+                if (i > 0 && replies.get(i).followsRequest()) {
+                    read(socket);
+                }
+                write(socket, replies.get(i).text());
+            }
+            socket.getInputStream().readAllBytes();
+        } else if (request.text().matches("(?s)\\w+ \\S+ HTTP/1.*")) {
+            String[] words = request.text().split(" ");
+            String version =
+                    request.header().isEmpty() ? "" : "+" + request.header().substring(0, 2);
+            httpChecks.add(words[0] + " " + words[1] + version);
+            write(socket, page(words[1]));
+        } else if (request.text().contains("PING")) {
+            write(socket, checks.passes() ? "+PONG\r\n" : "-ERR\r\n");
+            socket.getInputStream().readAllBytes();
+        }
+    }
+
+    private String page(String path) {
+        Optional<HealthCheck> check = checks.expected().stream()
+                .filter(one -> isHttp(one) && one.path().equals(path))
+                .findFirst();
+        int status = check.map(one -> one.expectedCodes().getFirst()).orElse(200);
+        String body =
+                check.flatMap(one -> steps(one).findFirst()).map(Reply::text).orElse("");
+        return "HTTP/1.0 %d X\r\nContent-Length: %d\r\n\r\n%s"
+                .formatted(checks.passes() ? status : 503, body.length(), body);
+    }
+
+    private static boolean isHttp(HealthCheck check) {
+        return check.type() == HealthCheck.Type.HTTP || check.type() == HealthCheck.Type.HTTPS;
+    }
+
+    private static List<Reply> dialogue(HealthCheck check) {
+        return switch (check.type()) {
+            case SMTP ->
+                List.of(
+                        new Reply(false, "220 mock\r\n"),
+                        new Reply(true, "250 mock\r\n"),
+                        new Reply(true, "221 mock\r\n"));
+            case POSTGRES -> List.of(new Reply(true, bytes("520000000800000003")));
+            case MYSQL ->
+                List.of(
+                        new Reply(false, (char) MYSQL_GREETING.length() + "\0\0\0" + MYSQL_GREETING),
+                        new Reply(true, bytes("0700000200000002000000")));
+            default -> isHttp(check) ? List.of() : steps(check).toList();
+        };
+    }
+
+    /** Requests without an expected answer can arrive together with the next one, so they get no step. */
+    private static Stream<Reply> steps(HealthCheck check) {
+        return check.options().steps().stream()
+                .filter(step -> step.expect().isPresent())
+                .map(step ->
+                        new Reply(step.send().isPresent(), example(step.expect().orElseThrow())));
+    }
+
+    /** For a regular expression this is a guess: its first alternative without the operators. */
+    private static String example(Payload expected) {
+        String text = new String(expected.bytes(), ISO_8859_1);
+        if (expected.form() == Payload.Form.REGEX) {
+            return text.replaceAll("\\|[^)]*|(?<!\\\\)[()^$*+?]", "").replace("\\", "");
+        }
+        return text.equals(bytes("0a0100")) ? LDAP_SUCCESS : text;
+    }
+
+    private static Request request(Socket socket) throws IOException {
+        String text = read(socket);
+        String header = "";
+        if (text.startsWith("PROXY ")) {
+            int end = text.indexOf("\r\n");
+            String[] words = text.substring(0, end).split(" ");
+            header = "v1 " + (words.length > 2 ? InetAddress.ofLiteral(words[2]).getHostAddress() : "-");
+            text = text.substring(end + 2);
+        } else if (text.startsWith(PROXY_V2)) {
+            int length = text.charAt(14) << 8 | text.charAt(15);
+            String source = text.substring(16, length == 0 ? 16 : text.charAt(13) >> 4 == 1 ? 20 : 32);
+            header = "v2 "
+                    + (source.isEmpty()
+                            ? "-"
+                            : InetAddress.getByAddress(source.getBytes(ISO_8859_1))
+                                    .getHostAddress());
+            text = text.substring(16 + length);
+        }
+        return new Request(header, text.isEmpty() ? read(socket) : text);
+    }
+
+    private static String read(Socket socket) throws IOException {
+        byte[] bytes = new byte[8192];
+        int length = socket.getInputStream().read(bytes);
+        if (length < 0) {
+            throw new EOFException();
+        }
+        return new String(bytes, 0, length, ISO_8859_1);
+    }
+
+    private static void write(Socket socket, String text) throws IOException {
+        socket.getOutputStream().write(text.getBytes(ISO_8859_1));
+    }
+
+    private static String bytes(String hex) {
+        return new String(HexFormat.of().parseHex(hex), ISO_8859_1);
+    }
+
+    /** New connections and datagrams are refused from now on. */
+    @Override
+    public void close() {
+        udp.close();
+        try {
+            tcp.close();
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+}

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import io.weir.importer.Dialect;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Matcher;
+
+/**
+ * Runs HAProxy or nginx in the foreground as one process. It gets a copy of the file without the lines about users, logs and other
+ * files of its host.
+ */
+final class OriginalProgram {
+
+    private static final String OF_HAPROXY =
+            "(?m)^[ \\t]*(chroot|user|group|[ug]id|pidfile|daemon|master-worker|nbproc|nbthread|cpu-map"
+                    + "|bind-process|ulimit-n|log|errorfile|stats[ \\t]+(socket|bind-process)|server-state-file)([ \\t].*)?$";
+    private static final String OF_NGINX =
+            "(?m)(?<=^|[;{}])[ \\t]*(user|pid|daemon|master_process|worker_(processes|rlimit_\\w+|cpu_affinity)"
+                    + "|load_module|error_log|access_log|include(?=[^;]*(modules|mime\\.types)))[ \\t][^;\\n]*;";
+    /** Hides the host's sockets and logs from the program. */
+    private static final String PRIVATE =
+            "for d in /run /var/log /var/lib/nginx; do [ ! -d $d ] || mount -t tmpfs none $d; done; mkdir /var/log/nginx; exec \"$@\"";
+
+    private OriginalProgram() {}
+
+    /** The command line, which needs a mount namespace of its own. */
+    static List<String> words(Lab lab, Path file, Dialect dialect) throws IOException {
+        String text = Files.readString(file, StandardCharsets.ISO_8859_1);
+        Path copy = lab.file("original.conf");
+        boolean isNginx = dialect == Dialect.NGINX;
+        Files.writeString(copy, isNginx ? forNginx(text, file) : forHaproxy(text), StandardCharsets.ISO_8859_1);
+        return isNginx
+                ? List.of("sh", "-ec", PRIVATE, "-", "nginx", "-e", "stderr", "-c", copy.toString())
+                : List.of("sh", "-ec", PRIVATE, "-", "haproxy", "-db", "-f", copy.toString());
+    }
+
+    /** Versions since 1.6 refuse an address in a section's first line. A high maxconn needs more open files than a test may have. */
+    private static String forHaproxy(String text) {
+        return text.replaceAll(OF_HAPROXY, "")
+                        .replaceAll("\\bmaxconn[ \\t]+[0-9]{4,}", "maxconn 1000")
+                        .replaceAll(
+                                "(?m)^([ \\t]*(?:listen|frontend)[ \\t]+\\S+)[ \\t]+([^\\s#]*:[0-9]+)", "$1\n bind $2")
+                + "\n";
+    }
+
+    private static String forNginx(String text, Path file) {
+        String body = text.replaceAll("(?m)(^|(?<=[\\s;{}]))#.*", "")
+                .replaceAll(OF_NGINX, "")
+                .replaceAll(
+                        "\\binclude\\s+(?=[^/\\s\"'])", Matcher.quoteReplacement("include " + file.getParent() + "/"));
+        return "load_module /usr/lib/nginx/modules/ngx_stream_module.so; daemon off; master_process off; error_log stderr;"
+                + (body.matches("(?s).*\\bevents\\s*\\{.*") ? "" : " events {}")
+                + (body.matches("(?s).*\\b(stream|events)\\s*\\{.*") ? body : " stream {" + body + "\n}");
+    }
+}

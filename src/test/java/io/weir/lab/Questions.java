@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import io.weir.model.Desired;
+import io.weir.model.IpAddress;
+import io.weir.model.Protocol;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Chooses the questions for every port on which the original program or Weir listens. */
+final class Questions {
+
+    /** Of longer lists of clients or names, an even sample is asked. */
+    private static final int SAMPLE = 8;
+
+    private static final List<IpAddress> LOOPBACK = List.of(IpAddress.parse("127.0.0.1"), IpAddress.parse("::1"));
+
+    private record Port(int number, Protocol protocol) {}
+
+    private Questions() {}
+
+    /** @param sockets the lines of {@code ss} for the original program */
+    static List<Question> of(List<String> sockets, Desired imported, ImpliedNetwork network) {
+        Map<Port, Set<IpAddress>> ports =
+                new TreeMap<>(Comparator.comparing(Port::number).thenComparing(Port::protocol));
+        for (String socket : sockets) {
+            String[] fields = socket.split("\\s+");
+            int colon = fields[4].lastIndexOf(':');
+            String address = fields[4].substring(0, colon).replaceAll("[\\[\\]]|%.*", "");
+            Port port = new Port(
+                    Integer.parseInt(fields[4].substring(colon + 1)),
+                    Protocol.valueOf(fields[0].toUpperCase(Locale.ROOT)));
+            ports.computeIfAbsent(port, _ -> new LinkedHashSet<>())
+                    .addAll(Stream.of(address.replace("*", "0.0.0.0 ::").split(" "))
+                            .map(IpAddress::parse)
+                            .toList());
+        }
+        imported.proxies()
+                .forEach(proxy -> proxy.listen().ports().forEach(range -> {
+                    ports.keySet().removeIf(port -> port.number() > range.first() && port.number() < range.last());
+                    for (Protocol protocol : proxy.listen().protocols()) {
+                        ports.computeIfAbsent(new Port(range.first(), protocol), _ -> new LinkedHashSet<>())
+                                .addAll(proxy.listen().addresses());
+                    }
+                }));
+        List<Question> questions = new ArrayList<>();
+        ports.forEach((port, addresses) -> Stream.of(ImpliedSite.BALANCER, LOOPBACK, addresses)
+                .flatMap(all -> all.stream())
+                .filter(address -> !address.isUnspecified())
+                .distinct()
+                .forEach(address -> add(port, address, listens(addresses, address), network, questions)));
+        return questions;
+    }
+
+    private static boolean listens(Set<IpAddress> sockets, IpAddress address) {
+        return sockets.stream()
+                .anyMatch(one -> one.equals(address) || (one.isUnspecified() && one.family() == address.family()));
+    }
+
+    private static void add(
+            Port port, IpAddress address, boolean isListener, ImpliedNetwork network, List<Question> questions) {
+        List<List<IpAddress>> clients = new ArrayList<>();
+        boolean isV4 = ImpliedSite.isV4(address);
+        if (!address.isLoopback()) {
+            if (isV4) {
+                clients.add(ImpliedSite.CROWD);
+            }
+            clients.add(List.of(ImpliedSite.CLIENT.get(isV4 ? 0 : 1)));
+            sample(network.clients.stream()
+                            .filter(client -> client.family() == address.family())
+                            .toList())
+                    .forEach(client -> clients.add(List.of(client)));
+        }
+        // A program on the balancer connects from the address that it calls.
+        clients.add(List.of(address));
+        clients.forEach(
+                from -> questions.add(new Question(from, address, port.number(), port.protocol(), Optional.empty())));
+        if (isListener && port.protocol() == Protocol.TCP && !network.serverNames.isEmpty()) {
+            Stream.concat(
+                            sample(List.copyOf(network.serverNames))
+                                    .flatMap(name -> Stream.of(name, "a." + name, "b.a." + name)),
+                            Stream.of("unknown.invalid"))
+                    .forEach(name -> questions.add(
+                            new Question(clients.getFirst(), address, port.number(), Protocol.TCP, Optional.of(name))));
+        }
+    }
+
+    private static <T> Stream<T> sample(List<T> all) {
+        int count = Math.min(all.size(), SAMPLE);
+        return IntStream.range(0, count).mapToObj(i -> all.get(i * all.size() / count));
+    }
+}
