@@ -127,13 +127,26 @@ public record StoredRevisions(
         }
     }
 
-    /** Refuses to start with a revision older than the last one that ran. Without a run record, any damaged file may be that revision. */
+    /**
+     * Refuses to start with a revision older than the last one that ran. Without a run record, any damaged file may be that revision,
+     * and a damaged record still shows that the node has had one.
+     */
     private static void requireNoLoss(RevisionFiles files, Optional<Header> start, Path directory, RunRecord record) {
         int number = start.map(Header::number).orElse(0);
         List<Path> damaged = files.unreadableAfter(number);
         Optional<RunRecord.Entry> lost = files.last()
                 .filter(last -> last.number() >= number
                         && files.history().get(last.id()).isEmpty());
+        if (start.isEmpty()
+                && files.last().isEmpty()
+                && damaged.isEmpty()
+                && !record.files().isEmpty()) {
+            throw new IllegalStateException("this node does not start with an older configuration than it had, and "
+                    + directory
+                    + " has no revision: copy that directory from a peer or a backup. To start with the node's"
+                    + " file and fetch the rest from the peers, remove "
+                    + record.files().stream().map(Path::toString).collect(Collectors.joining(" ")));
+        }
         if (lost.isEmpty() && (files.last().isPresent() || damaged.isEmpty())) {
             return;
         }

@@ -184,6 +184,18 @@ class StoredRevisionsTest {
     }
 
     @Test
+    void a_lost_directory_stops_the_start_even_if_the_record_is_damaged() throws IOException {
+        Revision running = runWithList();
+        Files.writeString(directory.resolve("running"), "");
+        assertThat(start(false).revision()).contains(running);
+
+        Files.move(revisions, directory.resolve("gone"));
+
+        assertThatThrownBy(() -> start(false))
+                .hasMessageContainingAll(revisions + " has no revision", "remove " + directory.resolve("running"));
+    }
+
+    @Test
     void a_damaged_newest_revision_stops_the_start_with_or_without_a_record() throws IOException {
         Revision running = runWithList();
         Files.writeString(revisions.resolve(running.id()), "");
