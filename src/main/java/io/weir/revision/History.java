@@ -109,10 +109,14 @@ public record History(Map<String, Header> all) {
                 .toList();
     }
 
-    /** A replaced node stores the current lists in its first revision. So lists are compared only while the chain has one revision. */
+    /**
+     * A replaced node stores the current lists in its first revision, and a node of an earlier version stores none. So lists are compared
+     * only while the chain has one revision, and both revisions store lists.
+     */
     private static boolean differsOnlyInLists(Header first, List<Header> chain) {
         return chain.stream()
-                .anyMatch(won -> first.withoutLists().equals(chain.size() > 1 ? won.withoutLists() : won.content()));
+                .filter(won -> chain.size() > 1 || !first.isFirstWithLists() || !won.isFirstWithLists())
+                .anyMatch(won -> first.withoutLists().equals(won.withoutLists()));
     }
 
     /**

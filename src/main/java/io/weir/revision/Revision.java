@@ -42,6 +42,7 @@ public record Revision(Header header, String stored) {
      * @param parent empty text for a first revision
      * @param content a hash of the text
      * @param withoutLists for a first revision, a hash of the text without its stored lists of clients; otherwise {@code content}
+     * @param isFirstWithLists whether this is a first revision that stores lists of clients
      * @param confirmSeconds after which it takes itself back; 0: never
      * @param settles revisions that a split has left aside, and that somebody has looked at
      * @param size the length of the stored form, in characters
@@ -51,6 +52,7 @@ public record Revision(Header header, String stored) {
             String parent,
             String content,
             String withoutLists,
+            boolean isFirstWithLists,
             Origin origin,
             int confirmSeconds,
             List<String> settles,
@@ -107,11 +109,13 @@ public record Revision(Header header, String stored) {
         UnaryOperator<String> field = name -> fields.getOrDefault(name, "");
         String text = stored.substring(end + 2);
         String content = hash(text);
+        boolean isFirst = field.apply("parent").isEmpty();
         Header header = new Header(
                 field.apply("number") + "-" + hash(stored),
                 field.apply("parent"),
                 content,
-                field.apply("parent").isEmpty() ? hash(LIST.matcher(text).replaceAll("")) : content,
+                isFirst ? hashWithoutLists(text) : content,
+                isFirst && LIST.matcher(text).find(),
                 new Origin(
                         field.apply("author"),
                         field.apply("node"),
@@ -126,6 +130,12 @@ public record Revision(Header header, String stored) {
             throw new IllegalArgumentException("its number does not follow that of its parent");
         }
         return new Revision(header, stored);
+    }
+
+    /** Storing a list adds a line end to a text that has none. */
+    private static String hashWithoutLists(String text) {
+        String plain = LIST.matcher(text).replaceAll("");
+        return hash(plain.endsWith("\n") ? plain : plain + "\n");
     }
 
     public String text() {

@@ -75,6 +75,18 @@ class HistoryTest {
     }
 
     @Test
+    void the_same_file_makes_no_split_with_an_earlier_version_whichever_node_starts_first() {
+        for (String file : List.of("text\n", "text")) {
+            for (long time : List.of(1L, 9L)) {
+                Header plain = revision(Optional.empty(), time, file);
+                Header withList = revision(Optional.empty(), 5, "text\n;; weir-list 1 staff\n");
+
+                assertThat(of(List.of(plain, withList)).lost()).isEmpty();
+            }
+        }
+    }
+
+    @Test
     void fewer_revisions_are_kept_if_they_are_large() {
         List<Header> chain = chain(99);
         Header large = revision(Optional.of(chain.getLast()), 100, "x".repeat(4_000_000));
