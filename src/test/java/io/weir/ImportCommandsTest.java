@@ -75,7 +75,7 @@ class ImportCommandsTest {
         String old = file("keepalived/keepalived.conf", KEEPALIVED);
         file("keepalived/keepalived.conf.old", "older");
 
-        assertThat(weir("setup", "--from", old, "--peer", "192.0.2.2", "--etc", etc.toString(), "--yes", "--diff"))
+        assertThat(weir("setup", "--from", old, "--peer", "203.0.113.252", "--etc", etc.toString(), "--yes", "--diff"))
                 .as(err.toString())
                 .isZero();
 
