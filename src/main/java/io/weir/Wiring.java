@@ -29,6 +29,7 @@ import io.weir.engine.RefusedException;
 import io.weir.engine.plan.TrialPlan;
 import io.weir.host.ConfigOutages;
 import io.weir.host.HeldVips;
+import io.weir.host.HostObstacles;
 import io.weir.host.PinLock;
 import io.weir.host.ReadyFile;
 import io.weir.host.VipFile;
@@ -215,6 +216,11 @@ final class Wiring implements CommandServices {
                         new ServiceChecks().obstacles(desired.settings()))
                 .flatMap(List::stream)
                 .toList();
+    }
+
+    @Override
+    public List<String> risksOnHost(Desired desired) {
+        return HostObstacles.exposures(desired);
     }
 
     @Override

@@ -10,6 +10,7 @@ import io.weir.cli.setup.SetupUndo;
 import io.weir.cli.verbs.Cli;
 import io.weir.config.ConfigFile;
 import io.weir.model.Cidr;
+import io.weir.model.Desired;
 import io.weir.model.IpAddress;
 import io.weir.model.Settings;
 import io.weir.setup.Network;
@@ -144,6 +145,23 @@ class SwitchoverTest {
         switchOver("--peer", "192.0.2.252", "--shared");
         assertThat(out.toString())
                 .contains("this host has stored revisions", "weir apply " + etc.resolve("weir/weir.edn"));
+    }
+
+    @Test
+    void setup_warns_of_the_risks_of_an_import_but_not_of_the_file_that_a_joining_host_receives() throws IOException {
+        services = with(
+                "risksOnHost",
+                arguments -> ((Desired) arguments[0])
+                        .proxies().stream()
+                                .map(proxy -> "the source address of " + proxy.name() + " does not move")
+                                .toList());
+        switchOver("--peer", "192.0.2.252", "--shared");
+        assertThat(out.toString()).containsOnlyOnce("warning: the source address of web does not move");
+
+        String configuration = Files.readString(etc.resolve("weir/weir.edn"));
+        services = with("join", _ -> "A".repeat(43) + "=\n\0" + configuration);
+        switchOver("--join", "192.0.2.252", "--token", "00");
+        assertThat(out.toString()).containsOnlyOnce("does not move");
     }
 
     @Test

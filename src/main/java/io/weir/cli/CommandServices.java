@@ -85,6 +85,11 @@ public interface CommandServices {
     /** What is missing on this host at present to run a configuration, one line each. */
     List<String> missingOnHost(Desired desired);
 
+    /** The part of {@link #missingOnHost} that affects only some clients, or only a failover. */
+    default List<String> risksOnHost(Desired desired) {
+        return List.of();
+    }
+
     /**
      * Creates a configuration with one proxy.
      *

@@ -5,6 +5,7 @@ import io.weir.cli.CommandServices;
 import io.weir.cli.Configuration;
 import io.weir.cli.ExitCode;
 import io.weir.importer.Dialect;
+import io.weir.model.Desired;
 import io.weir.setup.Setup;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -32,7 +33,7 @@ public final class SetupFiles {
     private final Optional<String> keys;
     private final boolean needsKey;
     private final boolean isWithheld;
-    private boolean isOverriddenByRevision;
+    private final List<String> warnings = new ArrayList<>();
     private Optional<String> replacedProgram = Optional.empty();
 
     private record Draft(Path path, String text) {
@@ -165,21 +166,30 @@ public final class SetupFiles {
     private List<String> problems(CommandServices services, Path file) {
         try {
             Configuration read = services.load(file);
-            isOverriddenByRevision = !read.desired().proxies().isEmpty()
-                    && services.hasStoredRevision(read.desired().settings());
+            findWarnings(services, read.desired());
             return read.refusals();
         } catch (CommandFailure refused) {
             return refused.problems();
         }
     }
 
-    /** Warns if a stored revision overrides the new file. Call {@link #requireValid} first. */
-    public Optional<String> warning() {
-        return Optional.of(
-                        "warning: this host has stored revisions, so the node starts with the last of them, and not with the proxies of the new file."
-                                + " To serve these, run after the start: weir apply "
-                                + drafts.getFirst().path())
-                .filter(_ -> isOverriddenByRevision);
+    private void findWarnings(CommandServices services, Desired desired) {
+        warnings.clear();
+        // A joining host serves the cluster's current revision, which may differ from the file that it has received.
+        if (replacedProgram.isPresent() && keys.isEmpty()) {
+            services.risksOnHost(desired).forEach(risk -> warnings.add("warning: " + risk));
+        }
+        if (!desired.proxies().isEmpty() && services.hasStoredRevision(desired.settings())) {
+            warnings.add(
+                    "warning: this host has stored revisions, so the node starts with the last of them, and not with the proxies of the new file."
+                            + " To serve these, run after the start: weir apply "
+                            + drafts.getFirst().path());
+        }
+    }
+
+    /** The risks of an imported configuration, and whether a stored revision overrides the new file. Call {@link #requireValid} first. */
+    public List<String> warnings() {
+        return List.copyOf(warnings);
     }
 
     public boolean isChanged() {

@@ -191,7 +191,7 @@ final class SetupCommand implements Callable<Integer> {
 
     private int write(SetupFiles files, List<String> nextSteps, PrintWriter out) {
         (diff || dryRun ? files.difference() : files.summary()).forEach(out::println);
-        files.warning().ifPresent(out::println);
+        files.warnings().forEach(out::println);
         if (!diff && !dryRun && !yes && files.isChanged()) {
             out.println("--diff shows every line that changes.");
         }
