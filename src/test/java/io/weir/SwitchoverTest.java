@@ -165,6 +165,30 @@ class SwitchoverTest {
     }
 
     @Test
+    void setup_warns_if_a_shared_configuration_would_give_a_fixed_address_to_the_other_host() throws IOException {
+        services = with("network", _ -> hostWith("192.0.2.80", "192.0.2.251", "10.0.0.251", "10.0.1.251"));
+        write("haproxy/haproxy.cfg", HAPROXY + """
+                listen db
+                mode tcp
+                bind 10.0.0.251:3306
+                source 10.0.1.251
+                server a 10.0.1.21:3306
+                listen mail
+                mode tcp
+                bind 192.0.2.251:25
+                server a 192.0.2.21:25
+                """);
+        switchOver("--peer", "192.0.2.252");
+        assertThat(out.toString()).doesNotContain("a fixed address");
+
+        switchOver("--peer", "192.0.2.252", "--shared");
+        assertThat(out.toString().lines().filter(line -> line.contains("a fixed address")))
+                .satisfiesExactly(
+                        line -> assertThat(line).startsWith("warning: db uses 10.0.0.251,"),
+                        line -> assertThat(line).startsWith("warning: db uses 10.0.1.251,"));
+    }
+
+    @Test
     void a_file_that_cannot_be_read_does_not_use_up_the_token() {
         List<Object> tokens = new ArrayList<>();
         services = with("join", arguments -> tokens.add(arguments[1]));

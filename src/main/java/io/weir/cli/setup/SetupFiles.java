@@ -6,6 +6,8 @@ import io.weir.cli.Configuration;
 import io.weir.cli.ExitCode;
 import io.weir.importer.Dialect;
 import io.weir.model.Desired;
+import io.weir.model.IpAddress;
+import io.weir.model.Proxy;
 import io.weir.setup.Setup;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -34,6 +36,7 @@ public final class SetupFiles {
     private final boolean needsKey;
     private final boolean isWithheld;
     private final List<String> warnings = new ArrayList<>();
+    private List<IpAddress> fixedAddresses = List.of();
     private Optional<String> replacedProgram = Optional.empty();
 
     private record Draft(Path path, String text) {
@@ -69,16 +72,22 @@ public final class SetupFiles {
         this(etc, configuration, setup, Optional.of(keys), SERVICE_GROUP);
     }
 
-    /** Of a host on which Weir takes the place of another balancer. */
+    /**
+     * Of a host on which Weir takes the place of another balancer.
+     *
+     * @param fixedAddresses addresses of this host that the master would add too, if a proxy named them
+     */
     SetupFiles(
             Path etc,
             String configuration,
             Optional<String> keepalived,
             boolean hasPeer,
             Optional<String> keys,
-            Dialect replaced) {
+            Dialect replaced,
+            List<IpAddress> fixedAddresses) {
         this(etc, configuration, keepalived, hasPeer, keys, SERVICE_GROUP);
         this.replacedProgram = Optional.of(replaced.program());
+        this.fixedAddresses = fixedAddresses;
     }
 
     private SetupFiles(
@@ -178,6 +187,16 @@ public final class SetupFiles {
         // A joining host serves the cluster's current revision, which may differ from the file that it has received.
         if (replacedProgram.isPresent() && keys.isEmpty()) {
             services.risksOnHost(desired).forEach(risk -> warnings.add("warning: " + risk));
+        }
+        for (Proxy proxy : desired.proxies()) {
+            Stream.concat(proxy.listen().addresses().stream(), proxy.sourceAddresses(desired.settings()).stream())
+                    .filter(fixedAddresses::contains)
+                    .distinct()
+                    .forEach(address -> warnings.add("warning: " + proxy.name() + " uses " + address
+                            + ", a fixed address of this host. With --shared, the other host adds it too while it is the master."
+                            + " Before the start, replace it in "
+                            + drafts.getFirst().path()
+                            + " with a free address, or set up without --shared"));
         }
         if (!desired.proxies().isEmpty() && services.hasStoredRevision(desired.settings())) {
             warnings.add(

@@ -66,16 +66,34 @@ public final class Switchover {
                 "cluster",
                 "{:enabled true :bind-address :auto :seeds [%s] :keyring-file \"/etc/weir/keyring\"}"
                         .formatted(seeds(other))));
-        return files(imported.configuration(settings), peer.isPresent(), Optional.empty());
+        return files(
+                imported.configuration(settings),
+                peer.isPresent(),
+                Optional.empty(),
+                peer.filter(_ -> isShared && vrrp.isPresent())
+                        .map(this::fixedAddresses)
+                        .orElse(List.of()));
+    }
+
+    /** This host's addresses, except those that keepalived moves and its address in the cluster, which {@code weir-vips} skips. */
+    private List<IpAddress> fixedAddresses(IpAddress peer) {
+        List<IpAddress> moving = vrrp.map(VrrpFile::addresses).orElse(List.of());
+        Optional<IpAddress> inCluster = network.addressTowards(peer, moving);
+        return network.addresses().stream()
+                .map(Network.Held::address)
+                .filter(address -> !moving.contains(address) && !inCluster.equals(Optional.of(address)))
+                .toList();
     }
 
     /** The files of a host that joins, and so takes the configuration and the keys of the cluster. */
     public SetupFiles filesForJoining(String configuration, String keys) {
-        return files(configuration, true, Optional.of(keys));
+        return files(configuration, true, Optional.of(keys), List.of());
     }
 
-    private SetupFiles files(String configuration, boolean hasPeer, Optional<String> keys) {
-        return new SetupFiles(etc, configuration, vrrp.map(VrrpFile::text), hasPeer, keys, imported.dialect());
+    private SetupFiles files(
+            String configuration, boolean hasPeer, Optional<String> keys, List<IpAddress> fixedAddresses) {
+        return new SetupFiles(
+                etc, configuration, vrrp.map(VrrpFile::text), hasPeer, keys, imported.dialect(), fixedAddresses);
     }
 
     /** The seeds list both hosts, because a host that joins later gets a copy of this file. */
