@@ -83,6 +83,6 @@ for block in 1 2 3; do
     [[ $block != 2 ]] || type_on old "! systemctl is-active haproxy && weir connections | grep 192.0.2.9"
 done
 
-blocks=$(grep -h --exclude=moving-a-pair.md '^```sh$' docs/*.md | wc -l)
+blocks=$(grep -h --exclude=moving-a-pair.md '^```sh$' docs/*.md | grep -c .)
 [[ $(printf '%s\n' "${followed[@]}" | sort -u | wc -l) == "$blocks" ]] || fail "not all $blocks blocks of the guides were run"
 echo "all $blocks blocks of the guides work"

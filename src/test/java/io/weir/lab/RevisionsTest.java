@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.testing.BuiltProgram;
 import io.weir.testing.LabTest;
+import io.weir.host.PinLock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -148,7 +149,9 @@ class RevisionsTest {
 
         assertThat(api(2, "revisions/rollback", "{}")).contains("has been taken back already");
         assertThat(weir(2, "rollback", "1")).contains("revision 7 is in force on 1 node");
-        begin(1, PROXIES, true).await(line -> line.contains("revision 7 by "));
+        // The revisions replace the proxies of the node's file, so a missing list that only the file names must not stop the start.
+        String withMissingList = PROXIES.replace(":mode", ":deny {:file \"" + lab.file("missing.txt") + "\"} :mode");
+        begin(1, withMissingList, true).await(line -> line.contains("revision 7 by "));
         assertThat(servers()).containsOnly("web1");
     }
 
@@ -233,6 +236,58 @@ class RevisionsTest {
 
     @Test
     @Order(9)
+    void an_unconfirmed_change_is_reverted_although_a_name_of_the_earlier_revision_is_gone() throws IOException {
+        Files.writeString(lab.file("hosts"), hostsFile + "192.0.2.22 gone.test\n");
+        assertThat(apply(PROXIES.replace("192.0.2.21:80", "gone.test:80"), "")).contains("in force on 2 nodes");
+        Files.writeString(lab.file("hosts"), hostsFile);
+
+        assertThat(apply(PROXIES, ", \"confirm-sec\": 2")).contains("it takes itself back in 2 s");
+
+        for (int node : List.of(1, 2)) {
+            Await.until("lb-" + node + " has reverted", () -> api(node, "config", "").contains("gone.test"));
+        }
+
+        assertThat(servers()).containsOnly("web2");
+        assertThat(apply(PROXIES, "")).contains("in force on 2 nodes");
+    }
+
+    @Test
+    @Order(10)
+    void forced_standby_works_when_the_state_directory_cannot_be_written() throws IOException {
+        String standbyFile = "state2/standby-%08x".formatted(PinLock.position(lab.pins("lb2")));
+        Path obstacle = Files.createDirectories(lab.file(standbyFile + ".new/full"));
+
+        api(2, "standby?force=true", "{}");
+
+        NODES[2].await(line -> line.contains("the standby ends with the next reboot"));
+        assertThat(HOSTS[2].run("curl -sS http://127.0.0.1:8081/ready")).contains("in standby");
+        Files.delete(obstacle);
+        weir(2, "standby", "--off");
+        assertThat(HOSTS[2].run("curl -sS http://127.0.0.1:8081/ready")).doesNotContain("in standby");
+    }
+
+    @Test
+    @Order(11)
+    void check_examines_the_stored_revision_and_warns_of_an_edit_that_needs_a_restart() throws IOException {
+        Path file = lab.file("lb2.edn");
+        String running = Files.readString(file);
+        Files.writeString(file, running.replace(":max-connections 2000", ":max-connections 3000"));
+        List<String> command = Stream.concat(
+                        Stream.of("env", "STATE_DIRECTORY=" + lab.file("state2")),
+                        BuiltProgram.words("check", "-c", file.toString()).stream())
+                .toList();
+
+        List<String> output = HOSTS[2].start(command.toArray(String[]::new)).end().output();
+        Files.writeString(file, running);
+
+        assertThat(output)
+                .anyMatch(line -> line.contains("is valid: web on"))
+                .anyMatch(line -> line.contains("the node starts with revision"))
+                .anyMatch(line -> line.contains("'weir reload' would refuse it") && line.contains("max-connections"));
+    }
+
+    @Test
+    @Order(12)
     void a_node_without_revisions_that_differs_is_named_and_so_are_its_unsaved_changes() {
         NODES[1].stop();
         begin(1, PROXIES, false).await(line -> line.contains(" ready: "));

@@ -210,9 +210,30 @@ class DashboardTest {
                 .containsExactly(7);
     }
 
+    @Test
+    void a_weight_change_keeps_what_another_operator_changed_while_the_dialog_was_open() {
+        openPage();
+        openWeightDialog("10.0.0.2");
+        rig.put("/api/v1/proxies/web/weights/10.0.0.1:8080?weight=9", "");
+
+        submitWeight("5");
+
+        assertThat(rig.operations.status().proxies().getFirst().proxy().defaultGroup().targets())
+                .extracting("weight")
+                .containsExactly(9, 5);
+    }
+
     private static void weigh(String text, String weight) {
+        openWeightDialog(text);
+        submitWeight(weight);
+    }
+
+    private static void openWeightDialog(String text) {
         browser.run(row(text)
                 + ".querySelector('button:last-child').click(); document.querySelector('#confirm-weight').value = ''");
+    }
+
+    private static void submitWeight(String weight) {
         browser.type("#confirm-weight", weight + ENTER);
         browser.await("it is done", "!document.querySelector('#confirm').open");
     }
