@@ -150,7 +150,8 @@ public final class SharedConfiguration implements AutoCloseable {
                                         "this node goes on with an earlier revision, because it cannot take "
                                                 + refusal.text()));
                     case REVISION_FORK ->
-                        view.map(seen -> seen.history().lost())
+                        view.filter(seen -> !seen.isCatchingUp())
+                                .map(seen -> seen.history().lost())
                                 .filter(lost -> !lost.isEmpty())
                                 .map(lost -> new Outage(
                                         kind,
@@ -160,8 +161,9 @@ public final class SharedConfiguration implements AutoCloseable {
                                                 + lost.getFirst().id()
                                                 + "): see 'weir history', then 'weir confirm' or 'weir rollback'"));
                     case REVISION_UNCONFIRMED ->
-                        revisions.stream()
-                                .flatMap(service -> service.secondsLeft().stream())
+                        view.filter(seen ->
+                                        !seen.isCatchingUp() && seen.deadline().isPresent())
+                                .flatMap(_ -> revisions.flatMap(RevisionService::secondsLeft).stream())
                                 .map(seconds -> new Outage(
                                         kind,
                                         "",

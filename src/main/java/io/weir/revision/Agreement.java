@@ -62,6 +62,7 @@ public final class Agreement {
      * @param deadline when the head takes itself back
      * @param behind what a starting node must still fetch
      * @param hasFitPeer whether a peer runs its newest revision and could take the VIPs
+     * @param isCatchingUp whether a peer has newer revisions, which may confirm the head or settle a split
      */
     public record View(
             History history,
@@ -70,7 +71,8 @@ public final class Agreement {
             Optional<Long> deadline,
             Set<NodeId> peers,
             Optional<String> behind,
-            boolean hasFitPeer) {}
+            boolean hasFitPeer,
+            boolean isCatchingUp) {}
 
     private static final class Proposal {
         private final ConfigFrame.Check check;
@@ -337,7 +339,17 @@ public final class Agreement {
                 behind,
                 statuses.values().stream()
                         .anyMatch(status ->
-                                status.refused().isEmpty() && !status.running().isEmpty() && !status.isOut()));
+                                status.refused().isEmpty() && !status.running().isEmpty() && !status.isOut()),
+                isCatchingUp());
+    }
+
+    /** A node with a refusal may never catch up. */
+    private boolean isCatchingUp() {
+        int newest = replica.history().head().map(Header::number).orElse(0);
+        return replica.refusal().isEmpty()
+                && statuses.values().stream()
+                        .flatMap(status -> status.held().stream())
+                        .anyMatch(id -> Revision.numberOf(id) > newest);
     }
 
     private List<String> names(Stream<NodeId> nodes) {

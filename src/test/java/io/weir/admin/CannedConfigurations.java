@@ -65,6 +65,7 @@ public final class CannedConfigurations implements Configurations, Revisions {
                 Optional.empty(),
                 Set.of(),
                 Optional.empty(),
+                false,
                 false);
     }
 

@@ -120,11 +120,15 @@ class RevisionSimulationTest {
         }
 
         void propose(String next, int confirmSeconds) {
+            propose(next, confirmSeconds, List.of());
+        }
+
+        void propose(String next, int confirmSeconds, List<String> settles) {
             Revision revision = Revision.of(
                     agreement.view().history().head(),
                     new Revision.Origin("root", host.id().name(), host.wall(), ""),
                     confirmSeconds,
-                    List.of(),
+                    settles,
                     next);
             act(() -> agreement
                     .propose(revision, false, host.now())
@@ -322,6 +326,43 @@ class RevisionSimulationTest {
                     .extracting(header -> node.read(header).text())
                     .containsExactly("left");
         });
+    }
+
+    @Test
+    void a_joining_node_reports_no_confirmation_or_split_that_is_settled() {
+        Run run = new Run(4, 2);
+        run.world.partition(Set.of(new NodeId("n0")));
+        run.world.run(4_000);
+        run.node(0).propose("left", 0);
+        run.node(1).propose("right", 0);
+        run.world.quiet(5_000);
+        run.node(0).propose("on trial", 60);
+        run.world.run(1_000);
+        Agreement.View unsettled = run.node(0).agreement.view();
+        assertThat(unsettled.isCatchingUp()).isFalse();
+        assertThat(unsettled.deadline()).isPresent();
+        assertThat(unsettled.history().lost()).hasSize(1);
+        run.node(0)
+                .propose(
+                        "on trial",
+                        0,
+                        List.of(unsettled.history().lost().getFirst().id()));
+        run.world.run(1_000);
+
+        run.world.add(new NodeId("n2"), host -> new Node(run, host, new Disk()));
+        run.world.always(
+                "no node reports a settled problem",
+                () -> run.nodes()
+                        .map(node -> node.agreement.view())
+                        .filter(view -> !view.isCatchingUp())
+                        .filter(view -> view.deadline().isPresent()
+                                || !view.history().lost().isEmpty())
+                        .findFirst()
+                        .map(view -> "deadline " + view.deadline() + ", lost "
+                                + view.history().lost()));
+        run.world.run(5_000);
+        assertThat(run.node(2).text).isEqualTo("on trial");
+        assertThat(run.node(2).agreement.view().isCatchingUp()).isFalse();
     }
 
     @Test
