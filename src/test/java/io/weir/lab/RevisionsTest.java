@@ -3,9 +3,9 @@ package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.host.PinLock;
 import io.weir.testing.BuiltProgram;
 import io.weir.testing.LabTest;
-import io.weir.host.PinLock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -149,7 +149,8 @@ class RevisionsTest {
 
         assertThat(api(2, "revisions/rollback", "{}")).contains("has been taken back already");
         assertThat(weir(2, "rollback", "1")).contains("revision 7 is in force on 1 node");
-        // The revisions replace the proxies of the node's file, so a missing list that only the file names must not stop the start.
+        // The revisions replace the proxies of the node's file, so a missing list that only the file names must not
+        // stop the start.
         String withMissingList = PROXIES.replace(":mode", ":deny {:file \"" + lab.file("missing.txt") + "\"} :mode");
         begin(1, withMissingList, true).await(line -> line.contains("revision 7 by "));
         assertThat(servers()).containsOnly("web1");
@@ -244,7 +245,9 @@ class RevisionsTest {
         assertThat(apply(PROXIES, ", \"confirm-sec\": 2")).contains("it takes itself back in 2 s");
 
         for (int node : List.of(1, 2)) {
-            Await.until("lb-" + node + " has reverted", () -> api(node, "config", "").contains("gone.test"));
+            Await.until(
+                    "lb-" + node + " has reverted",
+                    () -> api(node, "config", "").contains("gone.test"));
         }
 
         assertThat(servers()).containsOnly("web2");
@@ -277,7 +280,8 @@ class RevisionsTest {
                         BuiltProgram.words("check", "-c", file.toString()).stream())
                 .toList();
 
-        List<String> output = HOSTS[2].start(command.toArray(String[]::new)).end().output();
+        List<String> output =
+                HOSTS[2].start(command.toArray(String[]::new)).end().output();
         Files.writeString(file, running);
 
         assertThat(output)

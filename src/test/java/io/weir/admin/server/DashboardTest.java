@@ -218,7 +218,13 @@ class DashboardTest {
 
         submitWeight("5");
 
-        assertThat(rig.operations.status().proxies().getFirst().proxy().defaultGroup().targets())
+        assertThat(rig.operations
+                        .status()
+                        .proxies()
+                        .getFirst()
+                        .proxy()
+                        .defaultGroup()
+                        .targets())
                 .extracting("weight")
                 .containsExactly(9, 5);
     }
