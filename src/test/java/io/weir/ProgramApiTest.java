@@ -12,14 +12,17 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Programs that were compiled for an earlier version still run and compile. {@link ProgramApi} printed the lists from its classes. */
 class ProgramApiTest {
 
-    @Test
-    void nothing_that_programs_of_version_0_1_0_use_is_gone_or_changed() throws IOException {
+    @ParameterizedTest
+    @ValueSource(strings = {"0.1.0", "dce33878"})
+    void the_api_of_each_release_is_unchanged(String release) throws IOException {
         assertThat(ProgramApi.lines())
-                .containsAll(Files.readAllLines(Path.of("src/test/resources/io/weir/program-api-0.1.0.txt")));
+                .containsAll(Files.readAllLines(Path.of("src/test/resources/io/weir/program-api-" + release + ".txt")));
     }
 
     @Test
