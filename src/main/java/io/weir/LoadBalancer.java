@@ -56,6 +56,7 @@ import io.weir.model.Destination;
 import io.weir.model.Endpoint;
 import io.weir.model.Outage;
 import io.weir.model.Proxy;
+import io.weir.model.ProxyTarget;
 import io.weir.model.Settings;
 import io.weir.model.Settings.OnStop;
 import io.weir.model.Subscription;
@@ -398,6 +399,10 @@ public final class LoadBalancer implements Operations {
     /** Whether the engine still handles events. It does so each second, however little happens. */
     boolean works() {
         return engine.now() - engine.lastTurn() < LONGEST_TURN_MS;
+    }
+
+    Set<ProxyTarget> localFaults() {
+        return engine.state().checks().localFaults();
     }
 
     /** The results of reloads. */

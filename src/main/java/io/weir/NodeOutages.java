@@ -42,7 +42,7 @@ final class NodeOutages {
                 .add(
                         Kind.FORWARDING_OFF,
                         () -> forwarding.find(node.status(), Forwarding.ofThisHost(), HostAddresses.read()))
-                .add(Kind.NO_TARGET, () -> EmptyGroups.find(node.status()))
+                .add(Kind.NO_TARGET, () -> EmptyGroups.find(node.status(), node.localFaults()))
                 .add(
                         Kind.TRAFFIC_ON_BACKUP,
                         () -> backup.find(

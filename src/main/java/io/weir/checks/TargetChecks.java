@@ -11,14 +11,12 @@ import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
 import io.weir.model.Settings;
 import io.weir.policy.HealthTrack;
-import io.weir.policy.LocalFault;
 import io.weir.policy.SharedFact;
 import io.weir.probe.CheckResult;
 import io.weir.probe.Detours;
 import io.weir.probe.HealthChecks;
 import io.weir.probe.HealthProber;
 import io.weir.probe.Probe;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -213,54 +211,5 @@ final class TargetChecks implements AutoCloseable {
     public void close() {
         prober.close();
         checks.close();
-    }
-
-    /** Reports results to the engine, and keeps the latencies. */
-    private static final class EngineReporter implements HealthProber.Sink {
-
-        private final Engine engine;
-        private final CheckLatencies latencies;
-        private final Map<ProxyTarget, String> errors = new HashMap<>();
-
-        EngineReporter(Engine engine, CheckLatencies latencies) {
-            this.engine = engine;
-            this.latencies = latencies;
-        }
-
-        @Override
-        public void result(ProxyTarget target, CheckResult result) {
-            switch (result) {
-                case CheckResult.Passed passed -> {
-                    latencies.add(target, passed.latency());
-                    errors.remove(target);
-                }
-                case CheckResult.Failed failed -> {
-                    latencies.add(target, failed.latency());
-                    errors.put(target, failed.message());
-                    if (!LocalFault.is(failed.message())) {
-                        engine.tell(new Event.ChecksFailed(Map.of(target, 1L)));
-                    }
-                }
-                case CheckResult.NotMade notMade -> {
-                    if (engine.state().checks().awaitsFirstCheck(target)) { // a starting node waits no longer for it
-                        report(target, HealthTrack.Status.UNKNOWN, notMade.message());
-                    }
-                }
-            }
-        }
-
-        @Override
-        public void changed(ProxyTarget target, HealthTrack track) {
-            if (track.status() != HealthTrack.Status.UNKNOWN) {
-                // A target can be unhealthy by the checks of an earlier process alone.
-                String earlier = engine.state().checks().error(target);
-                report(target, track.status(), track.mayServe() ? "" : errors.getOrDefault(target, earlier));
-            }
-        }
-
-        private void report(ProxyTarget target, HealthTrack.Status status, String error) {
-            engine.tell(new Event.HealthChanged(
-                    Map.of(target, Optional.of(new Event.HealthChanged.Checked(status, error)))));
-        }
     }
 }

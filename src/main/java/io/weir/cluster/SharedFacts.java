@@ -127,7 +127,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
      */
     public SharedFacts start(Membership peers, Engine node, LocalChecks own) {
         engine = node::tell;
-        conditions = () -> node.snapshot().conditions();
+        conditions = () -> node.state().shareableConditions();
         checks = own;
         membership = Optional.of(peers);
         runLocked(() -> exchange.start(readClock()));

@@ -36,14 +36,29 @@ public final class Frame {
     /** Its addresses, ports and flags, much as tcpdump writes them. */
     public String text() {
         try {
-            int at = ETHERNET;
-            while (word(at - 2) == 0x8100 || word(at - 2) == 0x88a8) {
-                at += 4;
-            }
+            int at = networkHeader();
             return word(at - 2) == IPV4 || word(at - 2) == IPV6 ? ip(at) : length + " bytes";
         } catch (IndexOutOfBoundsException cutOff) {
             return length + " bytes";
         }
+    }
+
+    public boolean isIcmp() {
+        try {
+            int at = networkHeader();
+            return word(at - 2) == IPV4 ? octet(at + 9) == 1 : word(at - 2) == IPV6 && octet(at + 6) == 58;
+        } catch (IndexOutOfBoundsException cutOff) {
+            return false;
+        }
+    }
+
+    /** The offset behind the Ethernet header and its VLAN tags. */
+    private int networkHeader() {
+        int at = ETHERNET;
+        while (word(at - 2) == 0x8100 || word(at - 2) == 0x88a8) {
+            at += 4;
+        }
+        return at;
     }
 
     private String ip(int at) {

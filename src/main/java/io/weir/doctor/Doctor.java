@@ -147,9 +147,12 @@ public final class Doctor {
     }
 
     private void host(Desired desired) {
-        List<String> missing = HostRequirements.missing(desired).stream()
-                .filter(line -> seesAll || !line.contains("by this user")) // keys are for the service alone
-                .toList();
+        // It is correct that only the service's user may read the key files.
+        boolean hidesKeys = !seesAll
+                && ServiceChecks.keyFiles(desired.settings().control())
+                        .anyMatch(file -> !Files.isReadable(file) && !Files.notExists(file));
+        List<String> missing =
+                hidesKeys ? HostRequirements.missingExceptKeys(desired) : HostRequirements.missing(desired);
         List<String> exposures = HostObstacles.exposures(desired);
         missing.forEach(line -> findings.add(exposures.contains(line) ? warning(line) : problem(line)));
         if (exposures.containsAll(missing) && seesAll) {

@@ -39,6 +39,13 @@ public final class HostRequirements {
 
     /** What is missing on this host, or cannot be read by this user, one line each. */
     public static List<String> missing(Desired desired) {
+        return Stream.concat(
+                        missingExceptKeys(desired).stream(),
+                        refusedKeys(desired.settings().control()).stream())
+                .toList();
+    }
+
+    static List<String> missingExceptKeys(Desired desired) {
         Settings settings = desired.settings();
         List<String> missing = new ArrayList<>();
         Stream.concat(
@@ -51,7 +58,6 @@ public final class HostRequirements {
         missing.addAll(places(settings));
         missing.addAll(replaceable(settings));
         missing.addAll(HostObstacles.before(desired));
-        missing.addAll(refusedKeys(settings.control()));
         return missing;
     }
 

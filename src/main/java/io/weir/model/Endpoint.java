@@ -66,7 +66,7 @@ public record Endpoint(IpAddress address, Optional<String> zone, int port) imple
         if (colon < 1
                 || (!bracketed && text.indexOf(':') != colon)
                 || !PORT.matcher(text.substring(colon + 1)).matches()) {
-            throw new IllegalArgumentException("'" + text + "' is no endpoint: write 10.0.0.1:80 or [2001:db8::1]:80");
+            throw new AdvisingException("'" + text + "' is no endpoint: write 10.0.0.1:80 or [2001:db8::1]:80");
         }
         String address = bracketed ? text.substring(1, colon - 1) : text.substring(0, colon);
         Endpoint endpoint = of(address, Integer.parseInt(text.substring(colon + 1)));

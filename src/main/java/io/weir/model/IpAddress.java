@@ -58,7 +58,7 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
         }
         if (colons && address.family == Family.V4) {
             // The JDK would convert ::ffff:0:0/96 to IPv4, but in packets these are different addresses.
-            throw new IllegalArgumentException("'" + text + "' is an IPv4-mapped address: write '" + address + "'");
+            throw new AdvisingException("'" + text + "' is an IPv4-mapped address: write '" + address + "'");
         }
         return address;
     }

@@ -110,6 +110,6 @@ final class ServerName {
 
     private IllegalArgumentException refusal(String why) {
         String quoted = typed.length() > MAX_QUOTED ? typed.substring(0, MAX_QUOTED) + "…" : typed;
-        return new IllegalArgumentException("'" + quoted + "' " + why);
+        return new AdvisingException("'" + quoted + "' " + why);
     }
 }

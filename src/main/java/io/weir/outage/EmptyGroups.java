@@ -1,28 +1,27 @@
 package io.weir.outage;
 
-import io.weir.engine.HealthStatus;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.model.IpAddress;
 import io.weir.model.Outage;
 import io.weir.model.ProxyTarget;
-import io.weir.policy.LocalFault;
 import io.weir.policy.Weights.Reason;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Set;
 
 /** Finds the groups that have no usable target left. A proxy has one outage for all of its groups, of which it may have thousands. */
 public final class EmptyGroups {
 
     private EmptyGroups() {}
 
-    public static List<Outage> find(Snapshot snapshot) {
+    /** @param localFaults the targets to which this host has no route or link */
+    public static List<Outage> find(Snapshot snapshot, Set<ProxyTarget> localFaults) {
         return snapshot.proxies().stream()
                 .filter(proxy -> proxy.groups().anyMatch(group -> hasNoneLeft(proxy, group)))
-                .map(proxy -> outage(proxy, snapshot.conditions().health()))
+                .map(proxy -> outage(proxy, localFaults))
                 .toList();
     }
 
@@ -40,7 +39,7 @@ public final class EmptyGroups {
                         reason instanceof Reason.AllFailed || (reason instanceof Reason.Excluded out && out.isLast()));
     }
 
-    private static Outage outage(ProxyStatus proxy, Map<ProxyTarget, HealthStatus> health) {
+    private static Outage outage(ProxyStatus proxy, Set<ProxyTarget> localFaults) {
         String name = proxy.proxy().name();
         Map<String, List<TargetStatus>> groups = new LinkedHashMap<>();
         groups.put(name, proxy.targets());
@@ -56,8 +55,7 @@ public final class EmptyGroups {
                 first.getKey() + (groups.size() > 1 ? " (and " + (groups.size() - 1) + " more of its groups)" : "");
         boolean isCutOff = first.getValue().stream()
                 .allMatch(target -> target.endpoint()
-                        .flatMap(endpoint -> Optional.ofNullable(health.get(new ProxyTarget(name, endpoint))))
-                        .filter(result -> LocalFault.is(result.error()))
+                        .filter(endpoint -> localFaults.contains(new ProxyTarget(name, endpoint)))
                         .isPresent());
         return new Outage(
                 Outage.Kind.NO_TARGET,

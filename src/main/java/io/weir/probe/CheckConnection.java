@@ -2,7 +2,6 @@ package io.weir.probe;
 
 import io.weir.model.CheckOptions;
 import io.weir.model.Endpoint;
-import io.weir.policy.LocalFault;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -160,7 +159,7 @@ final class CheckConnection implements AutoCloseable {
         }
         NetworkInterface link = NetworkInterface.getByName(zone.get());
         if (link == null) {
-            throw new NoInterfaceException(LocalFault.error("interface " + zone.get()));
+            throw new NoInterfaceException("this host has no interface " + zone.get());
         }
         return new InetSocketAddress(
                 Inet6Address.getByAddress(null, place.address().bytes(), link.getIndex()), place.port());

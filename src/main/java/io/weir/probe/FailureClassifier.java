@@ -1,6 +1,5 @@
 package io.weir.probe;
 
-import io.weir.policy.LocalFault;
 import io.weir.probe.CheckConnection.NoInterfaceException;
 import io.weir.probe.CheckConnection.Phase;
 import io.weir.probe.HttpHead.MalformedException;
@@ -33,7 +32,7 @@ final class FailureClassifier {
     private static final List<String> LOCAL_PROBLEMS =
             List.of("No buffer space", "Cannot allocate memory", "Too many open files", "Operation not permitted");
 
-    private static final String NO_ROUTE = LocalFault.error("route to it");
+    private static final String NO_ROUTE = "this host has no route to it";
 
     private FailureClassifier() {}
 
@@ -49,7 +48,7 @@ final class FailureClassifier {
     }
 
     /**
-     * Makes a {@link LocalFault} of a failed connection if this host has no route to the destination. The error alone does not tell:
+     * Turns a failure into NETWORK_UNREACHABLE if this host has no route to the destination. The socket error is not enough:
      * a link without carrier gives the same timeout as a dead target.
      */
     static CheckResult blame(CheckResult.Failed failed, InetSocketAddress destination) {
@@ -77,7 +76,7 @@ final class FailureClassifier {
         NetworkInterface link = NetworkInterface.getByInetAddress(socket.getLocalAddress());
         return link == null || link.isUp()
                 ? Optional.empty()
-                : Optional.of(LocalFault.error("link on " + link.getName()));
+                : Optional.of("this host has no link on " + link.getName());
     }
 
     private static CheckError error(IOException failure, String text, Phase phase) {

@@ -12,12 +12,16 @@ import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.engine.facts.Event;
 import io.weir.engine.image.Tallies;
 import io.weir.engine.loop.Engine;
+import io.weir.metrics.CheckLatencies;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
+import io.weir.model.HealthCheck;
 import io.weir.model.IpAddress;
+import io.weir.model.ProxyTarget;
 import io.weir.model.Subscription;
 import io.weir.operations.EngineOperations;
 import io.weir.policy.HealthTrack;
+import io.weir.probe.CheckError;
 import io.weir.probe.CheckResult;
 import io.weir.probe.NameResolver;
 import io.weir.probe.NameResolver.Answer;
@@ -33,6 +37,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -99,6 +104,26 @@ class TargetProbesTest {
             await(() -> notices.take(16).stream()
                     .anyMatch(notice -> notice.target().endpoint().equals(endpoint(DEAD))));
         }
+    }
+
+    @Test
+    void the_error_kind_decides_whether_a_failure_is_local_and_the_message_does_not() throws Exception {
+        start(config(false, target(LIVE, 50, "") + target(DEAD, 50, "")));
+        EngineReporter reporter = new EngineReporter(engine, new CheckLatencies());
+        HealthTrack unhealthy =
+                new HealthTrack(HealthCheck.DEFAULT, HealthTrack.Status.UNHEALTHY, 0, 1, OptionalLong.of(0));
+        ProxyTarget unreachable = new ProxyTarget("web", endpoint(LIVE));
+        ProxyTarget refusing = new ProxyTarget("web", endpoint(DEAD));
+
+        reporter.result(
+                refusing,
+                new CheckResult.Failed(CheckError.CONNECTION_REFUSED, Duration.ZERO, "this host has no route"));
+        reporter.changed(refusing, unhealthy);
+        reporter.result(unreachable, new CheckResult.Failed(CheckError.NETWORK_UNREACHABLE, Duration.ZERO, "any text"));
+        reporter.changed(unreachable, unhealthy);
+
+        await(() -> engine.state().checks().error(unreachable).equals("any text"));
+        assertThat(engine.state().checks().localFaults()).containsExactly(unreachable);
     }
 
     @Test

@@ -41,10 +41,10 @@ record DiagnosisRoutes(ManagedNode node, EventStreams events) {
      * @param head the first bytes of the Ethernet frame, in base64
      * @param length of the whole frame
      */
-    record FrameView(String text, String head, int length) {
+    record FrameView(String text, String head, int length, boolean icmp) {
 
         static FrameView of(Frame frame) {
-            return new FrameView(frame.text(), frame.base64(), frame.length());
+            return new FrameView(frame.text(), frame.base64(), frame.length(), frame.isIcmp());
         }
     }
 

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.core.StreamWriteFeature;
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.JsonSerializable;
 import com.fasterxml.jackson.databind.JsonSerializer;
@@ -102,6 +103,16 @@ public final class Json {
     /** @throws Refusal if the body is not JSON, or has too many values */
     public static Object plain(byte[] body) {
         try (JsonParser parser = MAPPER.createParser(body)) {
+            return onlyValue(parser);
+        } catch (JsonProcessingException refused) {
+            throw new Refusal(400, "malformed-json", "the body is no JSON: " + reason(refused) + place(refused));
+        } catch (IOException refused) {
+            throw new Refusal(400, "malformed-json", "the body could not be read");
+        }
+    }
+
+    private static Object onlyValue(JsonParser parser) throws IOException {
+        try {
             if (parser.nextToken() == null) {
                 throw new Refusal(400, "malformed-json", "the body is empty; send JSON");
             }
@@ -111,13 +122,11 @@ public final class Json {
                         parser, "more follows its end; send one value", parser.currentTokenLocation());
             }
             return read;
-        } catch (JsonProcessingException refused) {
-            if (String.valueOf(refused.getOriginalMessage()).startsWith("Token count")) {
+        } catch (StreamConstraintsException exceeded) {
+            if (parser.currentTokenCount() > Heap.MAX_VALUES) {
                 throw new Refusal(413, "body-too-large", "the body has " + Heap.TOO_MANY_VALUES);
             }
-            throw new Refusal(400, "malformed-json", "the body is no JSON: " + reason(refused) + place(refused));
-        } catch (IOException refused) {
-            throw new Refusal(400, "malformed-json", "the body could not be read");
+            throw exceeded;
         }
     }
 

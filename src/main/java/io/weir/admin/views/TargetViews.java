@@ -21,6 +21,7 @@ import io.weir.model.ProxyTarget;
 import io.weir.model.Settings;
 import io.weir.model.SourceRoute.Source;
 import io.weir.model.TargetOptions;
+import io.weir.policy.Cause;
 import io.weir.policy.Exclusion;
 import io.weir.policy.HealthTrack;
 import io.weir.policy.Weights;
@@ -51,6 +52,9 @@ public final class TargetViews {
      * @param checkedHere whether this node checks it
      * @param checkedBy nodes that check it instead of this one
      * @param checkedByNames what people call them
+     * @param reason why the target has its effective weight, as text. The fields after it have the same facts for programs
+     * @param cause what excludes the target, or what it suffers from if all targets have failed; else null
+     * @param openConnections those that count against its limit; null without a limit
      */
     record TargetHealthView(
             String targetId,
@@ -67,7 +71,24 @@ public final class TargetViews {
             List<String> checkedByNames,
             int originalWeight,
             int effectiveWeight,
-            String reason) {}
+            String reason,
+            ReasonKind reasonKind,
+            Optional<Cause> cause,
+            boolean backup,
+            Optional<Integer> openConnections,
+            Optional<Integer> maxConnections) {}
+
+    enum ReasonKind {
+        CONFIGURED,
+        ROUND_ROBIN,
+        LEAST_CONNECTIONS,
+        REDISTRIBUTED,
+        EXCLUDED,
+        NO_TARGET_LEFT,
+        ALL_FAILED,
+        HALF_OPEN,
+        RECOVERING
+    }
 
     /**
      * @param targets the default targets, then those of the routes
@@ -146,6 +167,10 @@ public final class TargetViews {
                     status.endpoint().map(endpoint -> health.get(new ProxyTarget(name.proxy(), endpoint)));
             Set<NodeId> checkers = known.map(TargetHealth::checkedBy).orElse(Set.of());
             TargetOptions options = group.options(status.target());
+            ReasonKind kind = kind(status.reason());
+            Optional<Integer> limit =
+                    Optional.of(node.load().limit(status.index())).filter(most -> most > 0);
+            Optional<Integer> open = limit.map(_ -> node.load().open(status.index()));
             return new TargetHealthView(
                     status.endpoint()
                             .map(Endpoint::toString)
@@ -163,18 +188,37 @@ public final class TargetViews {
                     names(checkers, node.cluster()::nameOf),
                     status.target().weight(),
                     status.weight(),
-                    reason(status, options));
+                    reason(status, kind, options)
+                            + open.map(count -> "; " + load(count, limit.orElseThrow()))
+                                    .orElse(""),
+                    kind,
+                    cause(status.reason()),
+                    options.backup(),
+                    open,
+                    limit);
         }
 
-        /** With what decides beside the weight whether the target gets a connection. */
-        private String reason(TargetStatus status, TargetOptions options) {
+        private ReasonKind kind(Weights.Reason reason) {
+            return switch (reason) {
+                case Weights.Reason.Configured _ -> isRoundRobin() ? ReasonKind.ROUND_ROBIN : ReasonKind.CONFIGURED;
+                case Weights.Reason.FewestConnections _ -> ReasonKind.LEAST_CONNECTIONS;
+                case Weights.Reason.Redistributed _ -> ReasonKind.REDISTRIBUTED;
+                case Weights.Reason.Excluded out -> out.isLast() ? ReasonKind.NO_TARGET_LEFT : ReasonKind.EXCLUDED;
+                case Weights.Reason.AllFailed _ -> ReasonKind.ALL_FAILED;
+                case Weights.Reason.HalfOpen _ -> ReasonKind.HALF_OPEN;
+                case Weights.Reason.Recovering _ -> ReasonKind.RECOVERING;
+            };
+        }
+
+        private boolean isRoundRobin() {
             Settings settings = node.operations().status().settings().orElse(Settings.DEFAULT);
-            boolean isPlain = status.reason() instanceof Weights.Reason.Configured;
+            return !proxy.proxy().sessionPersistence() && proxy.proxy().algorithm(settings) == Algorithm.ROUND_ROBIN;
+        }
+
+        private String reason(TargetStatus status, ReasonKind kind, TargetOptions options) {
             List<String> parts = new ArrayList<>();
             parts.add(
-                    isPlain
-                                    && !proxy.proxy().sessionPersistence()
-                                    && proxy.proxy().algorithm(settings) == Algorithm.ROUND_ROBIN
+                    kind == ReasonKind.ROUND_ROBIN
                             ? "round robin"
                             : status.reason().text());
             if (!(status.reason() instanceof Weights.Reason.Excluded excluded)) {
@@ -186,13 +230,20 @@ public final class TargetViews {
                     && List.of(Exclusion.DRAINED, Exclusion.NO_WEIGHT).contains(excluded.exclusion())) {
                 parts.add("keeps its stored clients");
             }
-            int limit = node.load().limit(status.index());
-            if (limit > 0) {
-                int open = node.load().open(status.index());
-                parts.add((open >= limit ? "full: " : "") + open + " of " + Plural.of(limit, "connection"));
-            }
             return String.join("; ", parts);
         }
+    }
+
+    private static String load(int open, int limit) {
+        return (open >= limit ? "full: " : "") + open + " of " + Plural.of(limit, "connection");
+    }
+
+    private static Optional<Cause> cause(Weights.Reason reason) {
+        return switch (reason) {
+            case Weights.Reason.Excluded out -> Optional.of(out.exclusion().cause());
+            case Weights.Reason.AllFailed failed -> Optional.of(failed.own());
+            default -> Optional.empty();
+        };
     }
 
     private static long millisSince(Instant moment) {

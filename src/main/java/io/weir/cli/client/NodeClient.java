@@ -159,7 +159,7 @@ public final class NodeClient {
 
     private boolean readEvents(String path, Predicate<JsonNode> reader) {
         try {
-            HttpURLConnection http = request("POST", API + path, 0);
+            HttpURLConnection http = connected(request("POST", API + path, 0));
             http.getOutputStream().close();
             if (http.getResponseCode() >= 400) {
                 InputStream error = http.getErrorStream();
@@ -256,7 +256,7 @@ public final class NodeClient {
     private Response exchange(String method, String path, Optional<Map<String, ?>> body, Consumer<byte[]> prefix) {
         try {
             byte[] content = body.map(Json::write).orElse("").getBytes(StandardCharsets.UTF_8);
-            HttpURLConnection http = request(method, path, content.length);
+            HttpURLConnection http = connected(request(method, path, content.length));
             if (http.getDoOutput()) {
                 try (OutputStream out = http.getOutputStream()) {
                     out.write(content);
@@ -274,6 +274,15 @@ public final class NodeClient {
             }
         } catch (IOException failed) {
             throw Unreachable.failure(address, failed);
+        }
+    }
+
+    private static HttpURLConnection connected(HttpURLConnection http) throws IOException {
+        try {
+            http.connect();
+            return http;
+        } catch (SocketTimeoutException silent) {
+            throw new Unreachable.ConnectTimeoutException(silent);
         }
     }
 

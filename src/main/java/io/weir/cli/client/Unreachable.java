@@ -15,6 +15,15 @@ final class Unreachable {
 
     private Unreachable() {}
 
+    /** The TCP handshake timed out. Java throws the same exception for that as for a response that never comes. */
+    static final class ConnectTimeoutException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        ConnectTimeoutException(SocketTimeoutException cause) {
+            super(cause);
+        }
+    }
+
     static CommandFailure failure(NodeAddress address, IOException failed) {
         return new CommandFailure(
                 ExitCode.UNREACHABLE,
@@ -24,8 +33,7 @@ final class Unreachable {
 
     private static String why(NodeAddress address, IOException failed) {
         return switch (failed) {
-            case SocketTimeoutException silent
-            when String.valueOf(silent.getMessage()).startsWith("Connect") ->
+            case ConnectTimeoutException _ ->
                 "no answer within " + NodeClient.CONNECT_TIMEOUT.toSeconds() + " s; is the host up?";
             case SocketTimeoutException _ ->
                 "it took the connection, and did not answer within " + NodeClient.ANSWER_TIMEOUT.toSeconds() + " s";

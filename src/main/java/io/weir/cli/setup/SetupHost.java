@@ -166,6 +166,15 @@ public final class SetupHost implements Network {
         void run() throws IOException;
     }
 
+    /** Java has no exception type for ENOSPC. */
+    private static boolean isDiskFull(Path file) {
+        Path existing = file.toAbsolutePath();
+        while (!Files.exists(existing) && existing.getParent() != null) {
+            existing = existing.getParent();
+        }
+        return existing.toFile().getUsableSpace() == 0;
+    }
+
     private static void written(Path file, Writing writing) {
         try {
             writing.run();
@@ -174,9 +183,7 @@ public final class SetupHost implements Network {
                     ExitCode.FAILED,
                     "cannot write " + file + ": "
                             + Optional.ofNullable(e.getMessage()).orElse(e.toString())
-                            + (String.valueOf(e.getMessage()).contains("No space left")
-                                    ? "; make room"
-                                    : "; run it as root")
+                            + (isDiskFull(file) ? "; make room" : "; run it as root")
                             + ", or choose another place with --etc",
                     e);
         }

@@ -152,7 +152,9 @@ final class TraceCommand extends NodeCommand {
         String in = event.path("in").path("text").asText();
         String out = event.path("out").path("text").asText("");
         // In direct return only the MAC address changes. An ICMP error may keep its addresses in either direction.
-        String where = out.equals(in) && verdict.startsWith("forwarded") && !in.contains(" icmp")
+        String where = out.equals(in)
+                        && event.path("verdict").asText().equals("forwarded")
+                        && !event.path("in").path("icmp").asBoolean()
                 ? "to " + event.path("target").asText()
                 : out;
         return String.join(

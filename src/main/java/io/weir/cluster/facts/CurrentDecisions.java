@@ -7,7 +7,6 @@ import io.weir.policy.Circuit;
 import io.weir.policy.Decision;
 import io.weir.policy.HealthTrack;
 import io.weir.policy.HybridTime;
-import io.weir.policy.LocalFault;
 import io.weir.policy.SharedFact;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -25,7 +24,7 @@ final class CurrentDecisions {
     static List<Decision> of(Conditions conditions) {
         List<Decision> decisions = new ArrayList<>();
         conditions.health().forEach((target, health) -> {
-            if (health.seenBy().isEmpty() && !LocalFault.is(health.error())) {
+            if (health.seenBy().isEmpty()) {
                 decisions.add(
                         new Decision.Checked(target, health.status() == HealthTrack.Status.HEALTHY, health.error()));
             }

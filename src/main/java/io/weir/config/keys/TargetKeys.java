@@ -8,6 +8,7 @@ import io.weir.config.schema.Keys;
 import io.weir.config.schema.Kind;
 import io.weir.config.schema.Structure;
 import io.weir.config.schema.Value;
+import io.weir.model.AdvisingException;
 import io.weir.model.Destination;
 import io.weir.model.Endpoint;
 import io.weir.model.HealthCheck;
@@ -73,7 +74,7 @@ public final class TargetKeys {
 
     private static String host(String text) {
         if (AddressText.isAddress(text)) {
-            throw new IllegalArgumentException("'" + text + "' is an address: write it as :ip");
+            throw new AdvisingException("'" + text + "' is an address: write it as :ip");
         }
         return HostName.parse(text);
     }

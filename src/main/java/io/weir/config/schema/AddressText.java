@@ -1,5 +1,6 @@
 package io.weir.config.schema;
 
+import io.weir.model.AdvisingException;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import java.util.Optional;
@@ -43,8 +44,9 @@ public final class AddressText {
         try {
             return parser.apply(text);
         } catch (IllegalArgumentException noAddress) {
-            String refused = String.valueOf(noAddress.getMessage());
-            throw new IllegalArgumentException(advice(text, ofName).orElse(refused), noAddress);
+            throw advice(text, ofName)
+                    .<IllegalArgumentException>map(AdvisingException::new)
+                    .orElse(noAddress);
         }
     }
 

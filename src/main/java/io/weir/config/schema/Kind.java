@@ -2,6 +2,7 @@ package io.weir.config.schema;
 
 import io.weir.config.edn.Edn;
 import io.weir.config.edn.Excerpt;
+import io.weir.model.AdvisingException;
 import io.weir.model.IpAddress;
 import io.weir.model.MappedList;
 import io.weir.model.Plural;
@@ -192,7 +193,7 @@ public interface Kind<T> extends Reader<T> {
                 return Optional.of(parser.apply(text.value()));
             } catch (IllegalArgumentException refused) {
                 String message = Excerpt.of(refused);
-                return value.refuse(message.contains("write ") ? message : message + "; " + allowed);
+                return value.refuse(refused instanceof AdvisingException ? message : message + "; " + allowed);
             }
         };
         return of(reader, writer, () -> JsonSchema.type("string"));

@@ -9,7 +9,9 @@ import io.weir.policy.SharedFact;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * The results of this node's own checks and the reports of the cluster. The health of a target is the first of these that exists:
@@ -22,11 +24,13 @@ import java.util.function.Predicate;
  * </ol>
  *
  * @param own UNKNOWN while the first check of a new target has no result; with an error if that check could not be made
+ * @param localFaults the targets whose own check failed because this host has no route or link to them
  * @param reports the latest fact of the cluster about each target
  */
-public record CheckResults(Map<ProxyTarget, HealthStatus> own, Map<ProxyTarget, Report> reports) {
+public record CheckResults(
+        Map<ProxyTarget, HealthStatus> own, Set<ProxyTarget> localFaults, Map<ProxyTarget, Report> reports) {
 
-    static final CheckResults NONE = new CheckResults(Map.of(), Map.of());
+    static final CheckResults NONE = new CheckResults(Map.of(), Set.of(), Map.of());
 
     /**
      * @param peer the author of the fact; empty: this node
@@ -41,6 +45,7 @@ public record CheckResults(Map<ProxyTarget, HealthStatus> own, Map<ProxyTarget, 
 
     public CheckResults {
         own = Map.copyOf(own);
+        localFaults = Set.copyOf(localFaults);
         reports = Map.copyOf(reports);
     }
 
@@ -119,6 +124,9 @@ public record CheckResults(Map<ProxyTarget, HealthStatus> own, Map<ProxyTarget, 
 
     /** Of these targets only. */
     CheckResults only(Predicate<ProxyTarget> kept) {
-        return new CheckResults(ConditionCopies.only(own, kept), ConditionCopies.only(reports, kept));
+        return new CheckResults(
+                ConditionCopies.only(own, kept),
+                localFaults.stream().filter(kept).collect(Collectors.toSet()),
+                ConditionCopies.only(reports, kept));
     }
 }

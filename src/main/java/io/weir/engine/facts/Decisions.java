@@ -9,7 +9,6 @@ import io.weir.policy.Circuit;
 import io.weir.policy.Decision;
 import io.weir.policy.Drain;
 import io.weir.policy.HealthTrack;
-import io.weir.policy.LocalFault;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -23,11 +22,11 @@ public final class Decisions {
 
     private Decisions() {}
 
-    /** The results of this node's own checks. A {@link LocalFault} counts as no result. */
+    /** The results of this node's own checks. A local fault counts as no result. */
     public static List<Decision> of(Event.HealthChanged changed) {
         List<Decision> decisions = new ArrayList<>();
         changed.targets().forEach((target, news) -> {
-            if (news.isEmpty() || LocalFault.is(news.get().error())) {
+            if (news.isEmpty() || news.get().isLocalFault()) {
                 decisions.add(new Decision.Unchecked(target));
             } else if (news.get().status() != HealthTrack.Status.UNKNOWN) {
                 decisions.add(new Decision.Checked(
@@ -97,7 +96,7 @@ public final class Decisions {
         if (after instanceof Circuit.Open open) {
             boolean isNews =
                     !(before instanceof Circuit.Open was) || was.since() != open.since() || open.held() && !was.held();
-            boolean isLocal = !open.held() && LocalFault.is(state.checks().error(target));
+            boolean isLocal = !open.held() && state.checks().localFaults().contains(target);
             return isNews && !isLocal
                     ? Optional.of(new Decision.Opened(target, open.held(), open.why()))
                     : Optional.empty();

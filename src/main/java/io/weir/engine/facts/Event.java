@@ -247,8 +247,17 @@ public sealed interface Event {
     /** Changed results of health checks. An empty value means that the target is no longer checked. */
     record HealthChanged(Map<ProxyTarget, Optional<Checked>> targets) implements Fact {
 
-        /** @param error of the check that failed last, or with UNKNOWN why no check could be made; may be empty */
-        public record Checked(HealthTrack.Status status, String error) {}
+        /**
+         * @param error the last failure's message or, with status UNKNOWN, why no check could be made; may be empty
+         * @param isLocalFault whether the check failed because this host has no route or link to the target. Such a failure says
+         *     nothing about the target, so it is not sent to peers
+         */
+        public record Checked(HealthTrack.Status status, String error, boolean isLocalFault) {
+
+            public Checked(HealthTrack.Status status, String error) {
+                this(status, error, false);
+            }
+        }
 
         public HealthChanged {
             targets = Map.copyOf(targets);

@@ -27,21 +27,32 @@ final class HealthFold {
     static State checked(State state, Event.HealthChanged changed, long now) {
         CheckResults before = state.checks();
         Map<ProxyTarget, HealthStatus> own = new HashMap<>(before.own());
+        Set<ProxyTarget> localFaults = new HashSet<>(before.localFaults());
         Map<ProxyTarget, Report> reports = new HashMap<>(before.reports());
         changed.targets().forEach((target, news) -> {
             boolean isUnchecked = before.is(target, Status.UNKNOWN);
             if (news.isEmpty() && !isUnchecked) { // an unchecked target has been configured again meanwhile
                 own.remove(target);
+                localFaults.remove(target);
             }
             news.filter(result -> isUnchecked || result.status() != Status.UNKNOWN)
                     .ifPresent(result -> {
                         own.put(target, new HealthStatus(result.status(), result.error(), now));
+                        if (result.isLocalFault()) {
+                            localFaults.add(target);
+                        } else {
+                            localFaults.remove(target);
+                        }
                     });
             if (news.filter(result -> result.status() == Status.UNKNOWN).isEmpty()) {
                 reports.computeIfPresent(target, (_, report) -> report.checked());
             }
         });
-        return with(state, new CheckResults(own, reports), changed.targets().keySet(), now);
+        return with(
+                state,
+                new CheckResults(own, localFaults, reports),
+                changed.targets().keySet(),
+                now);
     }
 
     static State reported(State state, Event.PeerNews news, long now) {
@@ -63,7 +74,7 @@ final class HealthFold {
         }
         Map<ProxyTarget, Report> reports = new HashMap<>(before.reports());
         reports.putAll(changed);
-        return with(state, new CheckResults(before.own(), reports), changed.keySet(), now);
+        return with(state, new CheckResults(before.own(), before.localFaults(), reports), changed.keySet(), now);
     }
 
     /** Only this node's own checks count from now on. */
@@ -71,7 +82,7 @@ final class HealthFold {
         CheckResults before = state.checks();
         return with(
                 state,
-                new CheckResults(before.own(), Map.of()),
+                new CheckResults(before.own(), before.localFaults(), Map.of()),
                 before.reports().keySet(),
                 now);
     }
@@ -103,7 +114,8 @@ final class HealthFold {
                 });
             }
         }
-        return new CheckResults(own, state.checks().reports());
+        return new CheckResults(
+                own, state.checks().localFaults(), state.checks().reports());
     }
 
     /** A target begins to recover when it is no longer down. */

@@ -1,6 +1,7 @@
 package io.weir.engine.facts;
 
 import io.weir.engine.Conditions;
+import io.weir.engine.HealthStatus;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
@@ -61,7 +62,14 @@ public record State(
                 conditions,
                 Map.of(),
                 new PeerFacts(restored.draining(), restored.circuits(), drains),
-                new CheckResults(conditions.health(), Map.of()));
+                new CheckResults(conditions.health(), Set.of(), Map.of()));
+    }
+
+    /** The conditions that may be sent to peers: all but the health of targets to which this host has no route. */
+    public Conditions shareableConditions() {
+        Map<ProxyTarget, HealthStatus> health = new HashMap<>(conditions.health());
+        health.keySet().removeAll(checks.localFaults());
+        return conditions.withHealth(health);
     }
 
     /** Whether enough is known to say what the data path should hold. */

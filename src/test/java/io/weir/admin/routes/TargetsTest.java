@@ -46,6 +46,8 @@ class TargetsTest {
         assertThat(target.path("status").asText()).isEqualTo("unknown");
         assertThat(target.path("forced").asBoolean(true)).isFalse();
         assertThat(target.path("reason").asText()).isEqualTo("administratively down");
+        assertThat(target.path("reason-kind").asText()).isEqualTo("excluded");
+        assertThat(target.path("cause").asText()).isEqualTo("administratively-down");
 
         rig.put("/api/v1/health/web/10.0.0.1:8080", "{\"status\": \"auto\"}");
         assertThat(weights()).containsExactly(70, 30, 100);

@@ -27,7 +27,6 @@ import io.weir.policy.Decision;
 import io.weir.policy.Drain;
 import io.weir.policy.HealthTrack.Status;
 import io.weir.policy.HybridTime;
-import io.weir.policy.LocalFault;
 import io.weir.policy.SharedFact;
 import io.weir.testing.CheckedSettings;
 import java.time.Duration;
@@ -161,16 +160,16 @@ class CheckResultsTest {
     @ValueSource(strings = {"", " reject"})
     void a_group_without_a_sound_target_is_an_outage_that_tells_whose_fault_it_is(String whenNone) {
         healthy("web: eth0 80" + whenNone + TWO);
-        found(1, Status.UNHEALTHY, LocalFault.error("route to it"));
-        assertThat(EmptyGroups.find(rig.engine.snapshot())).isEmpty();
+        foundNoRoute(1);
+        assertThat(emptyGroups()).isEmpty();
 
         found(2, Status.UNHEALTHY, "timeout");
-        assertThat(EmptyGroups.find(rig.engine.snapshot()))
+        assertThat(emptyGroups())
                 .map(Outage::text)
                 .containsExactly("every target of web has failed or is taken out: 'weir health web' says why");
 
-        found(2, Status.UNHEALTHY, LocalFault.error("route to it"));
-        assertThat(EmptyGroups.find(rig.engine.snapshot()))
+        foundNoRoute(2);
+        assertThat(emptyGroups())
                 .map(Outage::text)
                 .containsExactly(
                         "this host has no route or link to any target of web: see 'ip route' and 'ip link' here");
@@ -223,7 +222,7 @@ class CheckResultsTest {
     void a_fault_of_this_host_takes_the_target_out_here_and_neither_it_nor_its_circuit_is_told() {
         withBreaker();
 
-        found(1, Status.UNHEALTHY, LocalFault.error("route to it"));
+        foundNoRoute(1);
         timeOutHandshakes();
 
         assertThat(weights()).containsExactly(0, 100);
@@ -324,6 +323,16 @@ class CheckResultsTest {
 
     private void found(int number, Status status, String error) {
         rig.tell(new Event.HealthChanged(Map.of(target(number), Optional.of(new Checked(status, error)))));
+    }
+
+    private void foundNoRoute(int number) {
+        rig.tell(new Event.HealthChanged(
+                Map.of(target(number), Optional.of(new Checked(Status.UNHEALTHY, "no route", true)))));
+    }
+
+    private List<Outage> emptyGroups() {
+        return EmptyGroups.find(
+                rig.engine.snapshot(), rig.engine.state().checks().localFaults());
     }
 
     private void reported(int number, boolean healthy, long at) {

@@ -31,16 +31,22 @@ function stateOf(target, drain, circuit) {
   if (target.forced === false) return state('down');
   if (drain && drain.status === 'draining') return state('draining');
   if (drain && drain.status !== 'cancelled') return state('drained');
-  if (target.reason.startsWith('all targets failed')) return state('failing');
+  if (target['reason-kind'] === 'all-failed') return state('failing');
   if (circuit && circuit.state === 'open') return state(circuit.held ? 'heldOpen' : 'open');
   if (isFailing && target.forced !== true) return state('unhealthy');
   if (circuit && circuit.state === 'half-open') return state('trial');
-  if (target.reason.startsWith('recovering')) return state('recovering');
+  if (target['reason-kind'] === 'recovering') return state('recovering');
   if (isFailing) return state('heldUp');
-  if (target.reason.startsWith('unresolved')) return state('unresolved');
-  if (target.reason.startsWith('no interface')) return state('unreachable');
+  if (target.cause === 'unresolved') return state('unresolved');
+  if (target.cause === 'no-interface') return state('unreachable');
   if (target['effective-weight'] === 0) return state('spare');
   return state(target.status === 'unknown' ? 'unchecked' : 'serving');
+}
+
+/** Whether the other columns already show all that the reason says. */
+function isReasonObvious(target) {
+  if (target['max-connections'] !== null) return false;
+  return target['reason-kind'] === 'excluded' ? target.cause === 'unhealthy' : target['reason-kind'] === 'configured' && !target.backup;
 }
 
 const pair = (proxy, target) => `${proxy}|${target}`;
@@ -87,6 +93,7 @@ export function rowsOf(seen) {
         weight: target['effective-weight'],
         configured: target['original-weight'],
         reason: target.reason,
+        isReasonObvious: isReasonObvious(target),
         status: target.status,
         forced: target.forced,
         error: target['last-error'],

@@ -124,8 +124,7 @@ function columns(act) {
 
 const kindsOf = (failures) => failures.map((one) => `${count(one.connections)}\u00a0${one.failure}`).join(', ');
 
-/** Left out where the other columns say it. */
-const reasonOf = (row) => (row.reason === 'as configured' || row.reason === `unhealthy: ${row.error}` ? '' : row.reason);
+const reasonOf = (row) => (row.isReasonObvious ? '' : row.reason);
 
 function healthOf(row) {
   const word = row.status === 'unknown' ? 'not checked' : row.status;
