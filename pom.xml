@@ -50,7 +50,7 @@
       <resource>
         <directory>cluster-config</directory>
         <includes><include>keepalived-lb-1.conf</include></includes>
-        <targetPath>io/weir/setup</targetPath>
+        <targetPath>io/weir/config/setup</targetPath>
       </resource>
       <!-- The data path's programs. -->
       <resource><directory>target/bpf</directory><targetPath>bpf</targetPath></resource>

@@ -101,7 +101,7 @@ copy_surroundings() {
     local root=$1 made=$TARGET/package-files page
     rm -rf "$made"
     "$JAVA_HOME/bin/java" --enable-native-access=ALL-UNNAMED "-Dweir.package.version=$2" -cp "$(runtime_class_path)" \
-        io.weir.PackageFiles "$made" "$ROOT/packaging/weir.edn"
+        io.weir.cli.local.PackageFiles "$made" "$ROOT/packaging/weir.edn"
     install -D -m 755 "$ROOT/packaging/weir" "$root/usr/bin/weir"
     install -D -m 755 "$ROOT/cluster-config/weir-ready" "$root/usr/bin/weir-ready"
     install -D -m 755 "$ROOT/cluster-config/weir-vips" "$root/usr/lib/weir/weir-vips"

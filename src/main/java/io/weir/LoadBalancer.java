@@ -1,7 +1,11 @@
+// SPDX-License-Identifier: Apache-2.0
 package io.weir;
 
 import io.prometheus.client.Collector;
 import io.weir.admin.RefusedCalls;
+import io.weir.admin.metrics.Metrics;
+import io.weir.admin.metrics.Metrics.Format;
+import io.weir.admin.metrics.ReloadCounts;
 import io.weir.api.Circuits;
 import io.weir.api.Cluster;
 import io.weir.api.Connections;
@@ -16,8 +20,6 @@ import io.weir.api.RateLimiting;
 import io.weir.api.Routes;
 import io.weir.api.SniRoutes;
 import io.weir.api.Stats;
-import io.weir.checks.TargetProbes;
-import io.weir.cli.Version;
 import io.weir.cluster.SharedFacts;
 import io.weir.config.ConfigException;
 import io.weir.config.RunConditions;
@@ -26,7 +28,6 @@ import io.weir.dataplane.KernelDataplane;
 import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.flows.KernelFailures;
 import io.weir.dataplane.flows.KernelInspection;
-import io.weir.diagnosis.Diagnosis;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.Notice;
 import io.weir.engine.NoticeLog;
@@ -36,21 +37,6 @@ import io.weir.engine.Snapshot.Purpose;
 import io.weir.engine.image.Image;
 import io.weir.engine.loop.Engine;
 import io.weir.engine.loop.Outbox;
-import io.weir.host.CheckDetours;
-import io.weir.host.EndpointProbes;
-import io.weir.host.HeldVips;
-import io.weir.host.HostListeners;
-import io.weir.host.HostView;
-import io.weir.host.HostWatch;
-import io.weir.host.InferredRoles;
-import io.weir.host.NextHopWatch;
-import io.weir.host.OpenResources;
-import io.weir.host.PinOwnership;
-import io.weir.host.ReadyFile;
-import io.weir.host.ServerMacs;
-import io.weir.metrics.Metrics;
-import io.weir.metrics.Metrics.Format;
-import io.weir.metrics.ReloadCounts;
 import io.weir.model.Desired;
 import io.weir.model.Destination;
 import io.weir.model.Endpoint;
@@ -60,27 +46,43 @@ import io.weir.model.ProxyTarget;
 import io.weir.model.Settings;
 import io.weir.model.Settings.OnStop;
 import io.weir.model.Subscription;
-import io.weir.operations.EngineOperations;
-import io.weir.operations.NodeStats;
-import io.weir.operations.SnapshotLookup;
-import io.weir.operations.TrackedConnections;
-import io.weir.outage.ForwardingOff;
-import io.weir.outage.OutageWatch;
-import io.weir.outage.VipHoldings;
-import io.weir.peers.ClusterControl;
-import io.weir.peers.ClusterReload;
-import io.weir.peers.ClusterService;
-import io.weir.peers.MembershipNotifier;
-import io.weir.peers.PortShares;
-import io.weir.peers.RevisionService;
-import io.weir.peers.SharedConfiguration;
-import io.weir.peers.StoredRevisions;
+import io.weir.node.Node;
+import io.weir.node.Version;
+import io.weir.node.checks.TargetProbes;
+import io.weir.node.host.CheckDetours;
+import io.weir.node.host.EndpointProbes;
+import io.weir.node.host.HeldVips;
+import io.weir.node.host.HostListeners;
+import io.weir.node.host.HostView;
+import io.weir.node.host.HostWatch;
+import io.weir.node.host.InferredRoles;
+import io.weir.node.host.NextHopWatch;
+import io.weir.node.host.OpenResources;
+import io.weir.node.host.PinOwnership;
+import io.weir.node.host.ReadyFile;
+import io.weir.node.host.ServerMacs;
+import io.weir.node.operations.EngineOperations;
+import io.weir.node.operations.NodeStats;
+import io.weir.node.operations.SnapshotLookup;
+import io.weir.node.operations.TrackedConnections;
+import io.weir.node.peers.ClusterControl;
+import io.weir.node.peers.ClusterReload;
+import io.weir.node.peers.ClusterService;
+import io.weir.node.peers.MembershipNotifier;
+import io.weir.node.peers.PortShares;
+import io.weir.node.peers.RevisionService;
+import io.weir.node.peers.SharedConfiguration;
+import io.weir.node.peers.StoredRevisions;
+import io.weir.node.problems.ForwardingOff;
+import io.weir.node.problems.OutageWatch;
+import io.weir.node.problems.VipHoldings;
+import io.weir.node.state.StateKeeper;
+import io.weir.node.vip.VipWatch;
 import io.weir.policy.VipRole;
-import io.weir.state.StateKeeper;
 import io.weir.stats.DataPathCounts;
 import io.weir.stats.FailureLog;
 import io.weir.stats.FlowStatistics;
-import io.weir.vip.VipWatch;
+import io.weir.stats.diagnosis.Diagnosis;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -91,125 +93,13 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * A running load balancer, and the entry point of the Java API. It starts its parts in this order: the data path, the
- * engine that writes to it, the watch of the host's network, the health checks and name lookups of targets, and the
- * reader of flow events. With a cluster, the exchange with peers starts first and stops last.
- */
+/** A running load balancer, and the entry point of the Java API. {@link Node} does the work. */
 public final class LoadBalancer implements Operations {
 
-    /** The engine writes to the kernel in its turns, which may wait for a busy processor. */
-    private static final long LONGEST_TURN_MS = 20_000;
+    private final Node node;
 
-    private final PinOwnership pins;
-    private final OpenResources resources;
-    private final Optional<ClusterService> clusterService;
-    private final KernelDataplane dataplane;
-    private final Engine engine;
-    private final StateKeeper keeper;
-    private final TargetProbes probes;
-    private final EngineOperations local;
-    private volatile EngineOperations operations;
-    private volatile Optional<SharedConfiguration> shared = Optional.empty();
-    private final FlowStatistics statistics;
-    private final Connections connections;
-    private final DataPathCounts counts;
-    private final Metrics metrics;
-    private final VipWatch vips;
-    private final Pools pools;
-    private final Diagnosis diagnosis;
-    private final OutageWatch outages = new OutageWatch(System::nanoTime);
-    private final ForwardingOff forwarding = new ForwardingOff();
-    private final RefusedCalls refusedCalls = new RefusedCalls();
-    private final ReloadCounts reloads = new ReloadCounts(System.currentTimeMillis() / 1e3);
-    private final AtomicBoolean closed = new AtomicBoolean();
-
-    /**
-     * @param resources collects everything that is opened, so that the caller can close it if this constructor fails
-     * @param optionalHosts host names that may be unresolved at this start
-     */
-    private LoadBalancer(
-            PinOwnership pins,
-            OpenResources resources,
-            Desired desired,
-            Optional<Path> file,
-            Set<String> optionalHosts) {
-        this.pins = pins;
-        this.resources = resources;
-        this.clusterService = ClusterService.of(desired.settings());
-        clusterService.ifPresent(cluster -> resources.add(cluster, ClusterService::close));
-        this.dataplane = resources.add(
-                KernelDataplane.open(desired.settings(), ObjectFiles.shipped(), HostListeners.interfaces(desired)),
-                KernelDataplane::close);
-        Optional<SharedFacts> facts = clusterService.map(ClusterService::facts);
-        Outbox peers = facts.<Outbox>map(shared -> shared).orElse(Outbox.NONE);
-        this.engine = resources.add(new Engine(dataplane, dataplane, dataplane, peers), Engine::close);
-        this.keeper = resources.add(
-                new StateKeeper(desired.settings().pinPath(), file, pins.isAdopted(), engine, facts),
-                StateKeeper::close);
-        Optional<Image> inherited = keeper.isInherited() ? Optional.of(dataplane.read()) : Optional.empty();
-        engine.start();
-        resources.add(new NoticeLog(engine.subscribe(NoticeLog.CAPACITY)), NoticeLog::close);
-        NextHopWatch nextHops = resources
-                .add(new NextHopWatch(desired.settings().pinPath()), NextHopWatch::close)
-                .start();
-        ServerMacs serverMacs = new ServerMacs(dataplane::writeServerMacs);
-        Consumer<Set<Endpoint>> reported = targets -> {
-            nextHops.changed(targets);
-            dataplane.reviewSourcePorts();
-            serverMacs.update(engine.snapshot());
-            clusterService.ifPresent(ClusterService::networkChanged);
-        };
-        resources
-                .add(new HostWatch(engine, HostView.ofKernel(), reported), HostWatch::close)
-                .start(targets(desired));
-        this.probes = resources.add(
-                TargetProbes.over(engine, desired.settings().control(), new CheckDetours(dataplane.checks())::put),
-                TargetProbes::close);
-        this.local = new EngineOperations(engine, probes, keeper::flush);
-        this.operations = local;
-        SnapshotLookup names = new SnapshotLookup(engine::snapshot);
-        clusterService.ifPresent(
-                cluster -> cluster.replicate(dataplane, () -> engine.snapshot().proxyNames(), resources));
-        FailureLog failures = resources.add(
-                new FailureLog(resources.add(dataplane.failures(names), KernelFailures::close)), FailureLog::close);
-        this.statistics = resources.add(
-                clusterService
-                        .flatMap(ClusterService::observer)
-                        .map(observer -> new FlowStatistics(dataplane.events(), names, failures, observer))
-                        .orElseGet(() -> new FlowStatistics(dataplane.events(), names, failures)),
-                FlowStatistics::close);
-        resources.add(new EndpointProbes(statistics.stream()), EndpointProbes::close);
-        this.connections = new TrackedConnections(dataplane, names);
-        this.counts = new KernelCounts(dataplane.counters());
-        this.diagnosis = new Diagnosis(
-                engine::snapshot,
-                resources.add(dataplane.inspection(names), KernelInspection::close),
-                failures,
-                counts);
-        this.pools = resources.add(new Pools(engine, dataplane, clusterService), Pools::close);
-        this.vips = resources.add(
-                new VipWatch(
-                        HeldVips.record(desired.settings().pinPath()),
-                        new InferredRoles(),
-                        (instance, role, why) -> engine.announce(new Notice.VipNotice(instance, role, why))),
-                VipWatch::close);
-        this.metrics = new Metrics(
-                engine::snapshot,
-                counts,
-                probes.latencies(),
-                statistics.latencies(),
-                probes::isResolved,
-                reloads,
-                vips::roles,
-                refusedCalls::counts,
-                outages::all,
-                () -> cluster().status(),
-                Version.text());
-        dataplane.awaitPrograms();
-        local.allowUnresolved(optionalHosts);
-        probes.start(desired, optionalHosts);
-        keeper.restore(desired, inherited, probes::resolve);
+    private LoadBalancer(Node node) {
+        this.node = node;
     }
 
     /**
@@ -223,309 +113,107 @@ public final class LoadBalancer implements Operations {
      *     interface can be attached
      */
     public static LoadBalancer start(Desired desired) {
-        LoadBalancer loadBalancer = start(desired, Optional.empty());
-        loadBalancer.awaitFirstChecks();
-        loadBalancer.peers().ifPresent(peers -> peers.reportOutWhen(() -> false));
-        return loadBalancer;
-    }
-
-    /**
-     * Does not wait for the first health checks.
-     *
-     * @param file that the configuration was read from
-     */
-    static LoadBalancer start(Desired own, Optional<Path> file) {
-        RunConditions.require(own);
-        PinOwnership pins = PinOwnership.acquire(own.settings().pinPath());
-        OpenResources resources = new OpenResources();
-        try {
-            ReadyFile.removeUnlessAttached(own.settings().pinPath());
-            if (!pins.isAdopted() || !own.settings().revisions()) {
-                StoredRevisions.removeCopy(own.settings().pinPath());
-            }
-            Optional<StoredRevisions> stored =
-                    own.settings().revisions() ? Optional.of(StoredRevisions.of(own, file)) : Optional.empty();
-            Desired desired = stored.map(StoredRevisions::desired).orElse(own);
-            LoadBalancer loadBalancer = new LoadBalancer(
-                    pins,
-                    resources,
-                    desired,
-                    file,
-                    stored.map(StoredRevisions::optionalHosts).orElse(Set.of()));
-            loadBalancer.apply(desired);
-            loadBalancer.requireListening();
-            loadBalancer.statistics.start();
-            loadBalancer.share(own, stored);
-            loadBalancer.clusterService.ifPresent(loadBalancer::join);
-            loadBalancer.keeper.start();
-            loadBalancer.pools.start(loadBalancer.counts);
-            loadBalancer.watchOutages(desired.settings().pinPath());
-            return loadBalancer;
-        } catch (RuntimeException failed) {
-            try {
-                undoStart(resources, pins);
-            } catch (RuntimeException also) {
-                failed.addSuppressed(also);
-            }
-            throw failed;
-        }
-    }
-
-    private static void undoStart(OpenResources resources, PinOwnership pins) {
-        try {
-            resources.close();
-        } finally {
-            pins.undoStart();
-        }
-    }
-
-    private void share(Desired own, Optional<StoredRevisions> stored) {
-        shared = Optional.of(resources.add(
-                new SharedConfiguration(own, stored, clusterService, local, probes::unresolved, counts),
-                SharedConfiguration::close));
-        revisions().ifPresent(revisions -> operations = local.revisedBy(revisions::change));
-    }
-
-    EngineOperations operations() {
-        return operations;
-    }
-
-    SharedConfiguration shared() {
-        return shared.orElseThrow();
-    }
-
-    Optional<RevisionService> revisions() {
-        return shared.flatMap(SharedConfiguration::revisions);
+        return new LoadBalancer(Node.startEmbedded(desired));
     }
 
     @Override
     public void apply(Desired desired) {
-        revisions().ifPresentOrElse(revisions -> revise(revisions, desired), () -> local.apply(desired));
-        follow(desired.settings());
+        node.apply(desired);
     }
 
     @Override
     public void replace(Desired desired) {
-        revisions().ifPresentOrElse(revisions -> revise(revisions, desired), () -> local.replace(desired));
-        follow(desired.settings());
-    }
-
-    private void revise(RevisionService revisions, Desired desired) {
-        revisions.change(_ -> local.trial(desired));
-        if (!status().settings().equals(Optional.of(desired.settings()))) {
-            revisions.replaceOwn(desired);
-        }
-    }
-
-    /** For a node with revisions, whose file has been read again. */
-    void replaceOwn(Desired desired) {
-        revisions().orElseThrow().replaceOwn(desired);
-        follow(desired.settings());
-    }
-
-    private void follow(Settings settings) {
-        statistics.accessLog(settings.control().accessLog());
-        vips.listen(settings.control().vrrpNotifyFifo());
-    }
-
-    /**
-     * Joins the cluster. Its resources are added again at the end, so that {@link #close} first tells the peers that
-     * this node leaves.
-     */
-    private void join(ClusterService cluster) {
-        Consumer<Notice.MemberNotice> shares = new PortShares(cluster.membership(), dataplane)::changed;
-        resources.add(
-                new MembershipNotifier(cluster.membership(), shares.andThen(engine::announce)),
-                MembershipNotifier::close);
-        cluster.start(engine, probes);
-        resources.add(cluster, ClusterService::close);
-    }
-
-    private void watchOutages(Path pinPath) {
-        NodeOutages.connect(
-                outages, this, vips, counts, forwarding, new VipHoldings(HeldVips.holdings(pinPath), pins.isAdopted()));
-        resources.add(outages, OutageWatch::close).start();
-    }
-
-    Optional<ClusterService> peers() {
-        return clusterService;
-    }
-
-    OutageWatch outages() {
-        return outages;
-    }
-
-    /** Why this host should take no VIP although its data path is attached. */
-    Optional<String> standstill() {
-        return forwarding.standstill().or(() -> revisions().flatMap(RevisionService::yields));
-    }
-
-    /**
-     * Reads the keys of the cluster again. The result switches to them.
-     *
-     * @throws IllegalStateException if they cannot be used
-     */
-    ClusterReload rereadKeys(io.weir.model.Cluster settings) {
-        return clusterService.map(peers -> peers.reload(settings)).orElse(ClusterReload.NONE);
-    }
-
-    /** What this node still waits for after its start: its peers' state, or the first health checks. Once empty, it stays so. */
-    Optional<String> starting() {
-        return clusterService.flatMap(ClusterService::behind).or(this::firstChecks);
-    }
-
-    Optional<String> firstChecks() {
-        return probes.firstChecks();
-    }
-
-    void awaitFirstChecks() {
-        probes.awaitFirstChecks();
-    }
-
-    Optional<String> delayedBindingRefusal() {
-        return dataplane.delayedBindingRefusal();
-    }
-
-    /** Why a restart would forget something, or why the last one has. */
-    Optional<String> stateTrouble() {
-        return keeper.trouble().or(() -> revisions().flatMap(RevisionService::storageError));
-    }
-
-    /** The targets whose checks have other results on peers than here. */
-    List<Outage> disagreements() {
-        return clusterService.map(cluster -> cluster.facts().disagreements()).orElse(List.of());
-    }
-
-    /** Whether the engine still handles events. It does so each second, however little happens. */
-    boolean works() {
-        return engine.now() - engine.lastTurn() < LONGEST_TURN_MS;
-    }
-
-    Set<ProxyTarget> localFaults() {
-        return engine.state().checks().localFaults();
-    }
-
-    /** The results of reloads. */
-    ReloadCounts reloads() {
-        return reloads;
-    }
-
-    /** The requests that the admin API refused because of their caller. */
-    RefusedCalls refusedCalls() {
-        return refusedCalls;
-    }
-
-    /** Those of some host names that have no known address. */
-    Set<String> unresolved(Set<String> hosts) {
-        return probes.unresolved(hosts);
+        node.replace(desired);
     }
 
     @Override
     public Proxies proxies() {
-        return operations.proxies();
+        return node.proxies();
     }
 
     @Override
     public Routes routes(String proxy) {
-        return operations.routes(proxy);
+        return node.routes(proxy);
     }
 
     @Override
     public SniRoutes sniRoutes(String proxy) {
-        return operations.sniRoutes(proxy);
+        return node.sniRoutes(proxy);
     }
 
     @Override
     public Interfaces interfaces() {
-        return operations.interfaces();
+        return node.interfaces();
     }
 
     @Override
     public Health health() {
-        return operations.health();
+        return node.health();
     }
 
     @Override
     public Drains drains() {
-        return operations.drains();
+        return node.drains();
     }
 
     @Override
     public Circuits circuits() {
-        return operations.circuits();
+        return node.circuits();
     }
 
     @Override
     public Dns dns() {
-        return operations.dns();
+        return node.dns();
     }
 
     @Override
     public RateLimiting rateLimits() {
-        return operations.rateLimits();
+        return node.rateLimits();
     }
 
     @Override
     public void enableStatistics(boolean enabled) {
-        operations.enableStatistics(enabled);
+        node.enableStatistics(enabled);
     }
 
     @Override
     public void rebalance() {
-        operations.rebalance();
+        node.rebalance();
     }
 
     @Override
     public Snapshot status() {
-        return operations.status();
-    }
-
-    Subscription<Notice> notices(int capacity) {
-        return engine.subscribe(capacity);
+        return node.status();
     }
 
     /** Lists, counts and ends connections. */
     public Connections connections() {
-        return connections;
+        return node.connections();
     }
 
     /** Lists and clears the clients that stored persistence keeps with their servers. */
     public Persistence persistence() {
-        return pools.persistence();
-    }
-
-    Diagnosis diagnosis() {
-        return diagnosis;
-    }
-
-    Pools pools() {
-        return pools;
+        return node.persistence();
     }
 
     /** Statistics and events of connections. */
     public Stats stats() {
-        return new NodeStats(operations, statistics, connections, counts);
+        return node.stats();
     }
 
     /** The node's peers. */
     public Cluster cluster() {
-        return clusterService
-                .<Cluster>map(peers -> new ClusterControl(peers, engine, counts))
-                .orElse(Cluster.NONE);
-    }
-
-    FlowStatistics statistics() {
-        return statistics;
+        return node.cluster();
     }
 
     /** The VRRP role of this node for each VRRP instance, as keepalived reports it; empty until it reports one. */
     public Map<String, VipRole> vipRoles() {
-        return vips.roles();
+        return node.vipRoles();
     }
 
     /** All metrics in the text format of Prometheus, as the metrics listener serves them. */
     public String metrics() {
-        return metrics.text(Format.PROMETHEUS);
+        return node.metrics();
     }
 
     /**
@@ -533,63 +221,12 @@ public final class LoadBalancer implements Operations {
      * closed: after that it can read nothing, and a scrape of the registry fails.
      */
     public Collector collector() {
-        return metrics.collector();
-    }
-
-    /** The metrics for the metrics listener. */
-    Metrics allMetrics() {
-        return metrics;
-    }
-
-    private void requireListening() {
-        // Interfaces that the operator has detached are no failure.
-        Map<String, Boolean> overrides = engine.state().overrides();
-        List<HookStatus> hooks = listeningHooks(status())
-                .filter(hook -> overrides.getOrDefault(hook.interfaceName(), true))
-                .toList();
-        if (!hooks.isEmpty() && hooks.stream().allMatch(hook -> hook.attached().isEmpty())) {
-            HookStatus first = hooks.getFirst();
-            throw new DataplaneException("cannot listen on " + first.interfaceName() + ": " + first.why(), 0);
-        }
-    }
-
-    static Stream<HookStatus> listeningHooks(Snapshot snapshot) {
-        return snapshot.hooks().stream().filter(hook -> hook.purposes().contains(Purpose.LISTEN));
-    }
-
-    private static Set<Endpoint> targets(Desired desired) {
-        return desired.proxies().stream()
-                .flatMap(Proxy::groups)
-                .flatMap(group -> group.targets().stream())
-                .flatMap(target -> target.destination() instanceof Destination.Fixed fixed
-                        ? Stream.of(fixed.endpoint())
-                        : Stream.of())
-                .collect(Collectors.toUnmodifiableSet());
-    }
-
-    boolean detachesOnStop() {
-        return status().settings()
-                .filter(settings -> settings.onStop() == OnStop.DETACH)
-                .isPresent();
+        return node.collector();
     }
 
     /** Stops the load balancer. The data path keeps forwarding, unless the settings have {@code :on-stop :detach}. */
     @Override
     public void close() {
-        if (closed.compareAndSet(false, true)) {
-            boolean detach = detachesOnStop();
-            try {
-                resources.close();
-            } finally {
-                pins.release(detach);
-            }
-        }
-    }
-
-    /** Stops the load balancer after a failed start, and leaves this host as it was before. */
-    void undoStart() {
-        if (closed.compareAndSet(false, true)) {
-            undoStart(resources, pins);
-        }
+        node.close();
     }
 }

@@ -1,7 +1,8 @@
 package io.weir;
 
 import io.weir.cli.ExitCode;
-import io.weir.cli.verbs.Cli;
+import io.weir.cli.commands.Cli;
+import io.weir.cli.local.LocalServices;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -20,7 +21,7 @@ public final class Main {
     public static void main(String[] arguments) {
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
         PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
-        int exitCode = new Cli(new Wiring(), out, err).run(arguments);
+        int exitCode = new Cli(new LocalServices(), out, err).run(arguments);
         if (out.checkError() && !isPiped()) {
             err.println(
                     "weir: cannot write the output, so it is incomplete: make room on its disk, or send it elsewhere");

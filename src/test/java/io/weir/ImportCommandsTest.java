@@ -3,7 +3,8 @@ package io.weir;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.cli.verbs.Cli;
+import io.weir.cli.commands.Cli;
+import io.weir.cli.local.LocalServices;
 import io.weir.config.ConfigFile;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -36,7 +37,7 @@ class ImportCommandsTest {
 
     private int weir(String... arguments) {
         out.getBuffer().setLength(0);
-        return new Cli(new Wiring(), new PrintWriter(out), new PrintWriter(err)).run(arguments);
+        return new Cli(new LocalServices(), new PrintWriter(out), new PrintWriter(err)).run(arguments);
     }
 
     private String file(String name, String text) throws IOException {

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.weir.config.ConfigException;
 import io.weir.config.ConfigFile;
-import io.weir.host.PinLock;
 import io.weir.model.Desired;
 import io.weir.model.Settings;
+import io.weir.node.host.PinLock;
 import io.weir.testing.KernelTest;
 import java.nio.file.Path;
 import java.util.List;

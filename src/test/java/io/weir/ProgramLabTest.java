@@ -2,8 +2,8 @@ package io.weir;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.host.PinLock;
-import io.weir.reload.ReloadRecord;
+import io.weir.node.host.PinLock;
+import io.weir.node.reload.ReloadRecord;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

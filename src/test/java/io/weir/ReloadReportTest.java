@@ -3,14 +3,14 @@ package io.weir;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.weir.admin.metrics.ReloadCounts;
 import io.weir.config.ConfigException;
 import io.weir.config.ConfigFile;
 import io.weir.engine.RouteChange;
-import io.weir.host.NodeSummary;
-import io.weir.metrics.ReloadCounts;
 import io.weir.model.Change;
 import io.weir.model.Subscription;
-import io.weir.reload.ReloadRecord;
+import io.weir.node.host.NodeSummary;
+import io.weir.node.reload.ReloadRecord;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.api.Operations;
 import io.weir.api.TargetHealth;
-import io.weir.checks.TargetProbes;
 import io.weir.cluster.Fabric;
 import io.weir.cluster.Membership;
 import io.weir.cluster.SharedFacts;
@@ -16,7 +15,8 @@ import io.weir.lab.Await;
 import io.weir.model.Desired;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
-import io.weir.operations.EngineOperations;
+import io.weir.node.checks.TargetProbes;
+import io.weir.node.operations.EngineOperations;
 import io.weir.policy.HealthTrack;
 import io.weir.probe.CheckResult;
 import io.weir.probe.NameResolver;

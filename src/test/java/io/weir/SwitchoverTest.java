@@ -6,14 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
+import io.weir.cli.commands.Cli;
+import io.weir.cli.local.LocalServices;
 import io.weir.cli.setup.SetupUndo;
-import io.weir.cli.verbs.Cli;
 import io.weir.config.ConfigFile;
+import io.weir.config.setup.Network;
 import io.weir.model.Cidr;
 import io.weir.model.Desired;
 import io.weir.model.IpAddress;
 import io.weir.model.Settings;
-import io.weir.setup.Network;
 import io.weir.testing.Run;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -76,7 +77,7 @@ class SwitchoverTest {
 
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();
-    private CommandServices services = new Wiring();
+    private CommandServices services = new LocalServices();
     private Path keepalived;
 
     @BeforeEach

@@ -1,8 +1,8 @@
 package io.weir.bench;
 
-import io.weir.libbpf.BpfProgram;
-import io.weir.libbpf.NetworkNamespace;
-import io.weir.libbpf.Xdp;
+import io.weir.linux.NetworkNamespace;
+import io.weir.linux.bpf.BpfProgram;
+import io.weir.linux.bpf.Xdp;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -1,6 +1,6 @@
 package io.weir.bench;
 
-import io.weir.libbpf.NetworkNamespace;
+import io.weir.linux.NetworkNamespace;
 import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.IOException;

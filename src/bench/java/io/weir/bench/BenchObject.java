@@ -1,9 +1,9 @@
 package io.weir.bench;
 
-import io.weir.libbpf.BpfMap;
-import io.weir.libbpf.BpfObject;
-import io.weir.libbpf.BpfProgram;
-import io.weir.libbpf.Btf;
+import io.weir.linux.bpf.BpfMap;
+import io.weir.linux.bpf.BpfObject;
+import io.weir.linux.bpf.BpfProgram;
+import io.weir.linux.bpf.Btf;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

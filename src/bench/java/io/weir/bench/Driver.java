@@ -1,8 +1,8 @@
 package io.weir.bench;
 
-import io.weir.libbpf.BpfProgram;
-import io.weir.libbpf.MappedArray;
-import io.weir.libbpf.TestRun;
+import io.weir.linux.bpf.BpfProgram;
+import io.weir.linux.bpf.MappedArray;
+import io.weir.linux.bpf.TestRun;
 import java.util.List;
 import java.util.Optional;
 

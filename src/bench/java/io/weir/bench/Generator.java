@@ -1,9 +1,9 @@
 package io.weir.bench;
 
-import io.weir.libbpf.BpfLink;
-import io.weir.libbpf.BpfMap;
-import io.weir.libbpf.MappedArray;
-import io.weir.libbpf.Xdp;
+import io.weir.linux.bpf.BpfLink;
+import io.weir.linux.bpf.BpfMap;
+import io.weir.linux.bpf.MappedArray;
+import io.weir.linux.bpf.Xdp;
 import io.weir.traffic.FrameSource;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;

@@ -1,8 +1,8 @@
 package io.weir.bench;
 
 import io.weir.bench.Site.Lane;
-import io.weir.libbpf.BpfLink;
-import io.weir.libbpf.NetworkNamespace;
+import io.weir.linux.NetworkNamespace;
+import io.weir.linux.bpf.BpfLink;
 import io.weir.testing.BackgroundProcess;
 import io.weir.testing.Leftovers;
 import java.io.IOException;

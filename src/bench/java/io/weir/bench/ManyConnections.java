@@ -2,7 +2,7 @@ package io.weir.bench;
 
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.OrderAbi;
-import io.weir.libbpf.BpfMap;
+import io.weir.linux.bpf.BpfMap;
 import io.weir.testing.Leftovers;
 import java.io.IOException;
 import java.lang.foreign.Arena;

@@ -1,6 +1,6 @@
 package io.weir.bench;
 
-import io.weir.libbpf.BpfMap;
+import io.weir.linux.bpf.BpfMap;
 import io.weir.testing.BackgroundProcess;
 import io.weir.testing.Leftovers;
 import java.nio.file.Files;

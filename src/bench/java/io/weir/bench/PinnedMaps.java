@@ -1,6 +1,6 @@
 package io.weir.bench;
 
-import io.weir.libbpf.BpfMap;
+import io.weir.linux.bpf.BpfMap;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package io.weir.bench;
 
 import io.weir.bench.PoolTables.Key;
 import io.weir.dataplane.abi.Reason;
-import io.weir.libbpf.NetworkNamespace;
+import io.weir.linux.NetworkNamespace;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -2,9 +2,9 @@ package io.weir.bench;
 
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
-import io.weir.libbpf.BpfMap;
-import io.weir.libbpf.BpfProgram;
-import io.weir.libbpf.TestRun;
+import io.weir.linux.bpf.BpfMap;
+import io.weir.linux.bpf.BpfProgram;
+import io.weir.linux.bpf.TestRun;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;

@@ -1,6 +1,6 @@
 package io.weir.bench;
 
-import io.weir.libbpf.BpfMap;
+import io.weir.linux.bpf.BpfMap;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;

@@ -1,8 +1,8 @@
 package io.weir.bench;
 
 import io.weir.LoadBalancer;
-import io.weir.libbpf.BpfMap;
-import io.weir.libbpf.BpfProgram;
+import io.weir.linux.bpf.BpfMap;
+import io.weir.linux.bpf.BpfProgram;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.Group;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.bench;
 
-import io.weir.host.StateDirectory;
+import io.weir.node.host.StateDirectory;
 import io.weir.testing.Leftovers;
 import io.weir.testing.Run;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.weir.bench;
 
-import io.weir.libbpf.Btf;
+import io.weir.linux.bpf.Btf;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 

@@ -2,9 +2,9 @@ package io.weir.bench;
 
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
-import io.weir.libbpf.BpfMap;
-import io.weir.libbpf.Btf;
-import io.weir.libbpf.TestRun;
+import io.weir.linux.bpf.BpfMap;
+import io.weir.linux.bpf.Btf;
+import io.weir.linux.bpf.TestRun;
 import java.lang.foreign.Arena;
 import java.util.HashMap;
 import java.util.Map;

@@ -2,8 +2,8 @@ package io.weir.bench;
 
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.ServiceAbi;
-import io.weir.libbpf.BpfMap;
-import io.weir.libbpf.MappedArray;
+import io.weir.linux.bpf.BpfMap;
+import io.weir.linux.bpf.MappedArray;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.admin;
 
+import io.weir.cluster.revision.Revisions;
 import io.weir.model.Change;
-import io.weir.revision.Revisions;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

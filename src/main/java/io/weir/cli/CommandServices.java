@@ -1,12 +1,14 @@
 package io.weir.cli;
 
+import io.weir.config.setup.Network;
 import io.weir.model.Change;
 import io.weir.model.Desired;
 import io.weir.model.Flow;
 import io.weir.model.NodeLocation;
 import io.weir.model.Settings;
 import io.weir.model.TranslatedSource;
-import io.weir.setup.Network;
+import io.weir.node.RunRequest;
+import io.weir.node.RunningNode;
 import java.io.Console;
 import java.nio.file.Path;
 import java.util.List;
@@ -148,29 +150,4 @@ public interface CommandServices {
 
     /** Looks at all that is between clients and backends on this host. */
     List<Finding> examine(Path config);
-
-    /** A running node. */
-    interface RunningNode extends AutoCloseable {
-
-        /** Waits for the first health checks, and tells systemd that the node is ready. The node may be stopped meanwhile. */
-        void awaitReady();
-
-        /** What it runs, if it knows better than its file. */
-        default Optional<Desired> configuration() {
-            return Optional.empty();
-        }
-
-        /** The interfaces and how the data path is attached to each, one line each. */
-        List<String> attachments();
-
-        /**
-         * Handles SIGHUP: opens the log files again after a log rotation, and reloads the configuration file. Does not
-         * wait.
-         */
-        void onHangup();
-
-        /** Stops the node. The data path keeps forwarding, unless the settings say otherwise. */
-        @Override
-        void close();
-    }
 }

@@ -1,6 +1,6 @@
 package io.weir.cluster;
 
-import io.weir.files.OwnFiles;
+import io.weir.linux.files.OwnFiles;
 import io.weir.model.NodeId;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;

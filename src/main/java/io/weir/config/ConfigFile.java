@@ -18,7 +18,7 @@ import io.weir.config.lint.Ineffective;
 import io.weir.config.schema.Kind;
 import io.weir.config.schema.Section;
 import io.weir.config.schema.Value;
-import io.weir.files.FileAccess;
+import io.weir.linux.files.FileAccess;
 import io.weir.model.Desired;
 import io.weir.model.Destination;
 import io.weir.model.Group;

@@ -12,7 +12,7 @@ import io.weir.dataplane.maps.ConfigTables;
 import io.weir.dataplane.maps.Counters;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.image.Image;
-import io.weir.libbpf.BpfMap;
+import io.weir.linux.bpf.BpfMap;
 import io.weir.model.Flow;
 import io.weir.model.TranslatedSource;
 import java.nio.file.Path;

@@ -10,8 +10,8 @@ import io.weir.dataplane.host.WaitingInterfaces;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.dataplane.maps.ConfigTables;
 import io.weir.dataplane.maps.PortIndex;
-import io.weir.libbpf.BpfException;
-import io.weir.libbpf.OwnAddresses;
+import io.weir.linux.KernelException;
+import io.weir.linux.net.OwnAddresses;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
@@ -81,7 +81,7 @@ final class SourceNat {
     synchronized void createPortIndex() {
         try {
             PortIndex.create(objects.maps(), sizes);
-        } catch (BpfException failed) {
+        } catch (KernelException failed) {
             LOG.warn(
                     "cannot create the index of source ports, so peers' full NAT connections are not replicated here: {}; free memory, or lower :max-connections",
                     failed.getMessage());

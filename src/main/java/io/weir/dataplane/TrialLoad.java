@@ -5,7 +5,7 @@ import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.attach.ModeChoice;
 import io.weir.dataplane.host.KernelErrors;
 import io.weir.dataplane.maps.BpfObjects;
-import io.weir.libbpf.PermissionAdvice;
+import io.weir.linux.PermissionAdvice;
 import io.weir.model.Desired;
 import io.weir.model.Proxy;
 import io.weir.model.Settings.XdpMode;

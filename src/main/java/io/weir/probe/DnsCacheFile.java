@@ -1,6 +1,6 @@
 package io.weir.probe;
 
-import io.weir.files.OwnFiles;
+import io.weir.linux.files.OwnFiles;
 import io.weir.model.IpAddress;
 import io.weir.model.Plural;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.weir.stats;
 
-import io.weir.files.UntrustedFileException;
+import io.weir.linux.files.UntrustedFileException;
 import io.weir.model.AccessLog;
 import io.weir.model.Heap;
 import io.weir.model.Plural;

@@ -1,6 +1,6 @@
 package io.weir.stats;
 
-import io.weir.files.OwnFiles;
+import io.weir.linux.files.OwnFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

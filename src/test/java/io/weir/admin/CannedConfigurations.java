@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.admin;
 
+import io.weir.cluster.revision.Agreement;
+import io.weir.cluster.revision.Author;
+import io.weir.cluster.revision.History;
+import io.weir.cluster.revision.Revision;
+import io.weir.cluster.revision.Revisions;
 import io.weir.model.Change;
 import io.weir.model.Desired;
-import io.weir.revision.Agreement;
-import io.weir.revision.Author;
-import io.weir.revision.History;
-import io.weir.revision.Revision;
-import io.weir.revision.Revisions;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

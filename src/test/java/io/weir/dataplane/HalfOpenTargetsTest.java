@@ -13,7 +13,7 @@ import io.weir.dataplane.maps.Counters;
 import io.weir.dataplane.upgrade.AdoptedFlows;
 import io.weir.dataplane.upgrade.EarlierFlow;
 import io.weir.engine.image.Write;
-import io.weir.libbpf.BpfMap;
+import io.weir.linux.bpf.BpfMap;
 import io.weir.model.Endpoint;
 import io.weir.model.Protocol;
 import io.weir.model.Settings;

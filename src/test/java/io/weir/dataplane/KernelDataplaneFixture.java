@@ -5,7 +5,7 @@ import io.weir.dataplane.attach.Detach;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.ServiceOptions;
 import io.weir.engine.image.Write;
-import io.weir.libbpf.NetworkNamespace;
+import io.weir.linux.NetworkNamespace;
 import io.weir.model.Cidr;
 import io.weir.model.ControlPlane;
 import io.weir.model.Endpoint;

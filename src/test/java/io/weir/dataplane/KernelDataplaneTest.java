@@ -16,7 +16,7 @@ import io.weir.dataplane.upgrade.EarlierFlow;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Write;
-import io.weir.libbpf.BpfMap;
+import io.weir.linux.bpf.BpfMap;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;

@@ -15,7 +15,7 @@ import io.weir.engine.image.Write;
 import io.weir.flow.FlowRecord;
 import io.weir.flow.OwnFlows;
 import io.weir.lab.Await;
-import io.weir.libbpf.BpfMap;
+import io.weir.linux.bpf.BpfMap;
 import io.weir.model.Cluster;
 import io.weir.model.ControlPlane;
 import io.weir.model.Endpoint;

@@ -15,11 +15,11 @@ import io.weir.dataplane.maps.Counters;
 import io.weir.dataplane.maps.SettingsTable;
 import io.weir.dataplane.upgrade.Takeover.Step;
 import io.weir.engine.DataplaneException;
-import io.weir.libbpf.BpfException;
-import io.weir.libbpf.BpfLink;
-import io.weir.libbpf.BpfMap;
-import io.weir.libbpf.BpfProgram;
-import io.weir.libbpf.MappedArray;
+import io.weir.linux.KernelException;
+import io.weir.linux.bpf.BpfLink;
+import io.weir.linux.bpf.BpfMap;
+import io.weir.linux.bpf.BpfProgram;
+import io.weir.linux.bpf.MappedArray;
 import io.weir.model.Flow;
 import io.weir.model.Settings;
 import io.weir.model.Settings.XdpMode;
@@ -453,7 +453,7 @@ class TakeoverTest {
         try {
             opening.open().close();
             return false;
-        } catch (BpfException gone) {
+        } catch (KernelException gone) {
             return true;
         } catch (Exception impossible) {
             throw new AssertionError(impossible);

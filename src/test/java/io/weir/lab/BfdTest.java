@@ -2,8 +2,8 @@
 package io.weir.lab;
 
 import io.weir.cli.Finding;
+import io.weir.cli.doctor.VipChecks;
 import io.weir.config.ConfigFile;
-import io.weir.doctor.VipChecks;
 import io.weir.testing.LabTest;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.LoadBalancer;
 import io.weir.dataplane.PinnedDataplane;
 import io.weir.lab.Site.Frames;
-import io.weir.libbpf.NetworkNamespace;
+import io.weir.linux.NetworkNamespace;
 import io.weir.model.Desired;
 import io.weir.model.Settings;
 import io.weir.testing.LabTest;

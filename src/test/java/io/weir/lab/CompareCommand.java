@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.lab;
 
-import io.weir.importer.Import;
+import io.weir.config.importer.Import;
 import io.weir.lab.ImportComparison.Finding;
 import io.weir.lab.ImportComparison.Result;
 import java.nio.file.Path;

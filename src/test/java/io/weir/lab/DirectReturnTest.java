@@ -4,9 +4,9 @@ package io.weir.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.cli.Finding;
+import io.weir.cli.doctor.BackendChecks;
 import io.weir.cli.setup.SetupHost;
 import io.weir.config.ConfigFile;
-import io.weir.doctor.BackendChecks;
 import io.weir.model.Desired;
 import io.weir.model.Settings.XdpMode;
 import io.weir.testing.LabTest;

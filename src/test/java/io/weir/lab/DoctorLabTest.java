@@ -2,10 +2,10 @@ package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.host.HeldVips;
+import io.weir.node.host.HeldVips;
+import io.weir.node.vip.VipWatch;
 import io.weir.policy.VipRole;
 import io.weir.testing.LabTest;
-import io.weir.vip.VipWatch;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -1,6 +1,6 @@
 package io.weir.lab;
 
-import io.weir.libbpf.NetworkNamespace;
+import io.weir.linux.NetworkNamespace;
 import io.weir.testing.Run;
 import java.nio.file.Path;
 import java.util.ArrayList;

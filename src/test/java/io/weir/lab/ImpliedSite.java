@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.lab;
 
-import io.weir.importer.Dialect;
+import io.weir.config.importer.Dialect;
 import io.weir.lab.ImpliedNetwork.Place;
 import io.weir.model.IpAddress;
 import java.io.IOException;

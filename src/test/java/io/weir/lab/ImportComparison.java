@@ -2,11 +2,11 @@
 package io.weir.lab;
 
 import io.weir.config.ConfigFile;
-import io.weir.importer.Dialect;
-import io.weir.importer.Difference;
-import io.weir.importer.Difference.Effect;
-import io.weir.importer.Import;
-import io.weir.importer.Imports;
+import io.weir.config.importer.Dialect;
+import io.weir.config.importer.Difference;
+import io.weir.config.importer.Difference.Effect;
+import io.weir.config.importer.Import;
+import io.weir.config.importer.Imports;
 import io.weir.model.Desired;
 import io.weir.model.HealthCheck;
 import io.weir.probe.Certificates;

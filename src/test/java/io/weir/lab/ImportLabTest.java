@@ -3,7 +3,7 @@ package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.importer.Dialect;
+import io.weir.config.importer.Dialect;
 import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
 import io.weir.model.Settings.XdpMode;
@@ -42,7 +42,7 @@ class ImportLabTest {
 
     private static final Path ROOT =
             Path.of(System.getProperty("weir.root", ".")).toAbsolutePath();
-    private static final Path FILES = ROOT.resolve("src/test/resources/io/weir/importer");
+    private static final Path FILES = ROOT.resolve("src/test/resources/io/weir/config/importer");
     private static final String IPVS = ROOT.resolve("src/test/kernels/ipvs.sh").toString();
     private static final int CONNECTIONS = 12;
     private static final int GAP_MS = 250;

@@ -4,10 +4,10 @@ import static io.weir.lab.ServiceUserTest.AS_USER;
 import static io.weir.lab.ServiceUserTest.USER;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.host.HostAddresses;
-import io.weir.host.UnansweredAddresses;
 import io.weir.lab.Site.Frames;
 import io.weir.model.IpAddress;
+import io.weir.node.host.HostAddresses;
+import io.weir.node.host.UnansweredAddresses;
 import io.weir.testing.LabTest;
 import java.io.IOException;
 import java.nio.file.Files;

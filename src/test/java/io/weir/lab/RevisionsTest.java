@@ -3,7 +3,7 @@ package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.host.PinLock;
+import io.weir.node.host.PinLock;
 import io.weir.testing.BuiltProgram;
 import io.weir.testing.LabTest;
 import java.io.IOException;

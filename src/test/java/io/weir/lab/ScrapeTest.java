@@ -2,9 +2,9 @@ package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.admin.metrics.Exposition;
 import io.weir.config.ConfigText;
 import io.weir.lab.Site.Frames;
-import io.weir.metrics.Exposition;
 import io.weir.model.Desired;
 import io.weir.model.Settings;
 import io.weir.testing.LabTest;

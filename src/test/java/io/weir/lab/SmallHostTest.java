@@ -2,8 +2,8 @@ package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.admin.metrics.Exposition;
 import io.weir.lab.Site.Frames;
-import io.weir.metrics.Exposition;
 import io.weir.testing.LabTest;
 import java.nio.file.Path;
 import java.util.List;

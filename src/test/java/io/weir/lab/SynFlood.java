@@ -1,7 +1,7 @@
 package io.weir.lab;
 
-import io.weir.libbpf.BpfObject;
-import io.weir.libbpf.BpfProgram;
+import io.weir.linux.bpf.BpfObject;
+import io.weir.linux.bpf.BpfProgram;
 import io.weir.testing.Clang;
 import io.weir.testing.Run;
 import io.weir.traffic.FrameSource;

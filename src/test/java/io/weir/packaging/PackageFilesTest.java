@@ -33,7 +33,7 @@ class PackageFilesTest {
     @BeforeAll
     static void install() throws IOException {
         List<String> words = BuiltProgram.words(files.toString(), "packaging/weir.edn");
-        words.set(words.indexOf("io.weir.Main"), "io.weir.PackageFiles");
+        words.set(words.indexOf("io.weir.Main"), "io.weir.cli.local.PackageFiles");
         Run.command(words.toArray(String[]::new));
         Files.writeString(
                 files.resolve("weir.bash"),

@@ -12,7 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.OrderAbi;
-import io.weir.libbpf.RingBuffer;
+import io.weir.linux.bpf.RingBuffer;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Tables.State;

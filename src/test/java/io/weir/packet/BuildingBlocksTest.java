@@ -2,9 +2,9 @@ package io.weir.packet;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.libbpf.BpfObject;
-import io.weir.libbpf.BpfProgram;
-import io.weir.libbpf.TestRun;
+import io.weir.linux.bpf.BpfObject;
+import io.weir.linux.bpf.BpfProgram;
+import io.weir.linux.bpf.TestRun;
 import io.weir.model.IpAddress.Family;
 import io.weir.testing.Clang;
 import io.weir.testing.KernelTest;

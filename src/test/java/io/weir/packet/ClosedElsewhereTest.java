@@ -24,7 +24,7 @@ import io.weir.dataplane.maps.SettingsTable;
 import io.weir.flow.CloseFlags;
 import io.weir.flow.FlowRecord;
 import io.weir.lab.Await;
-import io.weir.libbpf.RingBuffer;
+import io.weir.linux.bpf.RingBuffer;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Tables.State;
 import io.weir.testing.KernelTest;

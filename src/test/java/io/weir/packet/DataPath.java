@@ -9,10 +9,10 @@ import io.weir.dataplane.abi.Reason;
 import io.weir.dataplane.abi.TargetAbi;
 import io.weir.dataplane.flows.ShadowTable;
 import io.weir.dataplane.maps.BpfObjects;
-import io.weir.libbpf.BpfException;
-import io.weir.libbpf.BpfMap;
-import io.weir.libbpf.Cpus;
-import io.weir.libbpf.TestRun;
+import io.weir.linux.KernelException;
+import io.weir.linux.bpf.BpfMap;
+import io.weir.linux.bpf.Cpus;
+import io.weir.linux.bpf.TestRun;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import java.lang.foreign.Arena;
@@ -371,7 +371,7 @@ public final class DataPath implements AutoCloseable {
         try {
             objects.program(BpfObjects.INGRESS).run(TestRun.packet(new byte[64]).withFlags(CHECKSUM_COMPLETE));
             return true;
-        } catch (BpfException unknown) {
+        } catch (KernelException unknown) {
             return false;
         }
     }

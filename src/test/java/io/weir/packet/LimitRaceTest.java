@@ -3,8 +3,8 @@ package io.weir.packet;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.maps.BpfObjects;
-import io.weir.libbpf.BpfProgram;
-import io.weir.libbpf.TestRun;
+import io.weir.linux.bpf.BpfProgram;
+import io.weir.linux.bpf.TestRun;
 import io.weir.model.IpAddress.Family;
 import io.weir.testing.KernelTest;
 import java.time.Duration;

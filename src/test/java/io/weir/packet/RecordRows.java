@@ -13,7 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.Reason;
-import io.weir.libbpf.RingBuffer;
+import io.weir.linux.bpf.RingBuffer;
 import io.weir.packet.Counters.Count;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;

@@ -15,7 +15,7 @@ import static io.weir.packet.Transport.SYN;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.Reason;
-import io.weir.libbpf.Cpus;
+import io.weir.linux.bpf.Cpus;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import java.nio.ByteBuffer;

@@ -21,7 +21,7 @@ import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.flows.ShadowTable;
 import io.weir.flow.FlowRecord;
 import io.weir.flow.Shadows;
-import io.weir.libbpf.RingBuffer;
+import io.weir.linux.bpf.RingBuffer;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.NodeId;

@@ -1,7 +1,7 @@
 package io.weir.packet;
 
-import io.weir.libbpf.Interfaces;
-import io.weir.libbpf.NetworkNamespace;
+import io.weir.linux.NetworkNamespace;
+import io.weir.linux.net.Interfaces;
 import io.weir.model.IpAddress.Family;
 import io.weir.testing.Namespaces;
 import java.util.EnumMap;

@@ -4,9 +4,9 @@ package io.weir.probe;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.config.ConfigFile;
-import io.weir.host.Reachability;
 import io.weir.model.Endpoint;
 import io.weir.model.Proxy;
+import io.weir.node.host.Reachability;
 import io.weir.testing.Edns;
 import java.io.BufferedReader;
 import java.io.DataInputStream;

@@ -3,13 +3,13 @@ package io.weir.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.flow.persistence.MemoryPersistence;
+import io.weir.flow.persistence.PersistenceEntry;
+import io.weir.flow.persistence.PersistenceEntry.Key;
+import io.weir.flow.persistence.PersistenceExchange;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.NodeId;
-import io.weir.persistence.MemoryPersistence;
-import io.weir.persistence.PersistenceEntry;
-import io.weir.persistence.PersistenceEntry.Key;
-import io.weir.persistence.PersistenceExchange;
 import io.weir.testing.Seed;
 import java.time.Duration;
 import java.util.HashMap;

@@ -3,15 +3,15 @@ package io.weir.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.cluster.revision.Agreement;
+import io.weir.cluster.revision.ConfigFrame;
+import io.weir.cluster.revision.History;
+import io.weir.cluster.revision.Replica;
+import io.weir.cluster.revision.Revision;
+import io.weir.cluster.revision.Revision.Header;
+import io.weir.cluster.revision.RevisionStore;
+import io.weir.cluster.revision.Runner;
 import io.weir.model.NodeId;
-import io.weir.revision.Agreement;
-import io.weir.revision.ConfigFrame;
-import io.weir.revision.History;
-import io.weir.revision.Replica;
-import io.weir.revision.Revision;
-import io.weir.revision.Revision.Header;
-import io.weir.revision.RevisionStore;
-import io.weir.revision.Runner;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.testing;
 
-import io.weir.diagnosis.Inspection;
-import io.weir.diagnosis.Prediction;
-import io.weir.diagnosis.Question;
 import io.weir.model.IpAddress;
+import io.weir.stats.diagnosis.Inspection;
+import io.weir.stats.diagnosis.Prediction;
+import io.weir.stats.diagnosis.Question;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;

@@ -1,7 +1,7 @@
 package io.weir.traffic;
 
-import io.weir.libbpf.BpfException;
-import io.weir.libbpf.BpfProgram;
+import io.weir.linux.KernelException;
+import io.weir.linux.bpf.BpfProgram;
 
 /**
  * Runs an XDP program on frames. The program rewrites each frame and redirects it to an interface. The program at the other end
@@ -21,7 +21,7 @@ public sealed interface FrameSource extends AutoCloseable permits LiveFrames, Re
         try {
             live.send(1);
             return live;
-        } catch (BpfException refused) {
+        } catch (KernelException refused) {
             return RelayedFrames.open(program, frameBytes, refused);
         }
     }

@@ -1,7 +1,7 @@
 package io.weir.traffic;
 
-import io.weir.libbpf.BpfProgram;
-import io.weir.libbpf.TestRun;
+import io.weir.linux.bpf.BpfProgram;
+import io.weir.linux.bpf.TestRun;
 
 /** Frames that BPF_PROG_TEST_RUN creates and sends, the fastest source. */
 record LiveFrames(BpfProgram program, int frameBytes) implements FrameSource {

@@ -1,11 +1,11 @@
 package io.weir.traffic;
 
-import io.weir.libbpf.BpfException;
-import io.weir.libbpf.BpfLink;
-import io.weir.libbpf.BpfProgram;
-import io.weir.libbpf.Interfaces;
-import io.weir.libbpf.Xdp;
-import io.weir.libbpf.XdpSocket;
+import io.weir.linux.KernelException;
+import io.weir.linux.bpf.BpfLink;
+import io.weir.linux.bpf.BpfProgram;
+import io.weir.linux.bpf.Xdp;
+import io.weir.linux.bpf.XdpSocket;
+import io.weir.linux.net.Interfaces;
 import io.weir.testing.Run;
 
 /**
@@ -28,7 +28,7 @@ final class RelayedFrames implements FrameSource {
     }
 
     /** @param refusal why the kernel refused live frames */
-    static RelayedFrames open(BpfProgram program, int frameBytes, BpfException refusal) {
+    static RelayedFrames open(BpfProgram program, int frameBytes, KernelException refusal) {
         Run.command("ip", "link", "add", NEAR, "type", "veth", "peer", "name", FAR);
         BpfLink link = null;
         try {

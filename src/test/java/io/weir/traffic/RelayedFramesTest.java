@@ -5,15 +5,15 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.lab.Await;
-import io.weir.libbpf.BpfException;
-import io.weir.libbpf.BpfLink;
-import io.weir.libbpf.BpfMap;
-import io.weir.libbpf.BpfObject;
-import io.weir.libbpf.BpfProgram;
-import io.weir.libbpf.Errno;
-import io.weir.libbpf.Interfaces;
-import io.weir.libbpf.NetworkNamespace;
-import io.weir.libbpf.Xdp;
+import io.weir.linux.Errno;
+import io.weir.linux.KernelException;
+import io.weir.linux.NetworkNamespace;
+import io.weir.linux.bpf.BpfLink;
+import io.weir.linux.bpf.BpfMap;
+import io.weir.linux.bpf.BpfObject;
+import io.weir.linux.bpf.BpfProgram;
+import io.weir.linux.bpf.Xdp;
+import io.weir.linux.net.Interfaces;
 import io.weir.testing.Clang;
 import io.weir.testing.LabTest;
 import io.weir.testing.Namespaces;
@@ -89,7 +89,7 @@ class RelayedFramesTest {
     }
 
     private static String send(BpfProgram program) {
-        try (FrameSource source = RelayedFrames.open(program, 60, new BpfException("live frames", Errno.EPERM))) {
+        try (FrameSource source = RelayedFrames.open(program, 60, new KernelException("live frames", Errno.EPERM))) {
             source.send(FRAMES);
             return source.way();
         }

@@ -4,6 +4,8 @@ import io.weir.admin.ManagedNode;
 import io.weir.admin.Refusal;
 import io.weir.admin.views.Views;
 import io.weir.admin.views.Views.ProxyView;
+import io.weir.config.setup.BackendDraft;
+import io.weir.config.setup.TunnelPath;
 import io.weir.engine.Snapshot;
 import io.weir.model.Group;
 import io.weir.model.Heap;
@@ -12,8 +14,6 @@ import io.weir.model.MappedList;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import io.weir.model.SourceRoute.Source;
-import io.weir.setup.BackendDraft;
-import io.weir.setup.TunnelPath;
 import java.util.List;
 import java.util.Optional;
 

@@ -2,7 +2,7 @@ package io.weir.admin.routes;
 
 import io.weir.admin.ManagedNode;
 import io.weir.admin.routes.Route.Method;
-import io.weir.revision.Author;
+import io.weir.cluster.revision.Author;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

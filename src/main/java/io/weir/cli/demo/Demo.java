@@ -1,7 +1,7 @@
 package io.weir.cli.demo;
 
-import io.weir.files.LockFile;
-import io.weir.files.OwnFiles;
+import io.weir.linux.files.LockFile;
+import io.weir.linux.files.OwnFiles;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;

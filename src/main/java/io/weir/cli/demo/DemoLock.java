@@ -1,6 +1,6 @@
 package io.weir.cli.demo;
 
-import io.weir.files.LockFile;
+import io.weir.linux.files.LockFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.OverlappingFileLockException;

@@ -1,6 +1,6 @@
 package io.weir.cli.render;
 
-import io.weir.cli.Version;
+import io.weir.node.Version;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;

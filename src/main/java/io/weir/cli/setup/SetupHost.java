@@ -2,13 +2,13 @@ package io.weir.cli.setup;
 
 import io.weir.cli.CommandFailure;
 import io.weir.cli.ExitCode;
-import io.weir.files.OwnFiles;
-import io.weir.libbpf.Interfaces;
-import io.weir.libbpf.OwnAddresses;
-import io.weir.libbpf.RoutingTable;
+import io.weir.config.setup.Network;
+import io.weir.linux.files.OwnFiles;
+import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.OwnAddresses;
+import io.weir.linux.net.RoutingTable;
 import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
-import io.weir.setup.Network;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

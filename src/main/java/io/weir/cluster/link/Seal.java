@@ -1,6 +1,6 @@
 package io.weir.cluster.link;
 
-import io.weir.libbpf.NativeGcm;
+import io.weir.linux.NativeGcm;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import javax.crypto.Cipher;

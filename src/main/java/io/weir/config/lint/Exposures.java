@@ -4,7 +4,7 @@ import io.weir.config.edn.Finding;
 import io.weir.config.edn.Findings;
 import io.weir.config.edn.Lines;
 import io.weir.config.edn.Paths;
-import io.weir.files.FileAccess;
+import io.weir.linux.files.FileAccess;
 import io.weir.model.AccessLog;
 import io.weir.model.AdminApi;
 import io.weir.model.Cidr;

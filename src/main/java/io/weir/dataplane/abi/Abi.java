@@ -1,6 +1,6 @@
 package io.weir.dataplane.abi;
 
-import io.weir.libbpf.Btf;
+import io.weir.linux.bpf.Btf;
 
 /**
  * The Java side of {@code bpf/abi/abi.h}. Each struct that Java reads or writes has a class with the fields that it uses, grouped by

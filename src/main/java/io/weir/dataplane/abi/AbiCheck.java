@@ -1,7 +1,7 @@
 package io.weir.dataplane.abi;
 
 import io.weir.engine.DataplaneException;
-import io.weir.libbpf.Btf;
+import io.weir.linux.bpf.Btf;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;

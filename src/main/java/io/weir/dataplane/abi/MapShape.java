@@ -1,6 +1,6 @@
 package io.weir.dataplane.abi;
 
-import io.weir.libbpf.Btf;
+import io.weir.linux.bpf.Btf;
 import java.util.List;
 
 /** The maps of {@code bpf/abi/maps.h}: their names, which their pins have too, and their shapes as they were compiled. */

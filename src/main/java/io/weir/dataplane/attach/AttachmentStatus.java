@@ -4,9 +4,9 @@ import io.weir.dataplane.host.HostLinks;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.image.Dataplane.Attachment;
 import io.weir.engine.image.Image;
-import io.weir.libbpf.BpfException;
-import io.weir.libbpf.NetworkLink;
-import io.weir.libbpf.TcDirection;
+import io.weir.linux.KernelException;
+import io.weir.linux.bpf.TcDirection;
+import io.weir.linux.net.NetworkLink;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -111,7 +111,7 @@ final class AttachmentStatus {
                     .filter(link -> !link.isUp())
                     .map(NetworkLink::name)
                     .collect(Collectors.toSet());
-        } catch (BpfException | DataplaneException failed) {
+        } catch (KernelException | DataplaneException failed) {
             LOG.warn(
                     "the state of interfaces, and who sees packets before weir, is not known: {}", failed.getMessage());
         }

@@ -8,14 +8,14 @@ import io.weir.dataplane.maps.BpfObjects;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.image.Dataplane.Attachment;
 import io.weir.engine.image.Image;
-import io.weir.libbpf.BpfException;
-import io.weir.libbpf.BpfLink;
-import io.weir.libbpf.BpfProgram;
-import io.weir.libbpf.Errno;
-import io.weir.libbpf.Interfaces;
-import io.weir.libbpf.NetworkLink;
-import io.weir.libbpf.TcDirection;
-import io.weir.libbpf.Xdp;
+import io.weir.linux.Errno;
+import io.weir.linux.KernelException;
+import io.weir.linux.bpf.BpfLink;
+import io.weir.linux.bpf.BpfProgram;
+import io.weir.linux.bpf.TcDirection;
+import io.weir.linux.bpf.Xdp;
+import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkLink;
 import io.weir.model.Settings.XdpMode;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -244,7 +244,7 @@ public final class Attachments {
         try {
             linkBelow(host, link, wanted.mode());
             return wanted;
-        } catch (BpfException refused) {
+        } catch (KernelException refused) {
             Attachment tc = ModeChoice.refused(Interfaces.driver(link.name()), refused.errorName());
             boolean isAsked = mode != XdpMode.AUTO;
             if (isAsked) {

@@ -2,12 +2,12 @@ package io.weir.dataplane.attach;
 
 import io.weir.dataplane.abi.AbiCheck;
 import io.weir.dataplane.abi.ObjectFiles;
-import io.weir.libbpf.BpfException;
-import io.weir.libbpf.BpfLink;
-import io.weir.libbpf.BpfMap;
-import io.weir.libbpf.BpfObject;
-import io.weir.libbpf.BpfProgram;
-import io.weir.libbpf.Btf;
+import io.weir.linux.KernelException;
+import io.weir.linux.bpf.BpfLink;
+import io.weir.linux.bpf.BpfMap;
+import io.weir.linux.bpf.BpfObject;
+import io.weir.linux.bpf.BpfProgram;
+import io.weir.linux.bpf.Btf;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -41,7 +41,7 @@ public final class LostFrames implements AutoCloseable {
             object.load();
             lost.attach(object, "weir_lost", "xdp_devmap_xmit");
             lost.attach(object, "weir_refused", "xdp_redirect_err");
-        } catch (BpfException refused) {
+        } catch (KernelException refused) {
             lost.close();
             LOG.warn("frames that a card does not take from XDP are not counted: {}", refused.getMessage());
         }

@@ -5,9 +5,9 @@ import io.weir.dataplane.host.KernelErrors;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.image.Dataplane.Attachment;
-import io.weir.libbpf.BpfException;
-import io.weir.libbpf.Interfaces;
-import io.weir.libbpf.NetworkLink;
+import io.weir.linux.KernelException;
+import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkLink;
 import io.weir.model.Settings.XdpMode;
 import java.util.List;
 import java.util.Locale;
@@ -109,7 +109,7 @@ public final class ModeChoice {
         try {
             objects.program(program);
             return chosen;
-        } catch (BpfException refused) {
+        } catch (KernelException refused) {
             LOG.warn(
                     "no XDP on {}: {}",
                     link.name(),

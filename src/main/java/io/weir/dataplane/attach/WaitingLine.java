@@ -7,11 +7,11 @@ import io.weir.dataplane.host.KernelErrors;
 import io.weir.dataplane.host.WaitingInterfaces;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.dataplane.maps.DelayedBinding;
-import io.weir.libbpf.BpfException;
-import io.weir.libbpf.Interfaces;
-import io.weir.libbpf.SlowPair;
-import io.weir.libbpf.TcDirection;
-import io.weir.libbpf.TcFilter;
+import io.weir.linux.KernelException;
+import io.weir.linux.bpf.TcDirection;
+import io.weir.linux.bpf.TcFilter;
+import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.SlowPair;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import org.slf4j.Logger;
@@ -84,7 +84,7 @@ public final class WaitingLine {
             TcFilter.createClsact(pair.second());
             TcHook.filter(pair.second(), TcDirection.INGRESS).attach(objects.program(use.program));
             announce(pair.first());
-        } catch (BpfException refused) {
+        } catch (KernelException refused) {
             announce(0);
             LOG.warn("{}: {}", use.without, KernelErrors.translate(refused).getMessage());
         }

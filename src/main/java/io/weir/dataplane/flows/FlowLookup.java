@@ -6,7 +6,7 @@ import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.abi.StoredFlow;
-import io.weir.libbpf.BpfMap;
+import io.weir.linux.bpf.BpfMap;
 import io.weir.model.Flow;
 import io.weir.model.Protocol;
 import java.lang.foreign.Arena;

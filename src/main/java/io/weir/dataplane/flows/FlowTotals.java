@@ -2,7 +2,7 @@ package io.weir.dataplane.flows;
 
 import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.StoredFlow;
-import io.weir.libbpf.BpfMap;
+import io.weir.linux.bpf.BpfMap;
 import io.weir.model.Flow;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;

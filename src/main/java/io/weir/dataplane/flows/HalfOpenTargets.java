@@ -2,7 +2,7 @@ package io.weir.dataplane.flows;
 
 import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.maps.Counters;
-import io.weir.libbpf.BpfMap;
+import io.weir.linux.bpf.BpfMap;
 import io.weir.stats.DataPathCounts.Place;
 import java.util.HashMap;
 import java.util.Map;

@@ -5,15 +5,15 @@ import io.weir.dataplane.abi.Addresses;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.PoolAbi.Persistence;
 import io.weir.dataplane.abi.PoolAbi.PersistenceKey;
-import io.weir.libbpf.BpfException;
-import io.weir.libbpf.BpfMap;
-import io.weir.libbpf.Errno;
+import io.weir.flow.persistence.PersistenceEntry;
+import io.weir.flow.persistence.PersistenceEntry.Key;
+import io.weir.flow.persistence.PersistenceTable;
+import io.weir.linux.Errno;
+import io.weir.linux.KernelException;
+import io.weir.linux.bpf.BpfMap;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
-import io.weir.persistence.PersistenceEntry;
-import io.weir.persistence.PersistenceEntry.Key;
-import io.weir.persistence.PersistenceTable;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -115,7 +115,7 @@ public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock)
         Persistence.CHANGED.set(value, changed);
         try {
             map.update(key, value);
-        } catch (BpfException refused) {
+        } catch (KernelException refused) {
             if (refused.category() != Errno.Category.FULL) {
                 throw refused;
             }

@@ -10,7 +10,7 @@ import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.ServiceAbi;
 import io.weir.dataplane.abi.StoredFlow;
 import io.weir.dataplane.maps.BpfObjects;
-import io.weir.libbpf.BpfMap;
+import io.weir.linux.bpf.BpfMap;
 import io.weir.model.Protocol;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;

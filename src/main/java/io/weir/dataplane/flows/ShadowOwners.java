@@ -1,7 +1,7 @@
 package io.weir.dataplane.flows;
 
 import io.weir.dataplane.abi.OrderAbi;
-import io.weir.libbpf.BpfMap;
+import io.weir.linux.bpf.BpfMap;
 import io.weir.model.NodeId;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;

@@ -4,7 +4,7 @@ import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.OrderAbi;
 import io.weir.dataplane.maps.TargetTable;
-import io.weir.libbpf.BpfMap;
+import io.weir.linux.bpf.BpfMap;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import java.lang.foreign.Arena;

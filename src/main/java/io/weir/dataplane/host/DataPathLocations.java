@@ -1,8 +1,8 @@
 package io.weir.dataplane.host;
 
 import io.weir.engine.DataplaneException;
-import io.weir.libbpf.NetworkNamespace;
-import io.weir.libbpf.Pins;
+import io.weir.linux.NetworkNamespace;
+import io.weir.linux.bpf.Pins;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

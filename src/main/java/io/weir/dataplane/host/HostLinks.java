@@ -1,9 +1,9 @@
 package io.weir.dataplane.host;
 
 import io.weir.dataplane.abi.NodeAbi;
-import io.weir.libbpf.Interfaces;
-import io.weir.libbpf.NetworkLink;
-import io.weir.libbpf.XdpFeatures;
+import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkLink;
+import io.weir.linux.net.XdpFeatures;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;

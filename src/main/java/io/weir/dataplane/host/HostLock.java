@@ -1,8 +1,8 @@
 package io.weir.dataplane.host;
 
 import io.weir.engine.DataplaneException;
-import io.weir.files.LockFile;
-import io.weir.files.OwnFiles;
+import io.weir.linux.files.LockFile;
+import io.weir.linux.files.OwnFiles;
 import java.io.IOException;
 import java.util.function.Supplier;
 

@@ -1,10 +1,10 @@
 package io.weir.dataplane.host;
 
 import io.weir.engine.DataplaneException;
-import io.weir.files.OwnFiles;
-import io.weir.libbpf.BpfLink;
-import io.weir.libbpf.NetworkNamespace;
-import io.weir.libbpf.Pins;
+import io.weir.linux.NetworkNamespace;
+import io.weir.linux.bpf.BpfLink;
+import io.weir.linux.bpf.Pins;
+import io.weir.linux.files.OwnFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

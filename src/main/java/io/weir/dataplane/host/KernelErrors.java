@@ -1,8 +1,8 @@
 package io.weir.dataplane.host;
 
 import io.weir.engine.DataplaneException;
-import io.weir.libbpf.BpfException;
-import io.weir.libbpf.Errno;
+import io.weir.linux.Errno;
+import io.weir.linux.KernelException;
 import java.util.function.Supplier;
 
 /** Converts errors of the kernel to those of the engine's port. */
@@ -10,20 +10,20 @@ public final class KernelErrors {
 
     private KernelErrors() {}
 
-    /** @throws DataplaneException if the work throws a {@link BpfException}; with its errno and what to do */
+    /** @throws DataplaneException if the work throws a {@link KernelException}; with its errno and what to do */
     public static <T> T translate(Supplier<T> work) {
         try {
             return work.get();
-        } catch (BpfException refused) {
+        } catch (KernelException refused) {
             throw translate(refused);
         }
     }
 
-    public static DataplaneException translate(BpfException refused) {
+    public static DataplaneException translate(KernelException refused) {
         return translate(KernelNeeds.ofThisHost(), refused);
     }
 
-    static DataplaneException translate(KernelNeeds needs, BpfException refused) {
+    static DataplaneException translate(KernelNeeds needs, KernelException refused) {
         return needs.unmet(refused)
                 .map(unmet -> new DataplaneException(unmet + "; " + refused.getMessage(), Errno.EOPNOTSUPP, refused))
                 .orElseGet(() -> {

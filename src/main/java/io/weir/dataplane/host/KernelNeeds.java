@@ -1,8 +1,8 @@
 package io.weir.dataplane.host;
 
-import io.weir.libbpf.BpfException;
-import io.weir.libbpf.Errno;
-import io.weir.libbpf.PermissionAdvice;
+import io.weir.linux.Errno;
+import io.weir.linux.KernelException;
+import io.weir.linux.PermissionAdvice;
 import java.util.Optional;
 
 /**
@@ -27,7 +27,7 @@ public record KernelNeeds(KernelVersion version, String architecture) {
     }
 
     /** The missing feature and what to do. Empty if the refusal has another reason. */
-    public Optional<String> unmet(BpfException refused) {
+    public Optional<String> unmet(KernelException refused) {
         if (!isAboutTheKernel(refused)) {
             return Optional.empty();
         }
@@ -37,7 +37,7 @@ public record KernelNeeds(KernelVersion version, String architecture) {
     }
 
     /** Without CAP_PERFMON, every kernel's verifier refuses the programs. */
-    private Optional<String> refusedProgram(BpfException refused) {
+    private Optional<String> refusedProgram(KernelException refused) {
         return refused.program()
                 .filter(_ -> PermissionAdvice.hasCapabilities())
                 .map(program -> "this kernel, " + version + ", refuses the program " + program + " ("
@@ -59,7 +59,7 @@ public record KernelNeeds(KernelVersion version, String architecture) {
     }
 
     /** Whether the kernel's version may be the reason, and not missing privileges, missing memory or another program. */
-    private static boolean isAboutTheKernel(BpfException refused) {
+    private static boolean isAboutTheKernel(KernelException refused) {
         return refused.errno() != Errno.EPERM
                 && switch (refused.category()) {
                     case NO_MEMORY, BUSY, EXISTS -> false;

@@ -2,8 +2,8 @@ package io.weir.dataplane.host;
 
 import io.weir.dataplane.abi.AbiCheck;
 import io.weir.engine.DataplaneException;
-import io.weir.files.OwnFiles;
-import io.weir.libbpf.BpfMap;
+import io.weir.linux.bpf.BpfMap;
+import io.weir.linux.files.OwnFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

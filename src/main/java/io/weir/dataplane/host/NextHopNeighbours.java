@@ -1,8 +1,8 @@
 package io.weir.dataplane.host;
 
-import io.weir.libbpf.BpfException;
-import io.weir.libbpf.Neighbours;
-import io.weir.libbpf.Neighbours.Entry;
+import io.weir.linux.KernelException;
+import io.weir.linux.net.Neighbours;
+import io.weir.linux.net.Neighbours.Entry;
 import io.weir.model.IpAddress;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -104,7 +104,7 @@ public final class NextHopNeighbours {
             } else if (entry.confirmed().orElse(0) > MAX_AGE_SECONDS) {
                 table.confirm(hop.interfaceIndex(), hop.address().bytes(), PROTOCOL);
             }
-        } catch (BpfException failed) {
+        } catch (KernelException failed) {
             // An interface that has just gone, or one without IPv6. Packets still find the neighbour by the kernel.
             if (refused.add(hop)) {
                 LOG.debug("{} on interface {}: {}", hop.address(), hop.interfaceIndex(), failed.getMessage());
@@ -115,7 +115,7 @@ public final class NextHopNeighbours {
     private static void release(Neighbours table, NextHop hop) {
         try {
             table.release(hop.interfaceIndex(), hop.address().bytes(), PROTOCOL);
-        } catch (BpfException gone) {
+        } catch (KernelException gone) {
             LOG.debug("{} on interface {}: {}", hop.address(), hop.interfaceIndex(), gone.getMessage());
         }
     }

@@ -1,8 +1,8 @@
 package io.weir.dataplane.host;
 
 import io.weir.engine.DataplaneException;
-import io.weir.libbpf.Errno;
-import io.weir.libbpf.Interfaces;
+import io.weir.linux.Errno;
+import io.weir.linux.net.Interfaces;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

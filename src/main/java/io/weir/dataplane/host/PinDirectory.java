@@ -1,11 +1,11 @@
 package io.weir.dataplane.host;
 
 import io.weir.engine.DataplaneException;
-import io.weir.files.OwnFiles;
-import io.weir.libbpf.BpfException;
-import io.weir.libbpf.BpfLink;
-import io.weir.libbpf.Errno;
-import io.weir.libbpf.Pins;
+import io.weir.linux.Errno;
+import io.weir.linux.KernelException;
+import io.weir.linux.bpf.BpfLink;
+import io.weir.linux.bpf.Pins;
+import io.weir.linux.files.OwnFiles;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -198,7 +198,7 @@ public final class PinDirectory {
         }
         try (BpfLink pinned = BpfLink.open(link)) {
             pinned.detach();
-        } catch (BpfException gone) {
+        } catch (KernelException gone) {
             if (gone.errno() != Errno.ENOLINK) {
                 throw gone;
             }

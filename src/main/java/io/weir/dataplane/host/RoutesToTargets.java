@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.dataplane.host;
 
-import io.weir.libbpf.Interfaces;
-import io.weir.libbpf.OwnAddresses;
-import io.weir.libbpf.RoutingTable;
+import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.OwnAddresses;
+import io.weir.linux.net.RoutingTable;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;

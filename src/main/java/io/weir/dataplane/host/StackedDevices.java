@@ -1,8 +1,8 @@
 package io.weir.dataplane.host;
 
 import io.weir.engine.DataplaneException;
-import io.weir.libbpf.Interfaces;
-import io.weir.libbpf.NetworkLink;
+import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkLink;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.HashSet;

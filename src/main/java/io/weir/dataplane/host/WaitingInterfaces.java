@@ -1,7 +1,7 @@
 package io.weir.dataplane.host;
 
-import io.weir.libbpf.Interfaces;
-import io.weir.libbpf.SlowPair;
+import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.SlowPair;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Stream;

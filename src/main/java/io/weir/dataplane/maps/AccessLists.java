@@ -8,7 +8,7 @@ import io.weir.dataplane.abi.Addresses;
 import io.weir.dataplane.abi.Field;
 import io.weir.dataplane.abi.PoolAbi;
 import io.weir.engine.image.AccessList;
-import io.weir.libbpf.BpfMap;
+import io.weir.linux.bpf.BpfMap;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;

@@ -4,14 +4,14 @@ import io.weir.dataplane.abi.AbiCheck;
 import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.host.KernelNeeds;
-import io.weir.libbpf.BpfException;
-import io.weir.libbpf.BpfMap;
-import io.weir.libbpf.BpfObject;
-import io.weir.libbpf.BpfProgram;
-import io.weir.libbpf.Btf;
-import io.weir.libbpf.Errno;
-import io.weir.libbpf.ObjectMap;
-import io.weir.libbpf.TestRun;
+import io.weir.linux.Errno;
+import io.weir.linux.KernelException;
+import io.weir.linux.bpf.BpfMap;
+import io.weir.linux.bpf.BpfObject;
+import io.weir.linux.bpf.BpfProgram;
+import io.weir.linux.bpf.Btf;
+import io.weir.linux.bpf.ObjectMap;
+import io.weir.linux.bpf.TestRun;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -83,7 +83,7 @@ public final class BpfObjects implements AutoCloseable {
     /**
      * Loads all objects with maps of their own.
      *
-     * @throws BpfException with the verifier's text if the kernel refuses
+     * @throws KernelException with the verifier's text if the kernel refuses
      * @throws io.weir.engine.DataplaneException if an object is of another ABI
      */
     public static BpfObjects load(ObjectFiles files, Sizes sizes) {
@@ -125,7 +125,7 @@ public final class BpfObjects implements AutoCloseable {
     /**
      * Waits for the programs that every host needs.
      *
-     * @throws BpfException with the verifier's text if the kernel refuses one
+     * @throws KernelException with the verifier's text if the kernel refuses one
      */
     public void awaitPrograms() {
         alwaysNeeded().forEach(this::program);
@@ -156,13 +156,13 @@ public final class BpfObjects implements AutoCloseable {
     /**
      * The program with this name. Closed with this object.
      *
-     * @throws BpfException with the verifier's text if the program is loaded now and the kernel refuses it
+     * @throws KernelException with the verifier's text if the program is loaded now and the kernel refuses it
      * @throws IllegalStateException if this is closed: a program loaded then would have maps of its own, which nobody fills
      */
     public synchronized BpfProgram program(String name) {
         try {
             return verification(name).program();
-        } catch (BpfException refused) {
+        } catch (KernelException refused) {
             programs.remove(name); // memory may be there the next time
             throw refused;
         }
@@ -171,13 +171,13 @@ public final class BpfObjects implements AutoCloseable {
     /**
      * Loads a program, and tells why this kernel will never run it, with what to do. It is not offered to the kernel again.
      *
-     * @throws BpfException if it fails for another reason, such as missing memory
+     * @throws KernelException if it fails for another reason, such as missing memory
      */
     public synchronized Optional<String> refusal(String name) {
         if (!refusals.containsKey(name)) {
             try {
                 program(name);
-            } catch (BpfException refused) {
+            } catch (KernelException refused) {
                 refusals.put(name, KernelNeeds.ofThisHost().unmet(refused).orElseThrow(() -> refused));
                 LOG.debug("{}", refused.getMessage());
             }
@@ -208,7 +208,7 @@ public final class BpfObjects implements AutoCloseable {
     /**
      * Starts the timer for expiry. Needed after every load, because the timer keeps the old program.
      *
-     * @throws BpfException if the kernel does not start it
+     * @throws KernelException if the kernel does not start it
      */
     public void startExpiry() {
         BpfProgram program = program(EXPIRE);
@@ -243,7 +243,7 @@ public final class BpfObjects implements AutoCloseable {
         byte[] elf = Objects.requireNonNull(files.elf().get(name));
         try {
             return load(name, elf, wanted, take);
-        } catch (BpfException refused) {
+        } catch (KernelException refused) {
             if (refused.errno() != Errno.EINVAL || !name.equals(XDP_OBJECT)) {
                 throw refused;
             }

@@ -4,7 +4,7 @@ package io.weir.dataplane.maps;
 import io.weir.dataplane.abi.Addresses;
 import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.Tunnel;
-import io.weir.libbpf.BpfMap;
+import io.weir.linux.bpf.BpfMap;
 import io.weir.model.DirectReturn;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;

@@ -5,7 +5,7 @@ import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.VipFilter;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Write;
-import io.weir.libbpf.BpfMap;
+import io.weir.linux.bpf.BpfMap;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;

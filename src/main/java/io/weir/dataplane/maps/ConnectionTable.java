@@ -2,7 +2,7 @@ package io.weir.dataplane.maps;
 
 import io.weir.dataplane.abi.DiagnosisAbi;
 import io.weir.dataplane.abi.TargetAbi;
-import io.weir.libbpf.BpfMap;
+import io.weir.linux.bpf.BpfMap;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;

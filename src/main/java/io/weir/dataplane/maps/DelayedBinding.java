@@ -3,7 +3,7 @@ package io.weir.dataplane.maps;
 import io.weir.dataplane.abi.Field;
 import io.weir.dataplane.abi.Layout;
 import io.weir.dataplane.abi.MapShape;
-import io.weir.libbpf.BpfMap;
+import io.weir.linux.bpf.BpfMap;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.security.SecureRandom;
@@ -28,7 +28,7 @@ public final class DelayedBinding {
      * targets of another name. The program of an earlier version cannot stay, because the scratch memory may have changed.
      *
      * @return why the kernel refuses the program
-     * @throws io.weir.libbpf.BpfException if loading fails for another reason
+     * @throws io.weir.linux.KernelException if loading fails for another reason
      */
     public static Optional<String> start(BpfObjects objects) {
         BpfMap map = objects.map(MapShape.HELLO_STATE);

@@ -1,7 +1,7 @@
 package io.weir.dataplane.maps;
 
-import io.weir.libbpf.BpfException;
-import io.weir.libbpf.Errno;
+import io.weir.linux.Errno;
+import io.weir.linux.KernelException;
 import java.util.Set;
 import java.util.function.IntSupplier;
 import java.util.function.LongConsumer;
@@ -25,7 +25,7 @@ final class ExpiryTimer {
      *
      * @param arm runs the program and returns its errno, 0 if the timer runs
      * @param pause waits for a number of nanoseconds
-     * @throws BpfException with the last errno
+     * @throws KernelException with the last errno
      */
     static void start(IntSupplier arm, LongConsumer pause) {
         int error = arm.getAsInt();
@@ -34,7 +34,7 @@ final class ExpiryTimer {
             error = arm.getAsInt();
         }
         if (error != 0) {
-            throw new BpfException("starting the expiry timer", error);
+            throw new KernelException("starting the expiry timer", error);
         }
     }
 }

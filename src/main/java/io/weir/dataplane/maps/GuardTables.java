@@ -4,7 +4,7 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 
 import io.weir.dataplane.abi.Addresses;
 import io.weir.dataplane.abi.NodeAbi;
-import io.weir.libbpf.BpfMap;
+import io.weir.linux.bpf.BpfMap;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import java.lang.foreign.Arena;

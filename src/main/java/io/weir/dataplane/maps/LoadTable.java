@@ -2,8 +2,8 @@
 package io.weir.dataplane.maps;
 
 import io.weir.dataplane.abi.PoolAbi;
-import io.weir.libbpf.BpfMap;
-import io.weir.libbpf.MappedArray;
+import io.weir.linux.bpf.BpfMap;
+import io.weir.linux.bpf.MappedArray;
 import io.weir.stats.TargetLoads;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.weir.dataplane.maps;
 
 import io.weir.engine.image.Image;
-import io.weir.libbpf.MappedArray;
+import io.weir.linux.bpf.MappedArray;
 import java.nio.ShortBuffer;
 import java.util.Arrays;
 import java.util.BitSet;

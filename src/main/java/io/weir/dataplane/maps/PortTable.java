@@ -1,8 +1,8 @@
 package io.weir.dataplane.maps;
 
 import io.weir.dataplane.abi.ServiceAbi;
-import io.weir.libbpf.BpfMap;
-import io.weir.libbpf.MappedArray;
+import io.weir.linux.bpf.BpfMap;
+import io.weir.linux.bpf.MappedArray;
 import java.util.HashMap;
 import java.util.Map;
 

@@ -4,7 +4,7 @@ package io.weir.dataplane.maps;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
 import io.weir.dataplane.abi.NodeAbi.RetiringLink;
-import io.weir.libbpf.BpfMap;
+import io.weir.linux.bpf.BpfMap;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.HashMap;

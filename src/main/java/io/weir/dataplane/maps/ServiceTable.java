@@ -6,7 +6,7 @@ import io.weir.dataplane.abi.ServiceAbi;
 import io.weir.engine.image.AccessList;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.ServiceOptions;
-import io.weir.libbpf.BpfMap;
+import io.weir.linux.bpf.BpfMap;
 import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
 import io.weir.model.Protocol;

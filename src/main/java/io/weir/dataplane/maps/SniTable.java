@@ -4,7 +4,7 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 
 import io.weir.dataplane.abi.ServiceAbi;
 import io.weir.engine.image.Image;
-import io.weir.libbpf.BpfMap;
+import io.weir.linux.bpf.BpfMap;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.HashMap;

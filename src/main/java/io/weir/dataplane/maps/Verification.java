@@ -1,6 +1,6 @@
 package io.weir.dataplane.maps;
 
-import io.weir.libbpf.BpfProgram;
+import io.weir.linux.bpf.BpfProgram;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;

@@ -2,10 +2,10 @@ package io.weir.dataplane.upgrade;
 
 import io.weir.dataplane.abi.Layout;
 import io.weir.engine.DataplaneException;
-import io.weir.libbpf.BpfException;
-import io.weir.libbpf.BpfMap;
-import io.weir.libbpf.Btf;
-import io.weir.libbpf.Errno;
+import io.weir.linux.Errno;
+import io.weir.linux.KernelException;
+import io.weir.linux.bpf.BpfMap;
+import io.weir.linux.bpf.Btf;
 
 /** The structs in the maps of another version, as the kernel knows them. */
 final class EarlierTypes {
@@ -37,7 +37,7 @@ final class EarlierTypes {
     static Btf of(BpfMap map) {
         try {
             return Btf.ofKernel(map.info().btfId());
-        } catch (BpfException refused) {
+        } catch (KernelException refused) {
             if (refused.errno() != Errno.EPERM) {
                 throw refused;
             }

@@ -12,7 +12,7 @@ import io.weir.dataplane.host.MapSets;
 import io.weir.dataplane.host.OwnedInterfaces;
 import io.weir.dataplane.host.PinDirectory;
 import io.weir.dataplane.maps.BpfObjects;
-import io.weir.libbpf.BpfMap;
+import io.weir.linux.bpf.BpfMap;
 import io.weir.model.Settings;
 import java.util.ArrayList;
 import java.util.HashMap;

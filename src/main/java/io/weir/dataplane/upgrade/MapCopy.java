@@ -5,12 +5,12 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG_UNALIGNED;
 
 import io.weir.dataplane.abi.Layout;
-import io.weir.libbpf.BpfException;
-import io.weir.libbpf.BpfMap;
-import io.weir.libbpf.Btf;
-import io.weir.libbpf.Cpus;
-import io.weir.libbpf.Errno;
-import io.weir.libbpf.MapInfo;
+import io.weir.linux.Errno;
+import io.weir.linux.KernelException;
+import io.weir.linux.bpf.BpfMap;
+import io.weir.linux.bpf.Btf;
+import io.weir.linux.bpf.Cpus;
+import io.weir.linux.bpf.MapInfo;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.Optional;
@@ -126,7 +126,7 @@ final class MapCopy {
         try {
             to.updateAll(batchKeys, batchValues, count);
             return 0;
-        } catch (BpfException refused) {
+        } catch (KernelException refused) {
             if (!isFull(refused)) {
                 throw refused;
             }
@@ -162,7 +162,7 @@ final class MapCopy {
         try {
             to.update(key, value, to.info().array() ? BpfMap.ANY : BpfMap.NO_EXIST);
             return true;
-        } catch (BpfException refused) {
+        } catch (KernelException refused) {
             if (refused.category() == Errno.Category.EXISTS) {
                 return true;
             }
@@ -173,7 +173,7 @@ final class MapCopy {
         }
     }
 
-    private static boolean isFull(BpfException refused) {
+    private static boolean isFull(KernelException refused) {
         return refused.category() == Errno.Category.FULL || refused.category() == Errno.Category.NO_MEMORY;
     }
 

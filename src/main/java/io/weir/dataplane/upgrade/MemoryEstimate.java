@@ -3,8 +3,8 @@ package io.weir.dataplane.upgrade;
 import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.dataplane.maps.PortIndex;
-import io.weir.libbpf.BpfMap;
-import io.weir.libbpf.MapInfo;
+import io.weir.linux.bpf.BpfMap;
+import io.weir.linux.bpf.MapInfo;
 
 /**
  * Estimates the kernel memory of the tables. A hash map needs 48 bytes for each element besides key and value, and 16 bytes for

@@ -7,7 +7,7 @@ import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.Layout;
 import io.weir.dataplane.abi.MapShape;
-import io.weir.libbpf.BpfMap;
+import io.weir.linux.bpf.BpfMap;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import java.lang.foreign.Arena;

@@ -10,7 +10,7 @@ import io.weir.dataplane.flows.FlowTable;
 import io.weir.dataplane.flows.FlowTotals;
 import io.weir.dataplane.host.MapSets;
 import io.weir.engine.DataplaneException;
-import io.weir.libbpf.BpfMap;
+import io.weir.linux.bpf.BpfMap;
 import io.weir.model.Flow;
 import io.weir.model.Protocol;
 import java.lang.foreign.Arena;

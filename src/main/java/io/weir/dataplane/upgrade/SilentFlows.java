@@ -3,7 +3,7 @@ package io.weir.dataplane.upgrade;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.maps.Counters;
 import io.weir.dataplane.maps.SettingsTable;
-import io.weir.libbpf.BpfMap;
+import io.weir.linux.bpf.BpfMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;

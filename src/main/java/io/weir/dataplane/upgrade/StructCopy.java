@@ -2,7 +2,7 @@ package io.weir.dataplane.upgrade;
 
 import io.weir.dataplane.abi.Field;
 import io.weir.dataplane.abi.Layout;
-import io.weir.libbpf.Btf;
+import io.weir.linux.bpf.Btf;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteOrder;
 import java.util.ArrayList;

@@ -14,7 +14,7 @@ import io.weir.dataplane.maps.HostTables;
 import io.weir.dataplane.maps.PortIndex;
 import io.weir.dataplane.maps.SettingsTable;
 import io.weir.engine.DataplaneException;
-import io.weir.libbpf.BpfMap;
+import io.weir.linux.bpf.BpfMap;
 import io.weir.model.Plural;
 import io.weir.model.Settings;
 import java.util.ArrayList;

@@ -343,7 +343,7 @@ class ContractTest {
     @ParameterizedTest
     @MethodSource("examples")
     void the_schema_of_configurations_takes_the_examples(Path file) {
-        JsonNode json = Json.node(new io.weir.reload.FileCodec().tree(io.weir.config.ConfigFile.load(file)));
+        JsonNode json = Json.node(new io.weir.node.reload.FileCodec().tree(io.weir.config.ConfigFile.load(file)));
         ObjectNode schema = MAPPER.createObjectNode().put("$ref", "#/components/schemas/Configuration");
         contract.assertFits(schema, json, file.toString());
     }

@@ -10,7 +10,7 @@ import io.weir.admin.routes.Shape;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.Desired;
-import io.weir.reload.FileCodec;
+import io.weir.node.reload.FileCodec;
 import io.weir.testing.Seed;
 import java.io.IOException;
 import java.io.UncheckedIOException;

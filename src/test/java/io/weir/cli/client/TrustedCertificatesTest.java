@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.admin.Rig;
 import io.weir.cli.ExitCode;
 import io.weir.cli.FakeCommandServices;
-import io.weir.cli.verbs.Cli;
+import io.weir.cli.commands.Cli;
 import io.weir.config.ConfigFile;
 import io.weir.model.AdminApi;
 import io.weir.testing.Run;

@@ -2,7 +2,7 @@ package io.weir.cli.demo;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.weir.files.LockFile;
+import io.weir.linux.files.LockFile;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;

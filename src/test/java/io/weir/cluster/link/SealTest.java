@@ -2,7 +2,7 @@ package io.weir.cluster.link;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.libbpf.NativeGcm;
+import io.weir.linux.NativeGcm;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.util.Arrays;

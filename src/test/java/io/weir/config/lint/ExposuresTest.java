@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.config.ConfigFile;
 import io.weir.config.edn.Lines;
-import io.weir.files.FileAccess;
+import io.weir.linux.files.FileAccess;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

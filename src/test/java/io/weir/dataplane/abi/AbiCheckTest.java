@@ -3,11 +3,11 @@ package io.weir.dataplane.abi;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.weir.diagnosis.Prediction;
 import io.weir.engine.DataplaneException;
-import io.weir.libbpf.Btf;
+import io.weir.linux.bpf.Btf;
 import io.weir.stats.Failure;
 import io.weir.stats.HelloOutcome;
+import io.weir.stats.diagnosis.Prediction;
 import io.weir.testing.Clang;
 import java.io.IOException;
 import java.io.UncheckedIOException;

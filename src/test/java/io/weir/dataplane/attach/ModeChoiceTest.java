@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.weir.dataplane.host.KernelVersion;
 import io.weir.dataplane.host.LinkName;
-import io.weir.libbpf.Interfaces;
-import io.weir.libbpf.NetworkLink;
+import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkLink;
 import io.weir.model.Settings.XdpMode;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

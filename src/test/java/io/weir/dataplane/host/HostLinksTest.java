@@ -7,9 +7,9 @@ import static io.weir.dataplane.abi.NodeAbi.LINK_UNTAGS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.NodeAbi;
-import io.weir.libbpf.Interfaces;
-import io.weir.libbpf.NetworkLink;
-import io.weir.libbpf.XdpFeatures;
+import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkLink;
+import io.weir.linux.net.XdpFeatures;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

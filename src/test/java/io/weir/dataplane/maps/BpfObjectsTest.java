@@ -8,8 +8,8 @@ import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.abi.Sizes;
 import io.weir.lab.Await;
-import io.weir.libbpf.BpfMap;
-import io.weir.libbpf.MapInfo;
+import io.weir.linux.bpf.BpfMap;
+import io.weir.linux.bpf.MapInfo;
 import io.weir.testing.KernelTest;
 import java.util.List;
 import java.util.Map;
@@ -77,7 +77,7 @@ class BpfObjectsTest {
             packet[12] = 0x08;
             packet[13] = 0x06; // ARP
             assertThat(objects.program(BpfObjects.XDP)
-                            .run(io.weir.libbpf.TestRun.packet(packet))
+                            .run(io.weir.linux.bpf.TestRun.packet(packet))
                             .action())
                     .isEqualTo(2);
         }

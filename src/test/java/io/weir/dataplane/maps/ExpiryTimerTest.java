@@ -3,8 +3,8 @@ package io.weir.dataplane.maps;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.weir.libbpf.BpfException;
-import io.weir.libbpf.Errno;
+import io.weir.linux.Errno;
+import io.weir.linux.KernelException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -37,7 +37,7 @@ class ExpiryTimerTest {
         answers.add(Errno.EPERM);
         assertThatThrownBy(this::start)
                 .isInstanceOfSatisfying(
-                        BpfException.class,
+                        KernelException.class,
                         refused -> assertThat(refused.errno()).isEqualTo(Errno.EPERM))
                 .hasMessageStartingWith("starting the expiry timer failed: EPERM");
         assertThat(attempts).isEqualTo(1);

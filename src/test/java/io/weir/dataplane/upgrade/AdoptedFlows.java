@@ -7,7 +7,7 @@ import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.flows.FlowOrders;
 import io.weir.dataplane.host.MapSets;
 import io.weir.dataplane.maps.BpfObjects;
-import io.weir.libbpf.BpfMap;
+import io.weir.linux.bpf.BpfMap;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;

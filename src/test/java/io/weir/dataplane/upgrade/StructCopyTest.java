@@ -3,7 +3,7 @@ package io.weir.dataplane.upgrade;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.FlowAbi;
-import io.weir.libbpf.Btf;
+import io.weir.linux.bpf.Btf;
 import io.weir.testing.Clang;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;

@@ -22,7 +22,7 @@ import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
 import io.weir.model.Settings;
 import io.weir.model.Subscription;
-import io.weir.outage.EmptyGroups;
+import io.weir.node.problems.EmptyGroups;
 import io.weir.policy.Decision;
 import io.weir.policy.Drain;
 import io.weir.policy.HealthTrack.Status;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.Reason;
 import io.weir.dataplane.flows.ShadowTable;
-import io.weir.libbpf.BpfException;
+import io.weir.linux.KernelException;
 import io.weir.model.IpAddress;
 import io.weir.packet.Counters;
 import io.weir.packet.DataPath;
@@ -150,7 +150,7 @@ class ModelTest {
         DataPath.Passage result;
         try {
             result = path.pass(hook, arrival.side(), arrival.frame(), 0);
-        } catch (BpfException failed) {
+        } catch (KernelException failed) {
             throw new AssertionError(text + "\nmust become\n" + Dissector.text(expected.frame()), failed);
         }
         assertThat(result.verdict()).as(text).isEqualTo(expected.verdict());

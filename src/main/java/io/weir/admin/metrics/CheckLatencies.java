@@ -1,0 +1,37 @@
+package io.weir.admin.metrics;
+
+import io.weir.model.ProxyTarget;
+import io.weir.stats.Distribution;
+import io.weir.stats.Histogram;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+
+/** The durations of each target's health checks since the node was started. Failed checks are included. */
+public final class CheckLatencies {
+
+    private static final List<Duration> BOUNDS = Stream.of(1, 2, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10_000)
+            .map(Duration::ofMillis)
+            .toList();
+
+    private final Map<ProxyTarget, Histogram> targets = new ConcurrentHashMap<>();
+
+    /** Adds a finished check. For one thread at a time. */
+    public void add(ProxyTarget target, Duration latency) {
+        targets.computeIfAbsent(target, _ -> new Histogram(BOUNDS)).add(latency);
+    }
+
+    /** The durations for these targets, in their order. Forgets all other targets. */
+    Map<ProxyTarget, Distribution> of(Set<ProxyTarget> present) {
+        targets.keySet().retainAll(present);
+        Map<ProxyTarget, Distribution> all = new LinkedHashMap<>();
+        present.forEach(target -> Optional.ofNullable(targets.get(target))
+                .ifPresent(histogram -> all.put(target, histogram.distribution())));
+        return all;
+    }
+}

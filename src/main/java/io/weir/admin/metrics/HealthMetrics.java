@@ -1,0 +1,93 @@
+package io.weir.admin.metrics;
+
+import io.weir.engine.CircuitStatus;
+import io.weir.engine.CircuitStatus.State;
+import io.weir.engine.Conditions;
+import io.weir.engine.Snapshot;
+import io.weir.model.CircuitBreaker;
+import io.weir.model.ProxyTarget;
+import io.weir.policy.HealthTrack.Status;
+import java.util.List;
+import java.util.Optional;
+
+/** The metrics of health, health checks and circuit breakers, for each target of a proxy. */
+final class HealthMetrics {
+
+    private static final String[] LABELS = {"proxy_name", "target_ip", "target_port"};
+
+    private final CheckLatencies latencies;
+
+    HealthMetrics(CheckLatencies latencies) {
+        this.latencies = latencies;
+    }
+
+    List<MetricFamily> of(Snapshot snapshot, Backends backends) {
+        MetricFamily health = MetricFamily.gauge(
+                "lb_backend_health",
+                "Backend health status (1=healthy or without checks, 0=unhealthy or not checked yet).",
+                LABELS);
+        MetricFamily state = MetricFamily.gauge(
+                "lb_circuit_breaker_state", "Circuit breaker state (0=closed, 1=half-open, 2=open).", LABELS);
+        MetricFamily rate = MetricFamily.gauge(
+                "lb_circuit_breaker_error_rate",
+                "Share of a backend's connections that failed, as its circuit breaker counts them (0 to 1).",
+                LABELS);
+        backends.all().forEach((target, backend) -> {
+            List<String> labels = backend.labels();
+            health.add(isHealthy(snapshot, target) ? 1 : 0, labels);
+            if (hasCircuit(snapshot, target, backend)) {
+                CircuitStatus circuit = snapshot.conditions().circuit(target);
+                state.add(number(circuit.state()), labels);
+                rate.add(circuit.errorRate(), labels);
+            }
+        });
+        return List.of(health, checks(backends), state, rate);
+    }
+
+    /** A health status that the operator has forced overrides the result of the checks. */
+    private static boolean isHealthy(Snapshot snapshot, ProxyTarget target) {
+        Conditions conditions = snapshot.conditions();
+        boolean isChecked = snapshot.settings()
+                .filter(settings -> settings.control().health().enabled()
+                        || snapshot.proxy(target.proxy())
+                                .filter(status -> status.proxy().isChecked(settings))
+                                .isPresent())
+                .isPresent();
+        return Optional.ofNullable(conditions.forced().get(target))
+                .or(() -> Optional.ofNullable(conditions.health().get(target))
+                        .map(health -> health.status() != Status.UNHEALTHY))
+                .orElse(!isChecked);
+    }
+
+    private static boolean hasCircuit(Snapshot snapshot, ProxyTarget target, Backends.Backend backend) {
+        return snapshot.conditions().circuits().containsKey(target)
+                || backend.status()
+                        .proxy()
+                        .circuitBreaker()
+                        .or(() -> snapshot.settings()
+                                .flatMap(settings -> settings.control().circuitBreaker()))
+                        .filter(CircuitBreaker::enabled)
+                        .isPresent();
+    }
+
+    private static int number(State state) {
+        return switch (state) {
+            case CLOSED -> 0;
+            case HALF_OPEN -> 1;
+            case OPEN -> 2;
+        };
+    }
+
+    private MetricFamily checks(Backends backends) {
+        MetricFamily family = MetricFamily.histogram(
+                "lb_health_check_latency_seconds",
+                "How long health checks took, passed and failed ones.",
+                "proxy_name",
+                "target_id");
+        latencies
+                .of(backends.all().keySet())
+                .forEach((target, histogram) ->
+                        family.add(histogram, target.proxy(), target.endpoint().toString()));
+        return family;
+    }
+}

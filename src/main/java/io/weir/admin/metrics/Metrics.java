@@ -1,0 +1,136 @@
+package io.weir.admin.metrics;
+
+import io.prometheus.client.Collector;
+import io.prometheus.client.exporter.common.TextFormat;
+import io.weir.api.ClusterStatus;
+import io.weir.engine.Snapshot;
+import io.weir.model.BgpStatus;
+import io.weir.model.Outage;
+import io.weir.policy.VipRole;
+import io.weir.stats.DataPathCounts;
+import io.weir.stats.Latencies;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** All metrics of a node. They are read again for each request. */
+public final class Metrics {
+
+    /** The text formats. */
+    public enum Format {
+        PROMETHEUS(TextFormat.CONTENT_TYPE_004),
+        OPEN_METRICS(TextFormat.CONTENT_TYPE_OPENMETRICS_100);
+
+        private final String contentType;
+
+        Format(String contentType) {
+            this.contentType = contentType;
+        }
+
+        public String contentType() {
+            return contentType;
+        }
+
+        /** The format for an {@code Accept} header; null if the request has none. */
+        static Format of(@Nullable String accept) {
+            return TextFormat.chooseContentType(accept).equals(OPEN_METRICS.contentType) ? OPEN_METRICS : PROMETHEUS;
+        }
+    }
+
+    private final Supplier<Snapshot> snapshots;
+    private final NodeMetrics node;
+    private final HealthMetrics conditions;
+    private final TrafficMetrics traffic;
+    private final DataPathMetrics dataPath;
+    private final HelloMetrics hellos;
+    private final DataPathCounts counts;
+    private final ClusterMetrics cluster;
+    private final Supplier<Map<String, Long>> refusedCalls;
+    private final Supplier<List<Outage.Ongoing>> outages;
+    private volatile Supplier<BgpStatus> bgp = () -> BgpStatus.NONE;
+
+    /**
+     * @param snapshots supplies the engine's latest snapshot
+     * @param answers how long targets take to answer a handshake
+     * @param resolved whether the last lookup of a host name found addresses; empty if the name is not looked up again
+     * @param reloads the results of reloads
+     * @param vips the VRRP roles of this node, by VRRP instance
+     * @param refusedCalls the number of requests that the admin API refused because of their caller, by reason
+     * @param outages what is wrong at present
+     * @param cluster supplies the status of the cluster
+     * @param version the version of the program
+     */
+    public Metrics(
+            Supplier<Snapshot> snapshots,
+            DataPathCounts counts,
+            CheckLatencies checks,
+            Latencies answers,
+            Function<String, Optional<Boolean>> resolved,
+            ReloadCounts reloads,
+            Supplier<Map<String, VipRole>> vips,
+            Supplier<Map<String, Long>> refusedCalls,
+            Supplier<List<Outage.Ongoing>> outages,
+            Supplier<ClusterStatus> cluster,
+            String version) {
+        this.snapshots = snapshots;
+        this.node = new NodeMetrics(version, resolved, reloads, vips);
+        this.conditions = new HealthMetrics(checks);
+        this.traffic = new TrafficMetrics(snapshots, counts, answers);
+        this.dataPath = new DataPathMetrics(counts);
+        this.hellos = new HelloMetrics(counts);
+        this.counts = counts;
+        this.cluster = new ClusterMetrics(cluster);
+        this.refusedCalls = refusedCalls;
+        this.outages = outages;
+    }
+
+    /** Adds the metrics of BGP. */
+    public void addBgp(Supplier<BgpStatus> status) {
+        bgp = status;
+    }
+
+    /** All metrics as text. For one caller at a time; others wait. */
+    public String text(Format format) {
+        return MetricsText.of(families(), format);
+    }
+
+    /** A collector for a registry of the Prometheus library. It reads the metrics again for each scrape. */
+    public Collector collector() {
+        return new MetricsCollector(this::families);
+    }
+
+    /**
+     * All families; some may have no sample. The order matters: {@link MonotonicCounts} needs its readings in the order in which
+     * they are published, so this method is synchronized.
+     */
+    synchronized List<MetricFamily> families() {
+        Snapshot snapshot = snapshots.get();
+        Backends backends = Backends.of(snapshot);
+        List<MetricFamily> families = new ArrayList<>(node.of(snapshot));
+        families.addAll(traffic.of(snapshot, backends));
+        families.addAll(conditions.of(snapshot, backends));
+        families.addAll(dataPath.all());
+        families.add(hellos.of(snapshot));
+        families.addAll(SourcePortMetrics.of(snapshot, backends, counts));
+        families.addAll(FailureMetrics.of(snapshot, counts));
+        families.addAll(cluster.all());
+        families.addAll(BgpMetrics.of(bgp.get()));
+        families.add(refused());
+        families.add(OutageMetrics.of(outages.get()));
+        families.addAll(HeapMetrics.all());
+        return families;
+    }
+
+    private MetricFamily refused() {
+        MetricFamily refused = MetricFamily.counter(
+                "lb_admin_refused_total",
+                "Requests that the admin API refused because of their caller, by reason.",
+                "reason");
+        refusedCalls.get().forEach((reason, count) -> refused.add(count, reason));
+        return refused;
+    }
+}

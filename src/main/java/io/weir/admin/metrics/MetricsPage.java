@@ -1,0 +1,137 @@
+package io.weir.admin.metrics;
+
+import io.weir.admin.metrics.Metrics.Format;
+import io.weir.model.Heap;
+import io.weir.model.HeapShare;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.http.HttpMethod;
+import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.http.HttpVersion;
+import org.eclipse.jetty.io.Content;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Serves the metrics at their path, and answers 404 elsewhere. */
+final class MetricsPage extends Handler.Abstract {
+
+    private static final Logger LOG = LoggerFactory.getLogger(MetricsPage.class);
+    private static final String PLAIN = "text/plain; charset=utf-8";
+
+    /** As long as Prometheus waits by default. */
+    private static final Duration PATIENCE = Duration.ofSeconds(10);
+
+    private final String path;
+    private final Metrics metrics;
+    private final HeapShare readings = new HeapShare(Heap.LIMIT / 16);
+
+    /** Metrics that stay in the heap until they are sent. */
+    private record Reading(List<MetricFamily> families, HeapShare.Lease lease) {}
+
+    MetricsPage(String path, Metrics metrics) {
+        this.path = path;
+        this.metrics = metrics;
+    }
+
+    @Override
+    public boolean handle(Request request, Response response, Callback callback) {
+        boolean head = HttpMethod.HEAD.is(request.getMethod());
+        if (!request.getHttpURI().getCanonicalPath().equals(path)) {
+            write(response, HttpStatus.NOT_FOUND_404, PLAIN, "the metrics are at " + path + "\n", head, callback);
+        } else if (!head && !HttpMethod.GET.is(request.getMethod())) {
+            response.getHeaders().put(HttpHeader.ALLOW, "GET, HEAD");
+            write(response, HttpStatus.METHOD_NOT_ALLOWED_405, PLAIN, "only GET and HEAD\n", false, callback);
+        } else {
+            Format format = Format.of(request.getHeaders().get(HttpHeader.ACCEPT));
+            try {
+                Reading reading = read(System.nanoTime() + PATIENCE.toNanos());
+                try (HeapShare.Lease _ = reading.lease()) {
+                    send(reading.families(), format, response, head, callback);
+                }
+            } catch (RuntimeException failed) {
+                LOG.warn("the metrics cannot be read: {}", failed.toString());
+                write(response, HttpStatus.SERVICE_UNAVAILABLE_503, PLAIN, failed.getMessage() + "\n", head, callback);
+            }
+        }
+        return true;
+    }
+
+    /** Waits for room under the lock, so that only one reading is ever outside the share. */
+    private synchronized Reading read(long deadlineNanos) {
+        if (deadlineNanos - System.nanoTime() > 0) {
+            List<MetricFamily> families = metrics.families();
+            Optional<HeapShare.Lease> lease = readings.take(
+                    families.stream().mapToLong(MetricFamily::bytes).sum(),
+                    Duration.ofNanos(deadlineNanos - System.nanoTime()));
+            if (lease.isPresent()) {
+                return new Reading(families, lease.get());
+            }
+        }
+        throw new IllegalStateException(
+                "other scrapes have taken their share of the heap for " + PATIENCE.toSeconds() + " s; " + Heap.ADVICE);
+    }
+
+    private static void send(
+            List<MetricFamily> families, Format format, Response response, boolean head, Callback callback) {
+        try {
+            byte[] last = MetricsText.write(families, format, part -> sendPart(part, format, response));
+            if (response.isCommitted()) {
+                response.write(true, ByteBuffer.wrap(last), callback);
+            } else {
+                write(response, HttpStatus.OK_200, format.contentType(), last, head, callback);
+            }
+        } catch (UncheckedIOException gone) {
+            callback.failed(gone.getCause());
+        }
+    }
+
+    private static void sendPart(byte[] part, Format format, Response response) {
+        if (!response.isCommitted()) {
+            response.getHeaders().put(HttpHeader.CONTENT_TYPE, format.contentType());
+            response.getHeaders().put(HttpHeader.CONNECTION, "close");
+            if (response.getRequest().getConnectionMetaData().getHttpVersion() == HttpVersion.HTTP_1_1) {
+                // Without chunks, a page that was cut off would look like a whole one with fewer targets.
+                response.getHeaders().put(HttpHeader.TRANSFER_ENCODING, "chunked");
+            }
+        }
+        try {
+            Content.Sink.write(response, false, ByteBuffer.wrap(part));
+        } catch (IOException gone) {
+            throw new UncheckedIOException(gone);
+        }
+    }
+
+    /** Answers requests that Jetty refuses as malformed. Jetty's own error page would name Jetty. */
+    static boolean refused(Request request, Response response, Callback callback) {
+        write(response, response.getStatus(), PLAIN, "the request is no good HTTP\n", false, callback);
+        return true;
+    }
+
+    private static void write(
+            Response response, int status, String contentType, String text, boolean head, Callback callback) {
+        write(response, status, contentType, text.getBytes(StandardCharsets.UTF_8), head, callback);
+    }
+
+    private static void write(
+            Response response, int status, String contentType, byte[] text, boolean head, Callback callback) {
+        ByteBuffer body = ByteBuffer.wrap(text);
+        response.setStatus(status);
+        response.getHeaders().put(HttpHeader.CONTENT_TYPE, contentType);
+        response.getHeaders().put(HttpHeader.CONTENT_LENGTH, body.remaining());
+        response.getHeaders()
+                .put(
+                        HttpHeader.CONNECTION,
+                        "close"); // Jetty closes the connection, but does not send this header by itself
+        response.write(true, head ? ByteBuffer.allocate(0) : body, callback);
+    }
+}

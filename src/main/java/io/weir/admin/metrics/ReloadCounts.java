@@ -1,0 +1,80 @@
+package io.weir.admin.metrics;
+
+import io.weir.model.Problems;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+
+/** Counts the reloads of the configuration by result since the node was started. */
+public final class ReloadCounts {
+
+    /** The result of a reload. */
+    public enum Result {
+        /** The new configuration is in force. */
+        APPLIED,
+        /** The new configuration was the same as the old one. */
+        UNCHANGED,
+        /** The new configuration was not valid. The old one stays in force. */
+        REFUSED,
+        /** The data path or a port could not be changed. The old configuration is in force again. */
+        FAILED;
+
+        /** The name in metrics and in the reload record. */
+        public String word() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+
+        public boolean isGood() {
+            return this == APPLIED || this == UNCHANGED;
+        }
+    }
+
+    private final Map<Result, Long> counts = new EnumMap<>(Result.class);
+    private Optional<String> failure = Optional.empty();
+    private double lastGoodAt;
+
+    /** @param startedAt when the node was started with its first configuration, in seconds of Unix time */
+    public ReloadCounts(double startedAt) {
+        this.lastGoodAt = startedAt;
+    }
+
+    /** @param at when the reload ended, in seconds of Unix time */
+    public synchronized void succeeded(Result result, double at) {
+        counts.merge(result, 1L, Long::sum);
+        failure = Optional.empty();
+        lastGoodAt = at;
+    }
+
+    /** @param reasons at least one */
+    public synchronized void failed(Result result, List<String> reasons) {
+        counts.merge(result, 1L, Long::sum);
+        failure = Optional.of("the last reload failed, and what ran before goes on: "
+                + Problems.foremost(reasons).lines().findFirst().orElse("")
+                + (reasons.size() > 1 ? " (and " + (reasons.size() - 1) + " more in the log)" : "")
+                + (result == Result.REFUSED ? "; correct the file" : "; remove the cause") + ", then 'weir reload'");
+    }
+
+    /** Counts a failed request without raising {@code reload_failed}, because the node's file is not at fault. */
+    public synchronized void failedForCaller(Result result) {
+        counts.merge(result, 1L, Long::sum);
+    }
+
+    /** Why the last reload failed, in one line; empty if it did not. */
+    public synchronized Optional<String> failure() {
+        return failure;
+    }
+
+    synchronized long count(Result result) {
+        return counts.getOrDefault(result, 0L);
+    }
+
+    synchronized boolean wasLastGood() {
+        return failure.isEmpty();
+    }
+
+    synchronized double lastGoodAt() {
+        return lastGoodAt;
+    }
+}

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cli.commands;
+
+import io.weir.cli.CommandServices;
+import io.weir.cli.ExitCode;
+import io.weir.cli.client.NodeClient;
+import java.nio.file.Path;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code weir apply}: makes a revision of a file. */
+@Command(
+        name = "apply",
+        description = {
+            "Apply the proxies and common settings of a file on all nodes or on none, as a revision.",
+            "",
+            "Example: weir apply new.edn --confirm 60"
+        })
+final class ApplyCommand extends TextCommand {
+
+    @Parameters(paramLabel = "FILE", description = "The new configuration; -c names the node's own file")
+    private Path file = Path.of("");
+
+    @Option(
+            names = "--restore",
+            description = "Restore a backup made with 'weir history current', replacing all later changes")
+    private boolean restore;
+
+    ApplyCommand(CommandServices services) {
+        super(services);
+    }
+
+    @Override
+    boolean isRestore() {
+        return restore;
+    }
+
+    @Override
+    int call(NodeClient node) {
+        apply(node, file, file.toString());
+        return ExitCode.DONE;
+    }
+}

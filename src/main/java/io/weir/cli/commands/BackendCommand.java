@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cli.commands;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.weir.cli.CommandFailure;
+import io.weir.cli.CommandServices;
+import io.weir.cli.ExitCode;
+import io.weir.config.setup.BackendDraft;
+import io.weir.config.setup.TunnelPath;
+import io.weir.model.Cidr;
+import io.weir.model.Desired;
+import io.weir.model.Proxy;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code weir backend}: prints how to prepare a server for direct server return. */
+@Command(
+        name = "backend",
+        description = {
+            "Print what a Linux server needs to be a target in direct server return.",
+            "",
+            "The output is a shell script for root on that server. It sets the VIP, the ARP settings and the tunnel,"
+                    + " and installs a systemd unit that does the same at each boot. It restricts a tunnel to packets"
+                    + " from the nodes, and clamps the MSS.",
+            "",
+            "Exit codes: 0 printed; 2 the file has no such proxy in this mode, or the nodes' addresses are unknown (use --from)."
+        })
+final class BackendCommand extends PrintingCommand {
+
+    private static final int MIN_MTU = 1280;
+    private static final int MAX_MTU = 65_535;
+
+    private final CommandServices services;
+
+    @Parameters(paramLabel = "PROXY", description = "The proxy's name")
+    private String name = "";
+
+    @Option(
+            names = {"-c", "--config"},
+            paramLabel = "FILE",
+            description =
+                    "The configuration file (or WEIR_CONFIG, which the package sets to /etc/weir/weir.edn; default: config.edn)")
+    private @Nullable Path given;
+
+    @Option(
+            names = "--from",
+            paramLabel = "NETWORK",
+            description =
+                    "An address or network that may send to the tunnel; repeatable (default: this host's networks towards"
+                            + " the targets, the source addresses and the seeds)")
+    private List<String> senders = new ArrayList<>();
+
+    @Option(
+            names = "--mtu",
+            paramLabel = "BYTES",
+            description =
+                    "The MTU of the path from the nodes to the servers (default: that of this host's interface, at most 1500)")
+    private @Nullable Integer mtu;
+
+    BackendCommand(CommandServices services) {
+        this.services = services;
+    }
+
+    @Override
+    public Integer call() {
+        Path config = RunOptions.config(Optional.ofNullable(given), services);
+        Desired desired = services.served(services.load(config).desired(), config);
+        Proxy proxy = desired.proxies().stream()
+                .filter(one -> one.name().equals(name))
+                .findFirst()
+                .orElseThrow(() -> new CommandFailure(
+                        ExitCode.USAGE, config + " has no proxy '" + name + "'; weir check lists its proxies"));
+        BackendDraft draft = BackendDraft.of(proxy, path(TunnelPath.fromThisHost(proxy, desired.settings())))
+                .orElseThrow(() -> new CommandFailure(ExitCode.USAGE, BackendDraft.notDsrMessage(name)));
+        draft.missingSendersError().ifPresent(message -> {
+            throw new CommandFailure(ExitCode.USAGE, message);
+        });
+
+        ObjectNode view = JsonNodeFactory.instance
+                .objectNode()
+                .put("unit-name", draft.unitName())
+                .put("unit", draft.unit());
+        draft.commands().forEach(view.putArray("commands")::add);
+        show(
+                view,
+                () -> out().print("""
+                # As root on each server of %s. Its program must listen on %s, or on all addresses.
+                set -e
+                %s
+
+                # The same at each boot:
+                cat >/etc/systemd/system/%s <<'UNIT'
+                %sUNIT
+                systemctl enable %4$s
+                """.formatted(
+                        name,
+                        String.join(
+                                ", ",
+                                draft.vips().stream().map(Object::toString).toList()),
+                        String.join("\n", draft.commands()),
+                        draft.unitName(),
+                        draft.unit())));
+        out().flush();
+        return ExitCode.DONE;
+    }
+
+    private TunnelPath path(TunnelPath found) {
+        if (mtu != null && (mtu < MIN_MTU || mtu > MAX_MTU)) {
+            throw new CommandFailure(
+                    ExitCode.USAGE, "--mtu must be from " + MIN_MTU + " to " + MAX_MTU + ", not " + mtu);
+        }
+        try {
+            return new TunnelPath(
+                    senders.isEmpty()
+                            ? found.senders()
+                            : senders.stream().map(Cidr::parse).toList(),
+                    mtu == null ? found.mtu() : mtu);
+        } catch (IllegalArgumentException malformed) {
+            throw new CommandFailure(ExitCode.USAGE, "--from: " + malformed.getMessage(), malformed);
+        }
+    }
+}

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cli.commands;
+
+import io.weir.cli.CommandFailure;
+import io.weir.cli.ExitCode;
+import io.weir.cli.setup.SetupQuestions;
+import io.weir.config.setup.Wish;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options of {@code weir setup} for BGP. */
+final class BgpOptions {
+
+    /** One of those for private use (RFC 6996). */
+    private static final long USUAL_AS = 65_001;
+
+    private static final long LAST_AS = 0xffff_fffeL;
+
+    @Option(
+            names = "--bgp",
+            paramLabel = "ROUTER",
+            description =
+                    "Announce the VIPs to this router, which spreads them over all nodes; repeatable, one for each family")
+    private List<String> routers = new ArrayList<>();
+
+    @Option(
+            names = "--as",
+            paramLabel = "NUMBER",
+            description = "With --bgp, the nodes' autonomous system (default: 65001)")
+    private @Nullable Long as;
+
+    @Option(names = "--router-as", paramLabel = "NUMBER", description = "That of the routers (default: any other)")
+    private @Nullable Long routerAs;
+
+    /** @param morePeers all values of --peer but the first */
+    Optional<Wish.Peering> peering(List<String> morePeers) {
+        if (routers.isEmpty() && (as != null || routerAs != null || !morePeers.isEmpty())) {
+            throw new CommandFailure(
+                    ExitCode.USAGE, "--as, --router-as and a second --peer are for BGP: name a router with --bgp");
+        }
+        return routers.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new Wish.Peering(
+                        SetupQuestions.addresses("--bgp", routers),
+                        number("--as", as).orElse(USUAL_AS),
+                        number("--router-as", routerAs),
+                        SetupQuestions.addresses("--peer", morePeers)));
+    }
+
+    private static Optional<Long> number(String option, @Nullable Long number) {
+        if (number != null && (number < 1 || number > LAST_AS)) {
+            throw new CommandFailure(ExitCode.USAGE, option + " is 1 to " + LAST_AS + ", not " + number);
+        }
+        return Optional.ofNullable(number);
+    }
+}

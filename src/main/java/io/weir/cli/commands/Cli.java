@@ -1,0 +1,203 @@
+package io.weir.cli.commands;
+
+import io.weir.cli.CommandFailure;
+import io.weir.cli.CommandServices;
+import io.weir.cli.ControlCharacters;
+import io.weir.cli.ExitCode;
+import io.weir.cli.LogLines;
+import io.weir.cli.LogSetup;
+import io.weir.cli.render.ManualPages;
+import io.weir.cli.render.Table;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import picocli.AutoComplete;
+import picocli.CommandLine;
+import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.UnmatchedArgumentException;
+
+/** Parses a command line, runs its command, and turns every failure into a one-line message and an exit code. */
+public final class Cli {
+
+    private final CommandServices services;
+    private final PrintWriter out;
+    private final PrintWriter err;
+
+    public Cli(CommandServices services, PrintWriter out, PrintWriter err) {
+        this.services = services;
+        this.out = out;
+        this.err = err;
+    }
+
+    /**
+     * Runs a command line.
+     *
+     * @return the exit code, one of {@link ExitCode}
+     */
+    public int run(String... arguments) {
+        boolean verbose = Arrays.asList(arguments).contains("-v")
+                || Arrays.asList(arguments).contains("--verbose");
+        if (verbose) {
+            LogSetup.beVerbose();
+        }
+        Map<String, Supplier<Object>> commands = commands();
+        String[] arranged =
+                VerbFirst.arrange(arguments, commands.keySet(), () -> new CommandLine(new WeirCommand(services)));
+        if (arranged.length > 0 && commands.containsKey(arranged[0])) {
+            commands.keySet().retainAll(Set.of(arranged[0])); // each one takes time to build
+            if (arranged[0].equals("run")) {
+                services.expectStart();
+            }
+        }
+        return commandLine(verbose, commands).execute(arranged);
+    }
+
+    /** The names of the commands that the help shows. */
+    List<String> verbs() {
+        return commandLine(false).getSubcommands().entrySet().stream()
+                .filter(verb -> !verb.getValue().getCommandSpec().usageMessage().hidden())
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    /** The manual pages of the program and its verbs, by name. */
+    public Map<String, String> manualPages() {
+        return new ManualPages(commandLine(false)).pages();
+    }
+
+    /** Text in the format of manual pages. */
+    public static String manualText(String plain) {
+        return ManualPages.text(plain);
+    }
+
+    /** The program's completion for bash. */
+    public String bashCompletion() {
+        return AutoComplete.bash("weir", commandLine(false)).replaceFirst("^#!.*\n", ""); // it is read, not run
+    }
+
+    /** The commands by name, in the order of the help. */
+    private Map<String, Supplier<Object>> commands() {
+        Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
+        commands.put("run", () -> new RunCommand(services));
+        commands.put("setup", () -> new SetupCommand(services));
+        commands.put("import", () -> new ImportCommand(services));
+        commands.put("backend", () -> new BackendCommand(services));
+        commands.put("check", () -> new CheckCommand(services));
+        commands.put("doctor", () -> new DoctorCommand(services));
+        commands.put("status", () -> new StatusCommand(services));
+        commands.put("ready", () -> new ReadyCommand(services));
+        commands.put("health", () -> new HealthCommand(services));
+        commands.put("drain", () -> new DrainCommand(services));
+        commands.put("undrain", () -> new UndrainCommand(services));
+        commands.put("connections", () -> new ConnectionsCommand(services));
+        commands.put("explain", () -> new ExplainCommand(services));
+        commands.put("trace", () -> new TraceCommand(services));
+        commands.put("persistence", () -> new PersistenceCommand(services));
+        commands.put("top", () -> new TopCommand(services));
+        commands.put("cluster", () -> new ClusterCommand(services));
+        commands.put("standby", () -> new StandbyCommand(services));
+        commands.put("reload", () -> new ReloadCommand(services));
+        commands.put("apply", () -> new ApplyCommand(services));
+        commands.put("edit", () -> new EditCommand(services));
+        commands.put("target", () -> new TargetCommand(services));
+        commands.put("confirm", () -> new ConfirmCommand(services));
+        commands.put("history", () -> new HistoryCommand(services));
+        commands.put("rollback", () -> new RollbackCommand(services));
+        commands.put("detach", () -> new DetachCommand(services));
+        commands.put("demo", DemoCommand::new);
+        commands.put("demo-server", DemoServerCommand::new);
+        commands.put("demo-client", DemoClientCommand::new);
+        return commands;
+    }
+
+    private CommandLine commandLine(boolean verbose) {
+        return commandLine(verbose, commands());
+    }
+
+    private CommandLine commandLine(boolean verbose, Map<String, Supplier<Object>> commands) {
+        CommandLine line = new CommandLine(new WeirCommand(services));
+        commands.forEach((name, command) -> line.addSubcommand(name, command.get()));
+        line.registerConverter(Path.class, OptionValues::path);
+        line.registerConverter(Integer.class, OptionValues::whole);
+        line.registerConverter(int.class, OptionValues::whole);
+        line.registerConverter(double.class, OptionValues::decimal);
+        line.setUsageHelpWidth(Table.WIDTH);
+        line.setOut(out);
+        line.setErr(err);
+        line.setExecutionStrategy(Cli::execute);
+        line.setParameterExceptionHandler((exception, arguments) -> {
+            printProblem(UsageProblem.of(exception, errors(commandLine(false, commands), arguments)));
+            return ExitCode.USAGE;
+        });
+        line.setExecutionExceptionHandler((exception, ignored, ignoredToo) -> failed(exception, verbose));
+        return line;
+    }
+
+    /** picocli overlooks an unknown verb when help or the version is asked for. */
+    private static int execute(ParseResult parsed) {
+        List<String> unknown = parsed.unmatched().stream()
+                .filter(word -> !VerbFirst.isBuiltIn(word))
+                .toList();
+        if (!unknown.isEmpty()) {
+            throw new UnmatchedArgumentException(parsed.commandSpec().commandLine(), unknown);
+        }
+        if (parsed.hasSubcommand() && !asksForHelp(parsed)) { // help uses colours, and has no untrusted text
+            CommandLine line = parsed.commandSpec().commandLine();
+            line.setOut(ControlCharacters.escaping(line.getOut()));
+            line.setErr(ControlCharacters.escaping(line.getErr()));
+        }
+        return new CommandLine.RunLast().execute(parsed);
+    }
+
+    private static boolean asksForHelp(ParseResult parsed) {
+        return parsed.asCommandLineList().stream()
+                .anyMatch(line ->
+                        line.isUsageHelpRequested() || line.getCommandSpec().helpCommand());
+    }
+
+    /** All errors of a command line. picocli throws only the first one. */
+    private static Stream<Exception> errors(CommandLine again, String... arguments) {
+        collectErrors(again);
+        return Stream.iterate(
+                        again.parseArgs(arguments),
+                        Objects::nonNull,
+                        result -> result.hasSubcommand() ? result.subcommand() : null)
+                .flatMap(result -> result.errors().stream());
+    }
+
+    private static void collectErrors(CommandLine line) {
+        line.getCommandSpec().parser().collectErrors(true);
+        line.getSubcommands().values().forEach(Cli::collectErrors);
+    }
+
+    private int failed(Exception exception, boolean verbose) {
+        if (verbose) {
+            exception.printStackTrace(ControlCharacters.escaping(err));
+        }
+        if (exception instanceof CommandFailure failure) {
+            failure.problems().forEach(this::printProblem);
+            return failure.exitCode();
+        }
+        printProblem(firstLine(exception) + (verbose ? "" : " (unexpected; -v shows where)"));
+        return ExitCode.FAILED;
+    }
+
+    private void printProblem(String problem) {
+        err.println(LogLines.ofProblem("weir: " + ControlCharacters.replaceInLines(problem)));
+        err.flush();
+    }
+
+    static String firstLine(Exception exception) {
+        String message = exception.getMessage();
+        return message == null || message.isBlank()
+                ? exception.getClass().getSimpleName()
+                : message.lines().findFirst().orElse("");
+    }
+}

@@ -1,0 +1,18 @@
+package io.weir.cli.commands;
+
+import picocli.CommandLine.Option;
+
+/** The options of every command. */
+final class CommonOptions {
+
+    @Option(
+            names = {"-v", "--verbose"},
+            description = "Say more, with stack traces")
+    private boolean verbose;
+
+    @Option(
+            names = {"-h", "--help"},
+            usageHelp = true,
+            description = "Show this help")
+    private boolean help;
+}

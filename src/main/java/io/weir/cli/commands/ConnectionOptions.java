@@ -1,0 +1,118 @@
+package io.weir.cli.commands;
+
+import io.weir.cli.CommandFailure;
+import io.weir.cli.ExitCode;
+import io.weir.model.Cidr;
+import io.weir.model.Endpoint;
+import io.weir.model.Flow;
+import io.weir.model.Protocol;
+import io.weir.model.TargetName;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiPredicate;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options that select connections. A connection must match all of them. */
+final class ConnectionOptions {
+
+    @Option(names = "--proxy", paramLabel = "NAME", description = "Only of this proxy; needs a node")
+    private @Nullable String proxy;
+
+    @Option(
+            names = "--target",
+            paramLabel = "TARGET",
+            description = "Only to this target, as in 10.0.0.1:8080, or 10.0.0.1 for all ports")
+    private @Nullable String target;
+
+    @Option(names = "--client", paramLabel = "PREFIX", description = "Only of clients there: an address or a prefix")
+    private @Nullable String client;
+
+    @Option(names = "--protocol", paramLabel = "PROTOCOL", description = "Only tcp, or only udp")
+    private @Nullable String protocol;
+
+    @Option(names = "--state", paramLabel = "STATE", description = "Only established, or only closing")
+    private @Nullable String state;
+
+    /** The options as query parameters of the admin API. */
+    Map<String, Optional<String>> query() {
+        Map<String, Optional<String>> query = new LinkedHashMap<>();
+        query.put("proxy", Optional.ofNullable(proxy));
+        query.put("target", target().map(Endpoint::toString));
+        query.put("client", client().map(Cidr::toString));
+        query.put("protocol", protocol().map(ConnectionOptions::word));
+        query.put("state", state().map(ConnectionOptions::word));
+        return query;
+    }
+
+    /**
+     * Selects flows of the pinned table.
+     *
+     * @throws CommandFailure with a proxy, because that table does not know their names
+     */
+    Predicate<Flow> ofPinned() {
+        if (proxy != null) {
+            throw new CommandFailure(
+                    ExitCode.UNREACHABLE,
+                    "only a node knows connections by their proxy: start it, or ask for a --target instead");
+        }
+        Predicate<Flow> all = matching(target(), (wanted, flow) -> isAt(flow.target(), wanted));
+        return all.and(matching(
+                        client(),
+                        (wanted, flow) -> wanted.contains(flow.client().address())))
+                .and(matching(protocol(), (wanted, flow) -> wanted == flow.protocol()))
+                .and(matching(state(), (wanted, flow) -> wanted == flow.state()));
+    }
+
+    private static <T> Predicate<Flow> matching(Optional<T> option, BiPredicate<T, Flow> matches) {
+        return flow -> option.isEmpty() || matches.test(option.get(), flow);
+    }
+
+    /** Compares without the zone, because the flow table does not store it. */
+    private static boolean isAt(Flow.Peer peer, Endpoint endpoint) {
+        return peer.address().equals(endpoint.address()) && (!endpoint.hasPort() || peer.port() == endpoint.port());
+    }
+
+    private Optional<Endpoint> target() {
+        return parsed("--target", target, TargetName::address);
+    }
+
+    private Optional<Cidr> client() {
+        return parsed("--client", client, Cidr::parse);
+    }
+
+    private Optional<Protocol> protocol() {
+        return parsed("--protocol", protocol, text -> constant(Protocol.values(), text));
+    }
+
+    private Optional<Flow.State> state() {
+        return parsed("--state", state, text -> constant(Flow.State.values(), text));
+    }
+
+    private static <T> Optional<T> parsed(String option, @Nullable String text, Function<String, T> parser) {
+        try {
+            return Optional.ofNullable(text).map(parser);
+        } catch (IllegalArgumentException none) {
+            throw new CommandFailure(ExitCode.USAGE, option + ": " + none.getMessage(), none);
+        }
+    }
+
+    private static <E extends Enum<E>> E constant(E[] all, String text) {
+        return Arrays.stream(all)
+                .filter(one -> word(one).equals(text))
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException("write "
+                        + Arrays.stream(all).map(ConnectionOptions::word).collect(Collectors.joining(" or "))
+                        + ", not '" + text + "'"));
+    }
+
+    static String word(Enum<?> constant) {
+        return constant.name().toLowerCase(Locale.ROOT);
+    }
+}

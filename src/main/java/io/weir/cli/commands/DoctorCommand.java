@@ -1,0 +1,81 @@
+package io.weir.cli.commands;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.weir.cli.CommandServices;
+import io.weir.cli.ExitCode;
+import io.weir.cli.Finding;
+import io.weir.cli.Finding.Level;
+import io.weir.cli.client.FileArgument;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code weir doctor}: looks at everything between clients and backends on this host. */
+@Command(
+        name = "doctor",
+        description = {
+            "Look at all that is between clients and backends on this host, and say what to do.",
+            "",
+            "It changes nothing. It opens a connection to each backend of a TCP service and to each peer, and sends backends a few SYNs in the name of clients, to see where their answers go.",
+            "",
+            "Exit codes: 0 nothing stops traffic, 1 something does."
+        })
+final class DoctorCommand extends PrintingCommand {
+
+    private final CommandServices services;
+
+    @Option(
+            names = {"-c", "--config"},
+            paramLabel = "FILE",
+            description =
+                    "The configuration file (or WEIR_CONFIG, which the package sets to /etc/weir/weir.edn; default: config.edn)")
+    private @Nullable Path config;
+
+    @Mixin
+    private final FileArgument file = new FileArgument();
+
+    DoctorCommand(CommandServices services) {
+        this.services = services;
+    }
+
+    @Override
+    public Integer call() {
+        Path path = RunOptions.config(file.or(config), services);
+        List<Finding> findings = services.examine(path);
+        ArrayNode json = JsonNodeFactory.instance.arrayNode();
+        findings.forEach(finding -> json.addObject()
+                .put("level", finding.level().name().toLowerCase(Locale.ROOT))
+                .put("text", finding.text()));
+        show(json, () -> print(findings));
+        return findings.stream().anyMatch(finding -> finding.level() == Level.PROBLEM)
+                ? ExitCode.FAILED
+                : ExitCode.DONE;
+    }
+
+    private void print(List<Finding> findings) {
+        findings.stream()
+                .filter(finding -> finding.level() == Level.GOOD)
+                .forEach(finding -> out().println(finding.level().mark() + " " + finding.text()));
+        List<Finding> todo = findings.stream()
+                .filter(finding -> finding.level() != Level.GOOD)
+                .sorted(Comparator.comparing(Finding::level))
+                .toList();
+        Optional.of(todo)
+                .filter(some -> !some.isEmpty())
+                .ifPresentOrElse(
+                        some -> {
+                            out().println();
+                            out().println("What to do, the most important first:");
+                            some.forEach(
+                                    finding -> out().println(finding.level().mark() + " " + finding.text()));
+                        },
+                        () -> out().println("nothing is left to do"));
+    }
+}

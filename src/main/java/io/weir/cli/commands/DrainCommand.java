@@ -1,0 +1,148 @@
+package io.weir.cli.commands;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.weir.cli.CommandFailure;
+import io.weir.cli.CommandServices;
+import io.weir.cli.ExitCode;
+import io.weir.cli.client.NodeClient;
+import io.weir.cli.render.DrainRows;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code weir drain}: stops new connections to a target. */
+@Command(
+        name = "drain",
+        description = {
+            "Give a target no new connections; those that are established go on.",
+            "",
+            "It stays so until 'weir undrain', also when"
+                    + " the drain is over: completed with its last connection, or timed out.",
+            "",
+            "With --wait, exit code 0 says that the last connection has ended, and 1 that the drain timed out or was undone."
+                    + " Interrupting the wait does not end the drain, and the same command takes the wait up again.",
+            "",
+            "Example: weir drain 10.0.0.1:8080 --wait --timeout 300 && ssh 10.0.0.1 reboot"
+        })
+final class DrainCommand extends NodeCommand {
+
+    private static final int MAX_TIMEOUT_SECONDS = 3600;
+
+    /** The interval between two requests while waiting. The node counts connections at most ten times a second. */
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+
+    /** How long a wait goes on without an answer. The drain outlives a restart of the node. */
+    private static final Duration RESTART = Duration.ofSeconds(60);
+
+    @Parameters(
+            paramLabel = "TARGET",
+            description =
+                    "Address and port, as in 10.0.0.1:8080 or [2001:db8::1]:8080; an address or host name alone for all of its ports; or a target's name")
+    private String target = "";
+
+    @Option(names = "--proxy", paramLabel = "NAME", description = "Only there (default: in every proxy that has it)")
+    private @Nullable String proxy;
+
+    @Option(names = "--wait", description = "Return when the drain is over")
+    private boolean wait;
+
+    @Option(
+            names = "--timeout",
+            paramLabel = "SECONDS",
+            description = "When the drain is over although connections are left (default: as configured)")
+    private @Nullable Integer timeout;
+
+    @Option(names = "--if-needed", description = "Exit with 0 if the target is drained already")
+    private boolean ifNeeded;
+
+    DrainCommand(CommandServices services) {
+        super(services);
+    }
+
+    @Override
+    void validateOptions() {
+        requireTargets(target);
+        if (timeout != null && (timeout < 1 || timeout > MAX_TIMEOUT_SECONDS)) {
+            throw misuse("--timeout is 1 to " + MAX_TIMEOUT_SECONDS + " seconds, not " + timeout);
+        }
+    }
+
+    @Override
+    int call(NodeClient node) {
+        Map<String, Object> request = new LinkedHashMap<>(Map.of("target", target));
+        if (proxy != null) {
+            request.put("proxy", proxy);
+        }
+        if (timeout != null) {
+            request.put("timeout-ms", timeout * 1000L);
+        }
+        JsonNode begun = wait || ifNeeded
+                ? node.postUnlessDone("drains", request).map(this::ofProxy).orElseGet(() -> drains(node))
+                : ofProxy(node.post("drains", request));
+        if (!wait) {
+            show(begun, () -> DrainRows.print(begun, out()));
+            return ExitCode.DONE;
+        }
+        if (!isJson()) {
+            out().println(target + " gets no new connections; " + DrainRows.remaining(begun));
+        }
+        JsonNode ended = await(node, begun);
+        show(ended, () -> DrainRows.print(ended, out()));
+        return ended.findValuesAsText("status").stream().allMatch("completed"::equals)
+                ? ExitCode.DONE
+                : ExitCode.FAILED;
+    }
+
+    /**
+     * Selects the drains of the given proxy. The API lists the target's drains in all proxies, also those that other
+     * callers started.
+     */
+    private JsonNode ofProxy(JsonNode drains) {
+        ArrayNode ofProxy = JsonNodeFactory.instance.arrayNode();
+        drains.forEach(drain -> {
+            if (proxy == null || drain.path("proxy-name").asText().equals(proxy)) {
+                ofProxy.add(drain);
+            }
+        });
+        return ofProxy;
+    }
+
+    private JsonNode await(NodeClient node, JsonNode begun) {
+        JsonNode now = begun;
+        long answered = System.nanoTime();
+        while (now.findValuesAsText("status").contains("draining")) {
+            try {
+                Thread.sleep(POLL_INTERVAL);
+            } catch (InterruptedException interrupted) {
+                Thread.currentThread().interrupt();
+                throw new CommandFailure(ExitCode.FAILED, "interrupted; the drain goes on", interrupted);
+            }
+            try {
+                now = drains(node);
+                answered = System.nanoTime();
+            } catch (CommandFailure failed) {
+                if (failed.exitCode() != ExitCode.UNREACHABLE || System.nanoTime() - answered > RESTART.toNanos()) {
+                    throw failed;
+                }
+            }
+        }
+        return now;
+    }
+
+    private JsonNode drains(NodeClient node) {
+        return node.find(NodeClient.path("drains", target))
+                .map(this::ofProxy)
+                .filter(drains -> !drains.isEmpty())
+                .orElseThrow(this::undone);
+    }
+
+    private CommandFailure undone() {
+        return new CommandFailure(ExitCode.FAILED, "the drain of " + target + " was undone before it was over");
+    }
+}

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cli.commands;
+
+import io.weir.cli.CommandFailure;
+import io.weir.cli.CommandServices;
+import io.weir.cli.ExitCode;
+import io.weir.cli.client.NodeClient;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+
+/** {@code weir edit}: makes a revision in an editor. */
+@Command(
+        name = "edit",
+        description = {
+            "Open the present revision in the editor that VISUAL or EDITOR names, and apply it on all nodes or on none."
+        })
+final class EditCommand extends TextCommand {
+
+    private final CommandServices services;
+
+    EditCommand(CommandServices services) {
+        super(services);
+        this.services = services;
+    }
+
+    @Override
+    int call(NodeClient node) {
+        String text = marked(node.get("revisions/current"));
+        try {
+            Path file = Files.createTempFile("weir-", ".edn");
+            Files.writeString(file, text);
+            boolean isDone = false;
+            try {
+                edit(file);
+                isDone = apply(node, file, "weir edit");
+            } finally {
+                if (isDone) {
+                    Files.delete(file);
+                } else {
+                    note("your text is kept in " + file + ", for 'weir apply'");
+                }
+            }
+        } catch (IOException failed) {
+            throw new CommandFailure(
+                    ExitCode.FAILED, "cannot edit in a temporary file: " + failed.getMessage(), failed);
+        }
+        return ExitCode.DONE;
+    }
+
+    /** The variable may have options, so a shell reads it. */
+    private void edit(Path file) throws IOException {
+        String editor = Stream.of("VISUAL", "EDITOR")
+                .flatMap(name -> services.environment(name).stream())
+                .filter(name -> !name.isBlank())
+                .findFirst()
+                .orElse("editor");
+        int code = new ProcessBuilder("sh", "-c", editor + " \"$1\"", "sh", file.toString())
+                .inheritIO()
+                .start()
+                .onExit()
+                .join()
+                .exitValue();
+        if (code != 0) {
+            throw new CommandFailure(
+                    ExitCode.FAILED,
+                    "nothing has changed, because '" + editor + "' has ended with " + code
+                            + "; EDITOR names another editor");
+        }
+    }
+}

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cli.commands;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.cli.CommandServices;
+import io.weir.cli.ExitCode;
+import io.weir.cli.client.NodeClient;
+import io.weir.cli.render.BackupNote;
+import io.weir.cli.render.Table;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code weir explain}: says what would happen to a connection. */
+@Command(
+        name = "explain",
+        description = {
+            "Say what would happen to a connection now and why, and change nothing.",
+            "",
+            "The data path's own code answers: listener, rule, route, group, target, source address and next hop, or the step that"
+                    + " refuses it. Of a connection that exists it shows the record and which node carries it. Without the client's"
+                    + " port it gives the targets' shares.",
+            "",
+            "Examples:",
+            "  weir explain 198.51.100.7 192.0.2.80:443 --sni shop.example.com",
+            "  weir explain [2001:db8:1::7]:40312 [2001:db8::80]:53 --udp"
+        })
+final class ExplainCommand extends NodeCommand {
+
+    @Parameters(index = "0", paramLabel = "CLIENT[:PORT]", description = "The client's address")
+    private String client = "";
+
+    @Parameters(index = "1", paramLabel = "VIP:PORT", description = "What it connects to")
+    private String vip = "";
+
+    @Option(names = "--udp", description = "It speaks UDP, not TCP")
+    private boolean udp;
+
+    @Option(names = "--sni", paramLabel = "NAME", description = "The server name of its TLS hello")
+    private @Nullable String sni;
+
+    ExplainCommand(CommandServices services) {
+        super(services);
+    }
+
+    @Override
+    int call(NodeClient node) {
+        JsonNode answer = node.get(NodeClient.path(
+                "explain",
+                Map.of(
+                        "client",
+                        Optional.of(client),
+                        "vip",
+                        Optional.of(vip),
+                        "udp",
+                        Optional.of(String.valueOf(udp)),
+                        "sni",
+                        Optional.ofNullable(sni))));
+        show(answer, () -> {
+            Table table = new Table("STEP", "");
+            String last = "";
+            for (JsonNode step : answer.path("steps")) {
+                String name = step.path("name").asText();
+                table.row(name.equals(last) ? "" : name, step.path("text").asText());
+                last = name;
+            }
+            table.printWrapped(out());
+        });
+        BackupNote.of(node).ifPresent(this::note);
+        return ExitCode.DONE;
+    }
+}

@@ -1,0 +1,80 @@
+package io.weir.cli.commands;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.weir.cli.CommandFailure;
+import io.weir.cli.CommandServices;
+import io.weir.cli.ExitCode;
+import io.weir.cli.client.NodeAddress;
+import io.weir.cli.client.NodeClient;
+import io.weir.cli.client.NodeOptions;
+import io.weir.model.Endpoint;
+import io.weir.model.TargetName;
+import picocli.CommandLine.Mixin;
+
+/** A command that calls the admin API of a node. */
+abstract class NodeCommand extends PrintingCommand {
+
+    private final CommandServices services;
+
+    @Mixin
+    private final NodeOptions node = new NodeOptions();
+
+    NodeCommand(CommandServices services) {
+        this.services = services;
+    }
+
+    @Override
+    public final Integer call() {
+        validateOptions();
+        return call(new NodeClient(NodeAddress.of(node, services, this::note)));
+    }
+
+    /**
+     * Checks the options before the node is called.
+     *
+     * @throws CommandFailure if they are invalid
+     */
+    void validateOptions() {}
+
+    /** @return the exit code */
+    abstract int call(NodeClient client);
+
+    /** @throws CommandFailure if the text is not an endpoint */
+    static Endpoint target(String text) {
+        try {
+            return Endpoint.parseTarget(text);
+        } catch (IllegalArgumentException none) {
+            throw new CommandFailure(ExitCode.USAGE, none.getMessage() + "; 'weir status' lists the targets", none);
+        }
+    }
+
+    /** @throws CommandFailure if the text is neither an endpoint, nor a host or a name */
+    static void requireTargets(String text) {
+        if (TargetName.of(text).isEmpty()) {
+            target(text);
+        }
+    }
+
+    static boolean isTarget(String text) {
+        try {
+            Endpoint.parseTarget(text);
+            return true;
+        } catch (IllegalArgumentException none) {
+            return false;
+        }
+    }
+
+    /** The result of a command with {@code --if-needed} that had nothing to do. */
+    static JsonNode unchanged(String why) {
+        return JsonNodeFactory.instance
+                .objectNode()
+                .put("success", true)
+                .put("message", "nothing has changed: " + why)
+                .put("changed", false);
+    }
+
+    static CommandFailure misuse(String problem) {
+        return new CommandFailure(ExitCode.USAGE, problem);
+    }
+}

@@ -1,0 +1,37 @@
+package io.weir.cli.commands;
+
+import io.weir.cli.commands.UsageProblem.WrongValue;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+
+/** Reads the values of options. Refuses what Java would read as something else than was meant. */
+final class OptionValues {
+
+    private OptionValues() {}
+
+    static Path path(String text) {
+        if (text.isBlank()) {
+            throw new WrongValue("no file is named: the name is empty");
+        }
+        try {
+            return Path.of(text);
+        } catch (InvalidPathException unnamable) {
+            throw new WrongValue("this locale has no name for the file: start weir with LC_ALL=C.UTF-8");
+        }
+    }
+
+    /** A leading zero is refused, because it can mean an octal number. */
+    static int whole(String text) {
+        if (text.matches("-?(0|[1-9][0-9]{0,8})")) {
+            return Integer.parseInt(text);
+        }
+        throw new WrongValue("'" + text + "' is no whole number: write digits only, as in 30");
+    }
+
+    static double decimal(String text) {
+        if (text.matches("-?[0-9]{1,9}(\\.[0-9]{1,9})?")) {
+            return Double.parseDouble(text);
+        }
+        throw new WrongValue("'" + text + "' is no number: write it as in 0.5");
+    }
+}

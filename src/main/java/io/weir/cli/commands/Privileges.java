@@ -1,0 +1,102 @@
+package io.weir.cli.commands;
+
+import io.weir.cli.CommandFailure;
+import io.weir.cli.ExitCode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Checks whether this process has the capabilities that a command needs. */
+final class Privileges {
+
+    private static final Path STATUS = Path.of("/proc/self/status");
+
+    /** Capabilities with their bits in capabilities(7). */
+    enum Capability {
+        CAP_NET_ADMIN(12),
+        CAP_SYS_ADMIN(21),
+        CAP_PERFMON(38),
+        CAP_BPF(39);
+
+        /** CAP_SYS_ADMIN includes these, which are newer. */
+        private static final Set<Capability> INCLUDED = EnumSet.of(CAP_PERFMON, CAP_BPF);
+
+        private final int bit;
+
+        Capability(int bit) {
+            this.bit = bit;
+        }
+
+        private boolean in(long set) {
+            return (set >>> bit & 1) == 1;
+        }
+    }
+
+    private Privileges() {}
+
+    /**
+     * @param more capabilities that this command needs beside those of every command
+     * @throws CommandFailure naming the missing capabilities
+     */
+    static void require(String verb, Capability... more) {
+        try {
+            missing(Files.readAllLines(STATUS), more).ifPresent(problem -> {
+                throw new CommandFailure(ExitCode.UNSUPPORTED, verb + ": " + problem);
+            });
+        } catch (IOException e) {
+            throw new CommandFailure(ExitCode.UNSUPPORTED, "cannot read " + STATUS + ": mount /proc", e);
+        }
+    }
+
+    /**
+     * The missing capabilities and what to do about them. sudo does not help in every case.
+     *
+     * @param status lines of /proc/PID/status (proc(5))
+     */
+    static Optional<String> missing(List<String> status, Capability... more) {
+        long effective = set(status, "CapEff:");
+        List<Capability> missing = Stream.concat(
+                        Stream.of(Capability.CAP_NET_ADMIN, Capability.CAP_BPF, Capability.CAP_PERFMON),
+                        Stream.of(more))
+                .filter(one -> !one.in(effective))
+                .filter(one -> !Capability.INCLUDED.contains(one) || !Capability.CAP_SYS_ADMIN.in(effective))
+                .toList();
+        if (missing.isEmpty()) {
+            return Optional.empty();
+        }
+        long bounding = set(status, "CapBnd:");
+        String names = missing.stream().map(Enum::name).collect(Collectors.joining(" and "));
+        if (missing.stream().anyMatch(one -> !one.in(bounding))) {
+            return Optional.of(names + " missing, which not even root has here: let the container or the unit have it"
+                    + " (--cap-add, CapabilityBoundingSet=)");
+        }
+        return Optional.of(names
+                + (isRoot(status)
+                        ? " missing, which this root has given up: start it with that"
+                        : " missing: run it with sudo, or let the unit give it to the user (AmbientCapabilities=)"));
+    }
+
+    private static long set(List<String> status, String name) {
+        return value(status, name).map(text -> Long.parseUnsignedLong(text, 16)).orElse(0L);
+    }
+
+    /** Whether the effective user is root. The line has the real, effective, saved and file system user. */
+    private static boolean isRoot(List<String> status) {
+        return value(status, "Uid:")
+                .filter(ids -> ids.split("\\s+")[1].equals("0"))
+                .isPresent();
+    }
+
+    private static Optional<String> value(List<String> status, String name) {
+        return status.stream()
+                .filter(line -> line.startsWith(name))
+                .map(line -> line.substring(name.length()).strip())
+                .findFirst();
+    }
+}

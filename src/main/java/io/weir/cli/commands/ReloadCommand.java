@@ -1,0 +1,118 @@
+package io.weir.cli.commands;
+
+import io.weir.cli.CommandFailure;
+import io.weir.cli.CommandServices;
+import io.weir.cli.ExitCode;
+import io.weir.cli.Json;
+import io.weir.cli.client.NodeAddress;
+import io.weir.cli.client.NodeClient;
+import io.weir.cli.client.NodeOrPins;
+import io.weir.cli.render.ChangesPage;
+import io.weir.model.Change;
+import io.weir.model.Desired;
+import io.weir.model.NodeLocation;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code weir reload}: tells a running node to reload its configuration file, and prints the result. */
+@Command(
+        name = "reload",
+        description = {
+            "Have a running weir read its configuration file again, whole or not at all, and say what has changed.",
+            "",
+            "It is asked by its admin API; where that does not answer or refuses the key of -c, or with --pin-path, by SIGHUP.",
+            "",
+            "Exit codes: 0 done, or nothing has changed; 1 the kernel or a port refused; 2 the file is no good; 3 no weir"
+                    + " runs. With 1 and 2, what ran before goes on."
+        })
+final class ReloadCommand extends PrintingCommand {
+
+    private final CommandServices services;
+
+    @Mixin
+    private final NodeOrPins node = new NodeOrPins();
+
+    /** Whether the node has got the request, or has been looked for by its pins. */
+    private boolean wasAsked;
+
+    ReloadCommand(CommandServices services) {
+        this.services = services;
+    }
+
+    @Override
+    public Integer call() {
+        ChangesPage.print(reload(), out(), isJson());
+        return ExitCode.DONE;
+    }
+
+    /**
+     * The key or certificate that the file names now may be missing, or not yet the node's. The node must still read the file,
+     * or it would neither take the new one nor report a failed reload.
+     */
+    private List<Change> reload() {
+        try {
+            // No note: the reload is the same either way, and names the errors of the file itself.
+            return node.read(services, this::ask, this::signal, _ -> {});
+        } catch (CommandFailure failed) {
+            boolean isNamed = !node.given().isEmpty()
+                    || services.environment("WEIR_URL")
+                            .filter(url -> !url.isBlank())
+                            .isPresent();
+            if (wasAsked || isNamed) {
+                throw failed;
+            }
+            NodeLocation location = node.config(services)
+                    .filter(Files::isRegularFile)
+                    .flatMap(file -> NodeAddress.locate(file, false, services, _ -> {}))
+                    .orElseThrow(() -> failed);
+            try {
+                return signal(location.pinPath());
+            } catch (CommandFailure neither) {
+                throw isOutOfReach(neither) ? failed : neither;
+            }
+        }
+    }
+
+    private List<Change> ask(NodeClient client) {
+        List<Change> changes;
+        try {
+            changes = ChangesPage.read(client.post("reload"));
+        } catch (CommandFailure failed) {
+            wasAsked = !isOutOfReach(failed);
+            throw failed;
+        }
+        try {
+            node.config(services).ifPresent(file -> compare(file, client));
+        } catch (CommandFailure unknown) {
+            note("cannot tell whether the node runs this file: "
+                    + unknown.problems().getFirst());
+        }
+        return changes;
+    }
+
+    private List<Change> signal(Path pinPath) {
+        wasAsked = true;
+        return services.reload(pinPath);
+    }
+
+    private static boolean isOutOfReach(CommandFailure failed) {
+        return failed.exitCode() == ExitCode.UNREACHABLE || failed.exitCode() == ExitCode.UNSUPPORTED;
+    }
+
+    /** Says so if the file of -c is not the one that the node has read, because -c does not make it read another one. */
+    private void compare(Path file, NodeClient client) {
+        if (Files.exists(file) && !Files.isRegularFile(file)) {
+            return; // a pipe has been read already, for the node's address
+        }
+        Desired read = services.load(file).desired();
+        boolean isOther = !read.settings().revisions()
+                && services.difference(Json.map(client.get("config")), read).stream()
+                        .anyMatch(change -> !change.path().equals("settings.stats-enabled")); // weir run --stats
+        if (isOther) {
+            note("this node does not run " + file + ": it has read the file again that it was started with");
+        }
+    }
+}

@@ -1,0 +1,113 @@
+package io.weir.cli.commands;
+
+import io.weir.cli.CommandServices;
+import io.weir.cli.ExitCode;
+import io.weir.cli.client.FileArgument;
+import io.weir.cli.render.ConfigurationSummary;
+import io.weir.model.Desired;
+import io.weir.model.Settings;
+import io.weir.node.RunRequest;
+import io.weir.node.RunningNode;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code weir run}: attaches the data path and runs until a signal stops it. */
+@Command(name = "run", description = "Run the load balancer (also without a verb)")
+final class RunCommand implements Callable<Integer> {
+
+    private static final int START_TIMEOUT_SECONDS = 10;
+
+    private final CommandServices services;
+
+    @Mixin
+    private final RunOptions options = new RunOptions();
+
+    @Mixin
+    private final FileArgument file = new FileArgument();
+
+    @Mixin
+    private final CommonOptions common = new CommonOptions();
+
+    RunCommand(CommandServices services) {
+        this.services = services;
+    }
+
+    @Override
+    public Integer call() throws InterruptedException {
+        options.config(file);
+        return run(services, options);
+    }
+
+    static int run(CommandServices services, RunOptions options) throws InterruptedException {
+        RunRequest request = options.request(services);
+        Desired desired = request.desired();
+        Privileges.require("run");
+        Logger log = LoggerFactory.getLogger(RunCommand.class);
+        CompletableFuture<RunningNode> started = new CompletableFuture<>();
+        Signals.onHangup(() -> started.thenAccept(RunningNode::onHangup));
+        AtomicBoolean stopping = new AtomicBoolean();
+        CountDownLatch stopped = new CountDownLatch(1);
+        Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> {
+            stopping.set(true);
+            stop(started, log, stopped(desired.settings()));
+            stopped.countDown();
+        }));
+        RunningNode node = start(services, request, started);
+        node.awaitReady();
+        if (stopping.get()) {
+            return ExitCode.DONE; // the hook ends the process
+        }
+        node.attachments().forEach(log::info);
+        Desired served = node.configuration().orElse(desired);
+        int proxies = served.proxies().size();
+        log.info(
+                "ready: {} {}: {}", proxies, proxies == 1 ? "proxy" : "proxies", ConfigurationSummary.describe(served));
+        request.warnings().forEach(log::warn);
+        ConfigurationSummary.warnings(desired).forEach(log::warn);
+        stopped.await();
+        return ExitCode.DONE;
+    }
+
+    private static RunningNode start(
+            CommandServices services, RunRequest request, CompletableFuture<RunningNode> started) {
+        try {
+            RunningNode node = services.start(request);
+            started.complete(node);
+            return node;
+        } catch (RuntimeException failed) {
+            started.completeExceptionally(failed);
+            throw failed;
+        }
+    }
+
+    private static String stopped(Settings settings) {
+        return settings.onStop() == Settings.OnStop.DETACH
+                ? "stopped, and the data path taken off"
+                : "stopped; the data path goes on forwarding until 'weir detach'";
+    }
+
+    /**
+     * Stops the node. If it is still starting, waits for the end of the start first, because a partial start cannot be
+     * stopped.
+     */
+    private static void stop(CompletableFuture<RunningNode> started, Logger log, String stopped) {
+        try {
+            started.get(START_TIMEOUT_SECONDS, TimeUnit.SECONDS).close();
+            log.info(stopped);
+        } catch (ExecutionException failed) {
+            log.debug("stopped without having started", failed);
+        } catch (TimeoutException | InterruptedException e) {
+            log.warn(
+                    "stopped in the middle of a start: the data path is as far as it came; start again, or 'weir detach'");
+        }
+    }
+}

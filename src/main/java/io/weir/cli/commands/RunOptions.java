@@ -1,0 +1,127 @@
+package io.weir.cli.commands;
+
+import io.weir.cli.CommandFailure;
+import io.weir.cli.CommandServices;
+import io.weir.cli.Configuration;
+import io.weir.cli.ExitCode;
+import io.weir.cli.client.FileArgument;
+import io.weir.model.Desired;
+import io.weir.node.RunRequest;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options of {@code weir run}, also without the command name: a configuration file, or one proxy by flags. */
+final class RunOptions {
+
+    static final Path DEFAULT_CONFIG = Path.of("config.edn");
+    private static final int DEFAULT_PORT = 80;
+    private static final String DEFAULT_TARGET = "127.0.0.1:8080";
+
+    @Option(
+            names = {"-c", "--config"},
+            paramLabel = "FILE",
+            description =
+                    "Configuration file to run (default: config.edn). With the package, the service and all other verbs use /etc/weir/weir.edn")
+    private @Nullable Path config;
+
+    @Option(
+            names = {"-i", "--interface"},
+            paramLabel = "IFACE",
+            description = "Network interface to listen on, instead of a file; repeatable")
+    private List<String> interfaces = new ArrayList<>();
+
+    @Option(
+            names = {"-p", "--port"},
+            paramLabel = "PORT",
+            description = "Listen port, with -i (default: 80)")
+    private @Nullable Integer port;
+
+    @Option(
+            names = {"-t", "--target"},
+            paramLabel = "TARGET",
+            description = "Target as ip:port or [v6]:port, with -i (default: 127.0.0.1:8080)")
+    private @Nullable String target;
+
+    @Option(
+            names = {"-s", "--stats"},
+            description = "Keep statistics of every connection")
+    private boolean stats;
+
+    @Option(
+            names = {"-w", "--watch"},
+            description = "Reload whenever the configuration file changes")
+    private boolean watch;
+
+    /**
+     * Uses the file argument as the configuration file.
+     *
+     * @throws CommandFailure if -c names another one
+     */
+    void config(FileArgument argument) {
+        config = argument.or(config).orElse(null);
+    }
+
+    /** Whether there is something to run: options for it, or the default file. */
+    boolean hasConfiguration() {
+        return !interfaces.isEmpty()
+                || config != null
+                || port != null
+                || target != null
+                || Files.exists(DEFAULT_CONFIG);
+    }
+
+    /**
+     * Builds the request.
+     *
+     * @throws CommandFailure if the options or the file are invalid, or no node may run them
+     */
+    RunRequest request(CommandServices services) {
+        Optional<Path> file =
+                interfaces.isEmpty() ? Optional.of(config == null ? DEFAULT_CONFIG : config) : Optional.empty();
+        Configuration configuration = file.isPresent() ? fromFile(services, file.get()) : fromFlags(services);
+        Desired desired = configuration.desired();
+        return new RunRequest(
+                stats ? new Desired(desired.proxies(), desired.settings().withStatsEnabled(true)) : desired,
+                file,
+                stats,
+                watch,
+                configuration.warnings());
+    }
+
+    private Configuration fromFile(CommandServices services, Path file) {
+        if (port != null || target != null) {
+            throw new CommandFailure(ExitCode.USAGE, "-p and -t describe a proxy on an interface: name it with -i");
+        }
+        Configuration configuration = services.loadForStart(file);
+        if (!configuration.refusals().isEmpty()) {
+            throw new CommandFailure(ExitCode.USAGE, configuration.refusals());
+        }
+        configuration.requireUsableFiles();
+        return configuration;
+    }
+
+    private Configuration fromFlags(CommandServices services) {
+        if (config != null) {
+            throw new CommandFailure(ExitCode.USAGE, "-c and -i cannot go together: a file names its own interfaces");
+        }
+        if (watch) {
+            throw new CommandFailure(ExitCode.USAGE, "--watch and -i cannot go together: there is no file to watch");
+        }
+        Desired desired = services.fromFlags(
+                interfaces, port == null ? DEFAULT_PORT : port, target == null ? DEFAULT_TARGET : target);
+        return new Configuration(desired, List.of(), List.of(), List.of(), List::of);
+    }
+
+    /** The file that the command line names, else that of the environment, else the default. */
+    static Path config(Optional<Path> given, CommandServices services) {
+        return given.or(() -> services.environment("WEIR_CONFIG")
+                        .filter(name -> !name.isBlank())
+                        .map(Path::of))
+                .orElse(DEFAULT_CONFIG);
+    }
+}

@@ -1,0 +1,381 @@
+package io.weir.cli.commands;
+
+import io.weir.cli.CommandFailure;
+import io.weir.cli.CommandServices;
+import io.weir.cli.ExitCode;
+import io.weir.cli.setup.SetupFiles;
+import io.weir.cli.setup.SetupQuestions;
+import io.weir.cli.setup.SetupUndo;
+import io.weir.cli.setup.Switchover;
+import io.weir.config.importer.Import;
+import io.weir.config.setup.Setup;
+import io.weir.config.setup.Wish.Part;
+import io.weir.model.IpAddress;
+import io.weir.model.Mode;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code weir setup}: writes the files of a load balancer, or of one of a pair. */
+@Command(
+        name = "setup",
+        description = {
+            "Write the configuration of this host: of a single load balancer, of one of a pair, or of one of many with BGP.",
+            "",
+            "What the options leave out is asked, or found by this host's addresses and routes. The files are listed"
+                    + " before they are written: weir.edn, and as needed addresses, keepalived.conf, bird.conf and a keyring. What was"
+                    + " there is kept beside them, with the ending .old, or .old.2 and so on if there is one.",
+            "",
+            "Examples:",
+            "  weir setup --vip 192.0.2.80 --target 10.0.0.1:8080 --target 10.0.0.2:8080",
+            "  weir setup --mode full-nat --vip 10.0.0.80 --target 10.0.0.1:8080 --peer 10.0.0.252",
+            "  weir setup --vip 192.0.2.80 --target 10.0.0.1:8080 --peer 10.0.0.252 --gateway 10.0.0.254",
+            "  weir setup --mode dsr --vip 192.0.2.80 --target 10.0.0.1 --bgp 10.0.0.254 --peer 10.0.0.252",
+            "  weir setup --from /etc/keepalived/keepalived.conf --peer 10.0.0.252",
+            "  weir setup --undo"
+        })
+final class SetupCommand implements Callable<Integer> {
+
+    private final CommandServices services;
+
+    @Option(names = "--vip", paramLabel = "ADDRESS", description = "The address that clients use; repeatable")
+    private List<String> vips = new ArrayList<>();
+
+    @Option(
+            names = "--port",
+            paramLabel = "PORT",
+            description = "The port that clients use, or a range; repeatable (default: 80)")
+    private List<String> ports = new ArrayList<>();
+
+    @Option(names = "--udp", description = "The service speaks UDP, not TCP")
+    private boolean udp;
+
+    @Option(
+            names = {"-t", "--target"},
+            paramLabel = "IP:PORT",
+            description = "A backend; repeatable. Without a port it gets the one that the client asked for")
+    private List<String> targets = new ArrayList<>();
+
+    @Option(names = "--name", paramLabel = "NAME", description = "Of the service (default: web)")
+    private String name = "web";
+
+    @Option(
+            names = {"-i", "--interface"},
+            paramLabel = "IFACE",
+            description = "Where clients come in (default: where the VIP's network is)")
+    private @Nullable String clients;
+
+    @Option(
+            names = "--peer",
+            paramLabel = "ADDRESS",
+            description =
+                    "The other load balancer of a pair, by its own address; repeatable with --bgp; 'none' asks no more")
+    private List<String> peers = new ArrayList<>();
+
+    @Option(
+            names = "--gateway",
+            paramLabel = "ADDRESS",
+            description =
+                    "What the backends of a pair have as their default gateway; it moves with the VIPs. One for each family")
+    private List<String> gateways = new ArrayList<>();
+
+    @Option(
+            names = "--mode",
+            paramLabel = "MODE",
+            description =
+                    "nat: backends see the clients, and must answer through this host (default); full-nat: they stay as they are; dsr: they have the VIP, and answer directly")
+    private String mode = "nat";
+
+    @Option(
+            names = "--source-address",
+            paramLabel = "ADDRESS",
+            description =
+                    "With full-nat, what backends see in place of the clients; repeatable (default: the VIP, or this host's address)")
+    private List<String> sources = new ArrayList<>();
+
+    @Option(names = "--unicast", description = "Send VRRP to the peer's address, for networks without multicast")
+    private boolean unicast;
+
+    @Option(
+            names = "--shared",
+            description = "Keep the configuration as revisions, so that one command changes all nodes")
+    private boolean shared;
+
+    @Option(
+            names = "--join",
+            paramLabel = "ADDRESS",
+            description = "Take all options and the keyring from this node, as 'weir cluster invite' says there")
+    private @Nullable String join;
+
+    @Mixin
+    private final TokenOptions token = new TokenOptions();
+
+    @Option(
+            names = "--from",
+            paramLabel = "FILE",
+            description =
+                    "Replace the keepalived, HAProxy or nginx that has this file, and take its services as 'weir import' does. With --join, the services are the cluster's")
+    private @Nullable Path from;
+
+    @Option(names = "--undo", description = "Restore the files and services that this command has changed")
+    private boolean undo;
+
+    @Mixin
+    private final BgpOptions bgp = new BgpOptions();
+
+    @Option(names = "--etc", paramLabel = "DIR", description = "Where weir/, keepalived/ and bird/ are (default: /etc)")
+    private Path etc = Path.of("/etc");
+
+    @Option(names = "--diff", description = "Show every line that changes, in place of the summary")
+    private boolean diff;
+
+    @Option(names = "--dry-run", description = "Show the difference, and write nothing")
+    private boolean dryRun;
+
+    @Option(names = "--yes", description = "Write without a question")
+    private boolean yes;
+
+    @Mixin
+    private final CommonOptions common = new CommonOptions();
+
+    @Spec
+    private CommandSpec spec;
+
+    SetupCommand(CommandServices services) {
+        this.services = services;
+    }
+
+    @Override
+    public Integer call() {
+        PrintWriter out = spec.commandLine().getOut();
+        if (undo) {
+            return undo(out);
+        }
+        if (join != null || token.isGiven()) {
+            return join(out);
+        }
+        if (from != null) {
+            return switchOver(from, out);
+        }
+        Setup setup = setup(out);
+        SetupFiles files = new SetupFiles(etc, setup);
+        files.requireValid(services);
+        return write(files, nextSteps(setup, true), out);
+    }
+
+    private Setup setup(PrintWriter out) {
+        Setup setup = new SetupQuestions(
+                        services,
+                        out,
+                        new SetupQuestions.Unasked(
+                                name(),
+                                unicast,
+                                mode(),
+                                sources,
+                                bgp.peering(peers.stream().skip(1).toList())),
+                        options())
+                .setup(draft -> new SetupFiles(etc, draft).requireValid(services));
+        return shared ? setup.shared() : setup;
+    }
+
+    private int write(SetupFiles files, List<String> nextSteps, PrintWriter out) {
+        (diff || dryRun ? files.difference() : files.summary()).forEach(out::println);
+        files.warnings().forEach(out::println);
+        if (!diff && !dryRun && !yes && files.isChanged()) {
+            out.println("--diff shows every line that changes.");
+        }
+        out.flush();
+        if (dryRun) {
+            return ExitCode.DONE;
+        }
+        if (!files.isChanged()) {
+            out.println("the files are as they should be");
+        } else if (yes
+                || Consent.isGiven(
+                        services,
+                        out,
+                        "Write this?",
+                        "nothing was written: without a terminal nobody can be asked; --yes writes without a question")) {
+            files.write(services).forEach(out::println);
+        } else {
+            out.println("nothing was written");
+            return ExitCode.DONE;
+        }
+        nextSteps.forEach(out::println);
+        return ExitCode.DONE;
+    }
+
+    private int undo(PrintWriter out) {
+        if (hasOptionsBesides("undo")) {
+            throw new CommandFailure(
+                    ExitCode.USAGE, "--undo takes only --etc, --dry-run and --yes: leave the other options out");
+        }
+        SetupUndo steps = new SetupUndo(etc);
+        steps.plan().forEach(out::println);
+        if (dryRun) {
+            return ExitCode.DONE;
+        }
+        if (!yes
+                && !Consent.isGiven(
+                        services,
+                        out,
+                        "Do this?",
+                        "nothing was changed, because there is no terminal to ask: add --yes")) {
+            out.println("nothing was changed");
+            return ExitCode.DONE;
+        }
+        return steps.run(services, etc.toAbsolutePath().normalize().equals(Path.of("/etc")), out);
+    }
+
+    private int switchOver(Path file, PrintWriter out) {
+        if (shared && peers.isEmpty()) {
+            throw new CommandFailure(ExitCode.USAGE, "--from with --shared needs the other node: add --peer ADDRESS");
+        }
+        if (hasOptionsBesides("from|peer|shared") || peers.size() > 1) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    "--from takes the services from its file, and accepts only one --peer and --shared: leave the other options out");
+        }
+        Import imported = Switchover.read(services, file, Optional.empty());
+        imported.remarks().forEach(out::println);
+        out.flush();
+        if (imported.breaks()) {
+            throw new CommandFailure(
+                    ExitCode.FAILED,
+                    "nothing was written, because something would break: take those lines out of a copy of " + file
+                            + ", or correct by hand what 'weir import' prints");
+        }
+        Switchover switchover = new Switchover(services, imported, etc);
+        Optional<IpAddress> peer =
+                SetupQuestions.addresses("--peer", peers).stream().findFirst();
+        SetupFiles files = switchover.files(peer, shared);
+        files.requireValid(services);
+        return write(files, switchover.steps(peer, shared), out);
+    }
+
+    private boolean hasOptionsBesides(String names) {
+        return spec.commandLine().getParseResult().matchedOptions().stream()
+                .anyMatch(option -> !option.longestName().matches("--(" + names + "|etc|yes|diff|dry-run|verbose)"));
+    }
+
+    private int join(PrintWriter out) {
+        if (join == null
+                || !token.isGiven()
+                || hasOptionsBesides("join|token|token-file|" + (from == null ? "interface" : "from"))) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    "--join needs --token or --token-file, and otherwise accepts only --interface or --from: 'weir cluster invite' on a node of the cluster prints the command");
+        }
+        // The token works only once, so this host's files are read first.
+        Optional<Switchover> switchover = Optional.ofNullable(from)
+                .map(file -> new Switchover(services, Switchover.read(services, file, Optional.empty()), etc));
+        String[] welcome = services.join(join, token.read()).split("\0", 2);
+        if (switchover.isPresent()) {
+            SetupFiles files = switchover.get().filesForJoining(welcome[1], welcome[0]);
+            files.requireValid(services);
+            return write(files, switchover.get().stepsAfterJoining(), out);
+        }
+        Optional<Setup> setup = Setup.optionsIn(welcome[1]).flatMap(options -> setupBy(options, out));
+        SetupFiles files = new SetupFiles(
+                etc, setup.map(own -> own.configuration(welcome[1])).orElse(welcome[1]), setup, welcome[0]);
+        files.requireValid(services);
+        return write(
+                files,
+                setup.map(own -> nextSteps(own, false))
+                        .orElse(List.of(
+                                "",
+                                "Then, on this host:",
+                                "  systemctl restart weir",
+                                "and set keepalived or BIRD up as on the other nodes. In a copy of their keepalived.conf, change"
+                                        + " priority, state and the unicast addresses.")),
+                out);
+    }
+
+    /** Empty for a third node beside a pair, because the priorities and unicast peers of keepalived are written for two. */
+    private Optional<Setup> setupBy(List<String> options, PrintWriter out) {
+        SetupCommand first = new SetupCommand(services);
+        new picocli.CommandLine(first).setExpandAtFiles(false).parseArgs(options.toArray(String[]::new));
+        first.clients = clients;
+        services.network()
+                .addresses()
+                .forEach(own -> first.peers.remove(own.address().toString()));
+        return first.peers.size() == 1 || options.contains("--bgp") ? Optional.of(first.setup(out)) : Optional.empty();
+    }
+
+    private Map<Part, List<String>> options() {
+        return Map.of(
+                Part.VIPS,
+                vips,
+                Part.PORTS,
+                ports,
+                Part.PROTOCOL,
+                udp ? List.of("udp") : List.of(),
+                Part.TARGETS,
+                targets,
+                Part.PEER,
+                peers.stream().limit(1).toList(),
+                Part.GATEWAYS,
+                gateways,
+                Part.INTERFACE,
+                Stream.ofNullable(clients).toList());
+    }
+
+    private Mode mode() {
+        return switch (mode.replaceFirst("^:", "")) {
+            case "nat" -> Mode.NAT;
+            case "full-nat" -> Mode.FULL_NAT;
+            case "dsr" -> Mode.DSR;
+            default ->
+                throw new CommandFailure(
+                        ExitCode.USAGE, "--mode: '" + mode + "' is no mode; write nat, full-nat or dsr");
+        };
+    }
+
+    private String name() {
+        if (!name.matches("[A-Za-z0-9._-]{1,60}")) {
+            throw new CommandFailure(
+                    ExitCode.USAGE, "--name: '" + name + "' is no name; write 1 to 60 of A-Z a-z 0-9 . _ -");
+        }
+        return name;
+    }
+
+    private List<String> nextSteps(Setup setup, boolean isFirst) {
+        List<String> steps = new ArrayList<>(List.of("", "Then, on this host:"));
+        setup.missingAddresses()
+                .forEach(address -> steps.add("  ip address add " + address
+                        + "    # unless routers lead it here; the next boot needs it, too"));
+        String restart = setup.bird().isPresent()
+                ? "  usermod -aG bird weir && systemctl restart weir bird"
+                : "  systemctl restart weir" + (setup.peer().isPresent() ? " keepalived" : "");
+        steps.add(restart);
+        setup.optionsOfPeer()
+                .filter(_ -> isFirst)
+                .ifPresent(options -> steps.addAll(
+                        shared
+                                ? List.of(
+                                        "  weir cluster invite",
+                                        "and on the other one the command that it prints, unless that was done.")
+                                : List.of(
+                                        "  scp -p " + etc.resolve("weir/keyring") + " root@"
+                                                + setup.peer().orElseThrow().beforePort() + ":/etc/weir/",
+                                        "and on the other one, unless that was done:",
+                                        "  weir setup " + options + " --yes",
+                                        restart)));
+        if (mode() == Mode.DSR) {
+            steps.add("'weir backend PROXY' prints what each backend needs.");
+        }
+        steps.add("'weir doctor' looks at all that is between clients and backends.");
+        return steps;
+    }
+}

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cli.commands;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.cli.CommandFailure;
+import io.weir.cli.CommandServices;
+import io.weir.cli.ExitCode;
+import io.weir.cli.client.NodeClient;
+import io.weir.model.TargetName;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code weir target}: changes one target. */
+@Command(
+        name = "target",
+        description = {
+            "Add a target to a proxy, remove it, or give it another weight: on all nodes, as a revision.",
+            "",
+            "Example: weir target add web 10.0.0.3:8080"
+        })
+final class TargetCommand extends RevisingCommand {
+
+    @Parameters(index = "0", paramLabel = "WHAT", description = "add, remove or weight")
+    private String what = "";
+
+    @Parameters(index = "1", paramLabel = "PROXY", description = "The name of the proxy")
+    private String proxy = "";
+
+    @Parameters(index = "2", paramLabel = "TARGET", description = "As in the file, or its :name")
+    private String target = "";
+
+    @Parameters(
+            index = "3",
+            arity = "0..1",
+            paramLabel = "WEIGHT",
+            description = "0 to 65535 (default of add: that of the others)")
+    private @Nullable Integer weight;
+
+    @Option(
+            names = "--if-needed",
+            description = "Exit with 0 if the target is added or removed already; add still sets a given weight")
+    private boolean ifNeeded;
+
+    TargetCommand(CommandServices services) {
+        super(services);
+    }
+
+    @Override
+    void validateOptions() {
+        if (!what.matches(weight == null ? "add|remove" : "add|weight")) {
+            throw misuse("write 'add PROXY TARGET [WEIGHT]', 'remove PROXY TARGET' or 'weight PROXY TARGET WEIGHT'");
+        }
+        if (ifNeeded && what.equals("remove")) {
+            requireTargets(target.replaceFirst(":any$", "")); // a malformed target would count as removed
+        }
+    }
+
+    @Override
+    int call(NodeClient node) {
+        String path =
+                NodeClient.path("proxies", proxy, "targets", target) + (weight == null ? "" : "?weight=" + weight);
+        return report(
+                switch (what) {
+                    case "add" -> ifNeeded ? addIfNeeded(node, path) : node.post(path);
+                    case "weight" -> node.put(path);
+                    default -> ifNeeded ? removeIfNeeded(node, path) : node.delete(path);
+                });
+    }
+
+    private JsonNode addIfNeeded(NodeClient node, String path) {
+        return node.callUnless("duplicate-name", "POST", path)
+                .orElseGet(() -> weight == null ? unchanged(proxy + " has " + target + " already") : node.put(path));
+    }
+
+    private JsonNode removeIfNeeded(NodeClient node, String path) {
+        return node.callUnless("unknown-target", "DELETE", path).orElseGet(() -> {
+            requirePort(node);
+            return unchanged("the :default-target of " + proxy + " has no " + target);
+        });
+    }
+
+    /** {@code weir drain} takes a host for all its ports, so a caller who leaves the port out must not conclude that the host is removed. */
+    private void requirePort(NodeClient node) {
+        String host = TargetName.of(target).map(TargetName::text).orElse(target);
+        for (JsonNode present : node.get(NodeClient.path("proxies", proxy)).path("targets")) {
+            String id = present.path("target-id").asText();
+            if (id.replaceAll("^\\[|]?:[^:]*$", "").equalsIgnoreCase(host)) {
+                throw new CommandFailure(
+                        ExitCode.FAILED,
+                        "nothing has changed: " + proxy + " has " + id + "; write the target with its port");
+            }
+        }
+    }
+}

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cli.commands;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.cli.CommandServices;
+import io.weir.cli.client.NodeClient;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** A command that makes a revision of a whole text: it has all nodes check it, says what it does, and asks. */
+abstract class TextCommand extends RevisingCommand {
+
+    /** The last line of a text from a node, so that a change is refused if another one has come between. */
+    private static final String MARK = ";; made from weir revision ";
+
+    private static final Pattern MARKED = Pattern.compile("^\\h*" + MARK + "(\\S+)\\h*(\\R|\\z)", Pattern.MULTILINE);
+
+    /** A string, a comment, or in group 1 a control character between tokens, such as a form feed. */
+    private static final Pattern CONTROL_AS_BLANK =
+            Pattern.compile("\"(?:[^\"\\\\]++|\\\\.)*+\"|;[^\\r\\n]*+|([\\x00-\\x1f&&[^\\t\\r\\n]])");
+
+    private final CommandServices services;
+
+    @Option(names = "--yes", description = "Apply without a question")
+    private boolean yes;
+
+    @Option(names = "--dry-run", description = "Have all nodes check it, say what it does, and change nothing")
+    private boolean dryRun;
+
+    @Option(
+            names = "--confirm",
+            paramLabel = "SECONDS",
+            description = "Go back after this time, unless 'weir confirm' follows")
+    private @Nullable Integer confirm;
+
+    TextCommand(CommandServices services) {
+        super(services);
+        this.services = services;
+    }
+
+    static String marked(JsonNode revision) {
+        return marked(revision, "");
+    }
+
+    /**
+     * The revision's text with its lists of clients, which a backup needs and an editor does not. Control characters between tokens become
+     * spaces, because their escapes in the output would not be valid EDN there.
+     */
+    static String markedWithLists(JsonNode revision) {
+        return CONTROL_AS_BLANK
+                .matcher(marked(revision, revision.path("lists").asText()))
+                .replaceAll(match -> match.start(1) < 0 ? "$0" : " ");
+    }
+
+    private static String marked(JsonNode revision, String lists) {
+        String text = revision.path("text").asText();
+        return text + (text.endsWith("\n") ? "" : "\n") + lists + MARK
+                + revision.path("id").asText() + "\n";
+    }
+
+    /** Whether the text replaces all revisions that came after the one it was made from. */
+    boolean isRestore() {
+        return false;
+    }
+
+    /** @return whether nothing is left to apply */
+    final boolean apply(NodeClient node, Path file, String name) {
+        String text = services.text(file);
+        if (text.isBlank()) {
+            throw misuse("nothing has changed, because " + file + " is empty; a configuration is a map {:proxies […]}");
+        }
+        Matcher mark = MARKED.matcher(text);
+        Map<String, Object> body = new HashMap<>(Map.of("name", name));
+        if (mark.find() && !isRestore()) {
+            body.put("parent", mark.group(1));
+        }
+        body.put("text", mark.replaceAll(""));
+        Optional.ofNullable(confirm).ifPresent(seconds -> body.put("confirm-sec", seconds));
+        JsonNode trial = node.post("revisions?dry-run=true", body);
+        boolean isNew = trial.path("changed").asBoolean();
+        if (dryRun || !isNew || !(isJson() && yes)) {
+            report(trial);
+        }
+        if (dryRun || !isNew) {
+            return !isNew;
+        }
+        if (!yes
+                && !Consent.isGiven(
+                        services,
+                        out(),
+                        "Apply this?",
+                        "nothing has changed: without a terminal nobody can be asked; --yes applies without a question")) {
+            out().println("nothing has changed");
+            return false;
+        }
+        Optional.of(trial.path("parent").asText())
+                .filter(parent -> !parent.isEmpty())
+                .ifPresent(parent -> body.put("parent", parent));
+        JsonNode done = node.post("revisions", body);
+        show(done, () -> out().println(done.path("message").asText()));
+        return true;
+    }
+}

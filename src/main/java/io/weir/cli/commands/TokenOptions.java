@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cli.commands;
+
+import io.weir.cli.CommandFailure;
+import io.weir.cli.ExitCode;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options that give the token of an invitation. */
+final class TokenOptions {
+
+    private static final int MAX_BYTES = 4096;
+
+    /** Matches a bare token, or the token in the output of {@code weir cluster invite}. */
+    private static final Pattern TOKEN = Pattern.compile("(?<!\\p{Alnum})\\p{XDigit}{64}(?!\\p{Alnum})");
+
+    @Option(
+            names = "--token",
+            paramLabel = "TOKEN",
+            description = "The token from 'weir cluster invite'; other users of the host can see it")
+    private @Nullable String token;
+
+    @Option(
+            names = "--token-file",
+            paramLabel = "FILE",
+            description = "Read the token from this file; - is standard input")
+    private @Nullable Path file;
+
+    boolean isGiven() {
+        return token != null || file != null;
+    }
+
+    /** @throws CommandFailure unless exactly one of the options gives a token */
+    String read() {
+        if (token != null && file == null) {
+            return token;
+        }
+        if (token != null || file == null) {
+            throw new CommandFailure(ExitCode.USAGE, "write either --token or --token-file");
+        }
+        try {
+            if (file.toString().equals("-")) {
+                return firstToken(System.in);
+            }
+            try (InputStream in = Files.newInputStream(file)) {
+                return firstToken(in);
+            }
+        } catch (IOException unreadable) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    "--token-file: cannot read " + file + "; name a file that this user may read, or -",
+                    unreadable);
+        }
+    }
+
+    /** Reads no further than the line with the token, because standard input may be a terminal on which questions follow. */
+    private static String firstToken(InputStream in) throws IOException {
+        StringBuilder text = new StringBuilder();
+        for (int count = 0; count < MAX_BYTES; count++) {
+            int next = in.read();
+            if (next < 0 || (next == '\n' && TOKEN.matcher(text).find())) {
+                break;
+            }
+            if (next != 0) { // without its zeros, a token in UTF-16 reads as ASCII
+                text.append((char) next);
+            }
+        }
+        Matcher token = TOKEN.matcher(text);
+        if (!token.find()) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    "--token-file has no token: 'weir cluster invite' prints one of 64 hexadecimal digits");
+        }
+        return token.group();
+    }
+}

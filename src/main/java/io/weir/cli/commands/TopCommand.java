@@ -1,0 +1,179 @@
+package io.weir.cli.commands;
+
+import io.weir.cli.CommandFailure;
+import io.weir.cli.CommandServices;
+import io.weir.cli.ExitCode;
+import io.weir.cli.Json;
+import io.weir.cli.client.NodeClient;
+import io.weir.cli.render.BackupNote;
+import io.weir.cli.render.Terminal;
+import io.weir.cli.render.TopFrame;
+import io.weir.cli.render.TopRow;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code weir top}: shows the present traffic of targets. */
+@Command(
+        name = "top",
+        description = {
+            "Show what goes over targets now, the busiest first.",
+            "",
+            "In a terminal the page is drawn anew until q is pressed:"
+                    + " n, a, b, p and t sort by new connections, active ones, bytes, packets and target, r reverses.",
+            "",
+            "Elsewhere it prints one page and ends, or as many as -n says. Bytes, packets and active connections are those of"
+                    + " the target, by whichever proxy they came; new connections are those of the row's proxy."
+        })
+final class TopCommand extends NodeCommand {
+
+    private static final double SHORTEST_SECONDS = 0.1;
+    private static final double LONGEST_SECONDS = 3600;
+    private static final int UNLIMITED = Integer.MAX_VALUE;
+
+    @Option(names = "--interval", paramLabel = "SECONDS", description = "Between two pages (default: 1)")
+    private double interval = 1;
+
+    @Option(
+            names = "--sort",
+            paramLabel = "WORD",
+            description = "By new, active, bytes, packets or target (default: new)")
+    private String sort = "new";
+
+    @Option(names = "-n", paramLabel = "N", description = "End after so many pages")
+    private @Nullable Integer pages;
+
+    private TopRow.Order order = TopRow.Order.NEW;
+    private boolean reversed;
+    private Optional<String> backup = Optional.empty();
+
+    TopCommand(CommandServices services) {
+        super(services);
+    }
+
+    @Override
+    void validateOptions() {
+        if (!(interval >= SHORTEST_SECONDS && interval <= LONGEST_SECONDS)) {
+            throw misuse("--interval is 0.1 to 3600 seconds, not " + interval);
+        }
+        if (pages != null && pages < 1) {
+            throw misuse("-n is 1 or more, not " + pages);
+        }
+        order = Arrays.stream(TopRow.Order.values())
+                .filter(one -> ConnectionOptions.word(one).equals(sort))
+                .findFirst()
+                .orElseThrow(() -> misuse("--sort is new, active, bytes, packets or target, not '" + sort + "'"));
+    }
+
+    @Override
+    int call(NodeClient node) {
+        TopFrame.Sample first = sample(node);
+        Optional<Terminal> terminal = isJson() ? Optional.empty() : Terminal.open();
+        try {
+            if (terminal.isPresent()) {
+                try (Terminal page = terminal.get()) {
+                    draw(node, first, page);
+                }
+            } else {
+                print(node, first);
+            }
+            return ExitCode.DONE;
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            return ExitCode.FAILED;
+        }
+    }
+
+    private TopFrame.Sample sample(NodeClient node) {
+        backup = BackupNote.of(node);
+        return TopFrame.Sample.at(node);
+    }
+
+    private Duration interval() {
+        return Duration.ofNanos((long) (interval * 1e9));
+    }
+
+    private void print(NodeClient node, TopFrame.Sample first) throws InterruptedException {
+        TopFrame.Sample before = first;
+        for (int page = 0; page < (pages == null ? 1 : pages) && !out().checkError(); page++) {
+            Thread.sleep(interval());
+            TopFrame.Sample now = sample(node);
+            TopFrame frame = TopFrame.between(before, now);
+            before = now;
+            if (isJson()) {
+                out().println(Json.line(frame.json(order, reversed)));
+            } else {
+                frame.lines(head(node), order, reversed, Integer.MAX_VALUE, Integer.MAX_VALUE)
+                        .forEach(out()::println);
+                out().println();
+            }
+        }
+    }
+
+    private String head(NodeClient node) {
+        return backup.orElse("weir at " + node.address() + ", by " + sort + (reversed ? ", reversed" : ""));
+    }
+
+    private void draw(NodeClient node, TopFrame.Sample first, Terminal terminal) throws InterruptedException {
+        TopFrame.Sample before = first;
+        TopFrame frame = TopFrame.between(first, first);
+        String trouble = "";
+        for (int page = 0; page <= (pages == null ? UNLIMITED - 1 : pages); page++) {
+            if (page > 0) {
+                try {
+                    TopFrame.Sample now = sample(node);
+                    frame = TopFrame.between(before, now);
+                    before = now;
+                    trouble = "";
+                } catch (CommandFailure failed) { // a node that is restarted is back in a moment
+                    trouble = String.valueOf(failed.getMessage());
+                }
+            }
+            if (!showUntilNext(node, frame, trouble, terminal)) {
+                return;
+            }
+        }
+    }
+
+    /**
+     * Shows the page until the next one is due, and handles keys.
+     *
+     * @return false if the user quits
+     */
+    private boolean showUntilNext(NodeClient node, TopFrame frame, String trouble, Terminal terminal)
+            throws InterruptedException {
+        long next = System.nanoTime() + interval().toNanos();
+        while (true) {
+            Terminal.Size size = terminal.size();
+            String head = trouble.isEmpty() ? head(node) + "; n a b p t sort, r reverses, q quits" : trouble;
+            terminal.draw(frame.lines(head, order, reversed, size.columns(), size.rows()));
+            long left = next - System.nanoTime();
+            if (left <= 0) {
+                return true;
+            }
+            Optional<Integer> key = terminal.key(Duration.ofNanos(left));
+            if (key.isEmpty()) {
+                return true;
+            }
+            if (key.get() == 'q') {
+                return false;
+            }
+            handleKey((char) key.get().intValue());
+        }
+    }
+
+    private void handleKey(char key) {
+        reversed ^= key == 'r';
+        Arrays.stream(TopRow.Order.values())
+                .filter(one -> one.key() == key)
+                .findFirst()
+                .ifPresent(chosen -> {
+                    order = chosen;
+                    sort = ConnectionOptions.word(chosen);
+                    reversed = false;
+                });
+    }
+}

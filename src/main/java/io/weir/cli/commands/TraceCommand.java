@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cli.commands;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.cli.CommandFailure;
+import io.weir.cli.CommandServices;
+import io.weir.cli.ControlCharacters;
+import io.weir.cli.ExitCode;
+import io.weir.cli.Json;
+import io.weir.cli.client.NodeClient;
+import io.weir.cli.render.BackupNote;
+import io.weir.cli.render.PcapFile;
+import io.weir.model.Plural;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.util.Base64;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code weir trace}: follows packets as they pass the data path. */
+@Command(
+        name = "trace",
+        description = {
+            "Follow packets live: what came in, what went out, the verdict and its reason.",
+            "",
+            "It sees what tcpdump does not, in every XDP mode, and shows at most 1,000 packets a second; others are counted. It"
+                    + " needs the full key, runs once at a time, and ends with Ctrl-C or when its reader dies.",
+            "",
+            "Example:",
+            "  weir trace --client 198.51.100.7 --pcap client.pcapng"
+        })
+final class TraceCommand extends NodeCommand {
+
+    private static final DateTimeFormatter CLOCK = DateTimeFormatter.ofPattern("HH:mm:ss.SSSSSS", Locale.ROOT);
+
+    @Option(names = "--client", paramLabel = "PREFIX", description = "Only of clients there: an address or a prefix")
+    private @Nullable String client;
+
+    @Option(names = "--proxy", paramLabel = "NAME", description = "Only of this proxy")
+    private @Nullable String proxy;
+
+    @Option(names = "--target", paramLabel = "TARGET", description = "Only of this target, with or without its port")
+    private @Nullable String target;
+
+    @Option(
+            names = "--pcap",
+            paramLabel = "FILE",
+            description =
+                    "Also write the first 256 bytes of both sides for Wireshark, with the verdict as comment; - writes them to stdout, in place of the lines")
+    private @Nullable Path pcap;
+
+    @Option(names = "-n", paramLabel = "N", description = "End after so many packets")
+    private int most = Integer.MAX_VALUE;
+
+    private int seen;
+    private long omitted = -1;
+    private Optional<PcapFile> file = Optional.empty();
+
+    TraceCommand(CommandServices services) {
+        super(services);
+    }
+
+    @Override
+    void validateOptions() {
+        if (most < 1) {
+            throw misuse("-n is 1 or more, not " + most);
+        }
+    }
+
+    @Override
+    int call(NodeClient node) {
+        BackupNote.of(node).ifPresent(this::note);
+        String path = NodeClient.path(
+                "trace",
+                Map.of(
+                        "client",
+                        Optional.ofNullable(client),
+                        "proxy",
+                        Optional.ofNullable(proxy),
+                        "target",
+                        Optional.ofNullable(target)));
+        try {
+            if (!node.stream(path, this::take)) {
+                throw new CommandFailure(
+                        ExitCode.UNREACHABLE,
+                        "the node has ended the trace: it stops, its keys have changed, the proxy was removed, or this reader has stalled; start it again");
+            }
+        } finally {
+            file.ifPresent(PcapFile::close);
+        }
+        return ExitCode.DONE;
+    }
+
+    /** Returns whether to go on. */
+    private boolean take(JsonNode event) {
+        try {
+            // Not before the node has accepted, or a refused trace would empty the file of the one that runs.
+            if (pcap != null && file.isEmpty()) {
+                file = Optional.of(new PcapFile(isPiped() ? Path.of("/dev/stdout") : pcap));
+            }
+            return show(event);
+        } catch (IOException failed) {
+            if (isPiped() && file.isPresent()) {
+                return false;
+            }
+            throw new CommandFailure(
+                    ExitCode.FAILED,
+                    "--pcap: cannot write " + pcap
+                            + "; name a file in a directory with room that this user may write to",
+                    failed);
+        }
+    }
+
+    private boolean isPiped() {
+        return Path.of("-").equals(pcap) || Path.of("/dev/stdout").equals(pcap);
+    }
+
+    private boolean show(JsonNode event) throws IOException {
+        if (event.has("omitted")) {
+            long now = event.path("omitted").asLong();
+            if (now > omitted) {
+                note(
+                        omitted < 0
+                                ? "tracing; Ctrl-C ends it"
+                                : Plural.of(now - omitted, "packet was", "packets were")
+                                        + " left out; narrow the filter");
+            }
+            omitted = now;
+            return true;
+        }
+        Instant time = Instant.parse(event.path("time").asText());
+        String verdict = event.path("verdict").asText()
+                + (event.hasNonNull("reason") ? " (" + event.path("reason").asText() + ")" : "");
+        if (file.isPresent()) {
+            write(file.get(), time, event, verdict);
+        }
+        if (!isPiped()) {
+            out().println(isJson() ? Json.line(event) : ControlCharacters.replaceAll(line(time, event, verdict)));
+        }
+        return ++seen < most && !out().checkError();
+    }
+
+    private static String line(Instant time, JsonNode event, String verdict) {
+        String in = event.path("in").path("text").asText();
+        String out = event.path("out").path("text").asText("");
+        // In direct return only the MAC address changes. An ICMP error may keep its addresses in either direction.
+        String where = out.equals(in)
+                        && event.path("verdict").asText().equals("forwarded")
+                        && !event.path("in").path("icmp").asBoolean()
+                ? "to " + event.path("target").asText()
+                : out;
+        return String.join(
+                        " ",
+                        CLOCK.format(time.atZone(ZoneId.systemDefault())),
+                        event.path("interface-name").asText(),
+                        event.path("hook").asText(),
+                        event.path("proxy").asText("-"),
+                        in)
+                + (where.isEmpty() || where.equals(in) ? "" : " => " + where) + " " + verdict;
+    }
+
+    private static void write(PcapFile file, Instant time, JsonNode event, String verdict) throws IOException {
+        for (String side : List.of("in", "out")) {
+            JsonNode frame = event.path(side);
+            if (frame.isObject()) {
+                file.write(
+                        time,
+                        Base64.getDecoder().decode(frame.path("head").asText()),
+                        frame.path("length").asInt(),
+                        side.equals("in"),
+                        side + ": " + verdict);
+            }
+        }
+    }
+}

@@ -1,0 +1,48 @@
+package io.weir.cli.commands;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.cli.CommandServices;
+import io.weir.cli.ExitCode;
+import io.weir.cli.client.NodeClient;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code weir undrain}: ends a drain, so that the target serves again. */
+@Command(name = "undrain", description = "Give a drained target its weight back")
+final class UndrainCommand extends NodeCommand {
+
+    @Parameters(
+            paramLabel = "TARGET",
+            description =
+                    "Address and port, as in 10.0.0.1:8080 or [2001:db8::1]:8080; an address or host name alone for all of its ports; or a target's name")
+    private String target = "";
+
+    @Option(names = "--proxy", paramLabel = "NAME", description = "Only there (default: wherever it is drained)")
+    private @Nullable String proxy;
+
+    @Option(names = "--if-needed", description = "Exit with 0 if the target is not drained")
+    private boolean ifNeeded;
+
+    UndrainCommand(CommandServices services) {
+        super(services);
+    }
+
+    @Override
+    void validateOptions() {
+        requireTargets(target);
+    }
+
+    @Override
+    int call(NodeClient node) {
+        String path = NodeClient.path(NodeClient.path("drains", target), Map.of("proxy", Optional.ofNullable(proxy)));
+        JsonNode done = ifNeeded
+                ? node.callUnless("not-now", "DELETE", path).orElseGet(() -> unchanged(target + " is not drained"))
+                : node.delete(path);
+        show(done, () -> out().println(done.path("message").asText()));
+        return ExitCode.DONE;
+    }
+}

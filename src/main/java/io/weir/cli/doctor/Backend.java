@@ -1,0 +1,72 @@
+package io.weir.cli.doctor;
+
+import static io.weir.cli.Finding.problem;
+
+import io.weir.cli.Finding;
+import io.weir.config.setup.Network;
+import io.weir.linux.net.Neighbours;
+import io.weir.model.Desired;
+import io.weir.model.Destination;
+import io.weir.model.Endpoint;
+import io.weir.model.HealthCheck;
+import io.weir.model.IpAddress.Family;
+import io.weir.model.Protocol;
+import io.weir.model.Proxy;
+import io.weir.model.Target;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** A target as it is asked, with an address and a port. */
+record Backend(Endpoint endpoint, Proxy proxy) {
+
+    /** Those that a configuration names by address, each once. */
+    static List<Backend> of(Desired desired) {
+        return desired.proxies().stream()
+                .flatMap(proxy -> proxy.groups()
+                        .flatMap(group -> group.targets().stream())
+                        .flatMap(target -> target.destination() instanceof Destination.Fixed fixed
+                                ? Stream.of(new Backend(fixed.endpoint().orPort(checkedPort(target, proxy)), proxy))
+                                : Stream.<Backend>of()))
+                .collect(Collectors.toMap(
+                        Backend::endpoint, backend -> backend, (first, again) -> first.hasTcp() ? first : again))
+                .values()
+                .stream()
+                .sorted(Comparator.comparing(Backend::endpoint))
+                .toList();
+    }
+
+    /** Of a target that has the ports of its clients. */
+    private static int checkedPort(Target target, Proxy proxy) {
+        return target.healthCheck()
+                .flatMap(HealthCheck::port)
+                .orElse(proxy.listen().port());
+    }
+
+    boolean hasTcp() {
+        return proxy.listen().protocols().contains(Protocol.TCP);
+    }
+
+    /** Empty without a route, and for a backend on this host. */
+    Optional<String> interfaceIn(Network network) {
+        return endpoint.zone().or(() -> network.interfaceTo(endpoint.address()));
+    }
+
+    /** Known only after something was sent to it. */
+    Optional<Finding> unresolved() {
+        try (Neighbours neighbours = new Neighbours()) {
+            return neighbours.isUnresolved(endpoint.address().bytes())
+                    ? Optional.of(problem(this + " does not answer "
+                            + (endpoint.address().family() == Family.V4 ? "ARP" : "neighbour discovery")
+                            + ": start its host, or look at its address, cable and VLAN"))
+                    : Optional.empty();
+        }
+    }
+
+    @Override
+    public String toString() {
+        return "the backend " + endpoint + " of " + proxy.name();
+    }
+}

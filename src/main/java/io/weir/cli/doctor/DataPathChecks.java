@@ -1,0 +1,147 @@
+package io.weir.cli.doctor;
+
+import static io.weir.cli.Finding.good;
+import static io.weir.cli.Finding.problem;
+import static io.weir.cli.Finding.warning;
+
+import io.weir.cli.Finding;
+import io.weir.dataplane.PinnedDataplane;
+import io.weir.dataplane.abi.Reason;
+import io.weir.engine.image.Image;
+import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkLink;
+import io.weir.model.Desired;
+import io.weir.model.Plural;
+import io.weir.model.Settings.XdpMode;
+import io.weir.node.host.PinLock;
+import io.weir.stats.DataPathCounts.Table;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** The pinned data path: where it is attached, to which drivers, and what it has run into. */
+public final class DataPathChecks {
+
+    /** The reasons that a change of this host can cure. */
+    private static final Map<Reason, String> REMEDIES = Map.of(
+            Reason.TABLE_FULL, "raise :max-connections",
+            Reason.NO_ROOM, "raise :max-connections",
+            Reason.NO_ROUTE, "add a route to each backend",
+            Reason.REPLY_UNPROVEN, "let backends answer by the interface that leads to them",
+            Reason.REDIRECT_LOST, "give the cards more or longer queues (ethtool -L, -G)");
+
+    private DataPathChecks() {}
+
+    /** @param obstacles the settings of this host that stop the traffic of a data path on these interfaces */
+    public static List<Finding> examine(Desired desired, Function<Set<String>, List<String>> obstacles) {
+        Path pinPath = desired.settings().pinPath();
+        try (PinnedDataplane pinned = PinnedDataplane.open(pinPath).orElse(null)) {
+            Map<String, XdpMode> modes = new LinkedHashMap<>();
+            List<Finding> findings = new ArrayList<>();
+            if (pinned != null) {
+                Image image = pinned.read();
+                image.hooks().forEach((name, hook) -> modes.put(name, hook.mode()));
+                findings.addAll(unserved(image));
+            }
+            if (pinned == null || modes.isEmpty()) {
+                return List.of(
+                        problem(
+                                "no data path is attached: start weir (systemctl start weir); if it ends again, 'journalctl -u weir' says why"));
+            }
+            findings.addAll(interfaces(desired, modes));
+            obstacles.apply(modes.keySet()).forEach(line -> findings.add(problem(line)));
+            findings.addAll(counts(
+                    Objects.requireNonNull(pinned.counters().tables().get("flows")),
+                    pinned.counters().verdicts()));
+            if (PinLock.holder(pinPath).isEmpty()) {
+                findings.add(warning("no weir runs, so backends are not checked: systemctl start weir"));
+            }
+            return findings;
+        }
+    }
+
+    /** Listeners and routes without a target. Their backends may well answer, and be drained or cut off. */
+    static List<Finding> unserved(Image image) {
+        Set<Integer> served =
+                image.groups().keySet().stream().map(Image.GroupKey::group).collect(Collectors.toSet());
+        Set<String> names = new TreeSet<>();
+        image.services().forEach((key, service) -> {
+            if (!served.contains(service.group())) {
+                names.add("the listener on "
+                        + key.address().map(vip -> vip.beforePort()).orElse("*") + ":" + key.port());
+            }
+        });
+        image.routes().forEach((match, route) -> {
+            if (!served.contains(route.group())) {
+                names.add("the route of "
+                        + switch (match) {
+                            case Image.SniKey sni -> sni.name();
+                            case Image.RouteKey source -> source.source().toString();
+                        });
+            }
+        });
+        return names.stream()
+                .map(name -> problem(name + " has no target that takes connections: 'weir status' says why"))
+                .toList();
+    }
+
+    private static List<Finding> interfaces(Desired desired, Map<String, XdpMode> modes) {
+        List<Finding> findings = new ArrayList<>();
+        desired.proxies().stream()
+                .flatMap(proxy -> proxy.listen().interfaces().stream())
+                .filter(name -> !modes.containsKey(name))
+                .forEach(name -> findings.add(problem("the data path is not attached to " + name
+                        + ": 'weir status' says why, or 'weir reload' takes up a changed configuration")));
+        for (NetworkLink link : NetworkLink.all()) {
+            XdpMode mode = modes.get(link.name());
+            if (mode != null) {
+                findings.add(card(link, mode, Interfaces.driver(link.name()), Interfaces.mergesSegments(link.name())));
+            } else if (link.name().matches("weir-[0-9a-f]{8}-[0-3]") && !link.isUp()) {
+                findings.add(warning("early fragments or silent clients wait in vain while Weir's interface "
+                        + link.name() + " is down: ip link set " + link.name() + " up"));
+            }
+        }
+        return findings;
+    }
+
+    static Finding card(NetworkLink link, XdpMode mode, Optional<String> driver, boolean mergesSegments) {
+        String card = link.name() + driver.map(name -> " (" + name + ")").orElse("");
+        if (!link.isUp()) {
+            return problem(
+                    card + " is down or has no carrier: ip link set " + link.name() + " up, or look at its cable");
+        }
+        if (mergesSegments) {
+            return warning(card + " merges segments by LRO, which the kernel does not forward: ethtool -K "
+                    + link.name() + " lro off");
+        }
+        return good(
+                "the data path is attached to " + card + " as " + mode.name().toLowerCase(Locale.ROOT)
+                        + (mode != XdpMode.NATIVE && link.bus().isPresent()
+                                ? "; 'weir status' says why not as native, which is faster"
+                                : ""));
+    }
+
+    /** @param flows with two entries for each connection */
+    static List<Finding> counts(Table flows, Map<Reason, Long> verdicts) {
+        List<Finding> findings = new ArrayList<>();
+        findings.add(
+                new Limit("places for connections", flows.entries() / 2, flows.capacity() / 2, "raise :max-connections")
+                        .finding());
+        verdicts.forEach((reason, packets) -> {
+            if (REMEDIES.containsKey(reason)) {
+                findings.add(warning(Plural.of(packets, "packet was", "packets were") + " counted as " + reason.text()
+                        + ": if that still rises in 'weir status', " + REMEDIES.get(reason)));
+            }
+        });
+        return findings;
+    }
+}

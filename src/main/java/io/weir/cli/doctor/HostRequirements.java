@@ -1,0 +1,181 @@
+package io.weir.cli.doctor;
+
+import io.weir.admin.server.AdminServer;
+import io.weir.cluster.Membership;
+import io.weir.dataplane.TrialLoad;
+import io.weir.dataplane.abi.ObjectFiles;
+import io.weir.engine.DataplaneException;
+import io.weir.linux.bpf.Pins;
+import io.weir.linux.files.OwnFiles;
+import io.weir.linux.files.UntrustedFileException;
+import io.weir.linux.net.Interfaces;
+import io.weir.model.AccessLog;
+import io.weir.model.AdminApi;
+import io.weir.model.Cluster;
+import io.weir.model.ControlPlane;
+import io.weir.model.Desired;
+import io.weir.model.Settings;
+import io.weir.model.UnusableFileException;
+import io.weir.node.host.HostListeners;
+import io.weir.node.host.HostObstacles;
+import io.weir.node.host.ListeningAddress;
+import io.weir.node.peers.ClusterService;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * Checks whether this host has what a configuration needs: interfaces, addresses, a BPF file system, readable key files, and no
+ * settings that stop its traffic. Changes nothing.
+ */
+public final class HostRequirements {
+
+    private HostRequirements() {}
+
+    /** What is missing on this host, or cannot be read by this user, one line each. */
+    public static List<String> missing(Desired desired) {
+        return Stream.concat(
+                        missingExceptKeys(desired).stream(),
+                        refusedKeys(desired.settings().control()).stream())
+                .toList();
+    }
+
+    static List<String> missingExceptKeys(Desired desired) {
+        Settings settings = desired.settings();
+        List<String> missing = new ArrayList<>();
+        Stream.concat(
+                        desired.proxies().stream().flatMap(proxy -> proxy.listen().interfaces().stream()),
+                        settings.replyInterfaces().stream().flatMap(List::stream))
+                .distinct()
+                .filter(name -> Interfaces.index(name).isEmpty())
+                .map(name -> "there is no interface " + name)
+                .forEach(missing::add);
+        missing.addAll(places(settings));
+        missing.addAll(replaceable(settings));
+        missing.addAll(HostObstacles.before(desired));
+        return missing;
+    }
+
+    /** What stops a start on this host, whoever runs it and in whichever directory. */
+    public static List<String> stoppers(Desired desired) {
+        List<String> stoppers = new ArrayList<>(places(desired.settings()));
+        List<String> listening = desired.proxies().stream()
+                .flatMap(proxy -> proxy.listen().interfaces().stream())
+                .distinct()
+                .toList();
+        if (listening.stream().allMatch(name -> Interfaces.index(name).isEmpty())) {
+            listening.forEach(name -> stoppers.add("there is no interface " + name));
+        }
+        ControlPlane control = desired.settings().control();
+        if (ServiceChecks.keyFiles(control).allMatch(file -> file.isAbsolute() && Files.isReadable(file))) {
+            stoppers.addAll(refusedKeys(control));
+        }
+        return stoppers;
+    }
+
+    /** What the kernel says to the programs. Takes a second or two. */
+    public static TrialLoad programs(Desired desired) {
+        try {
+            return TrialLoad.of(HostListeners.resolved(desired), ObjectFiles.shipped());
+        } catch (DataplaneException failed) {
+            String why = String.valueOf(failed.getMessage()).lines().findFirst().orElse("");
+            return new TrialLoad(List.of(), List.of("cannot try whether the kernel takes the programs: " + why));
+        }
+    }
+
+    /** Why there is no place for the pins or for a socket. */
+    private static List<String> places(Settings settings) {
+        List<String> missing = new ArrayList<>();
+        if (!Pins.wouldLieInBpfFileSystem(settings.pinPath())) {
+            missing.add("the pin path " + settings.pinPath() + " does not lie in a BPF file system, which 'mount -t bpf"
+                    + " bpf /sys/fs/bpf' makes there");
+        }
+        ListeningAddress.of(settings.control()).stream()
+                .filter(listening -> !listening.isOfThisHost())
+                .forEach(foreign -> missing.add(foreign.addressKey() + " of " + foreign.section() + " is "
+                        + foreign.address() + ", which is no address of this host: write one that 'ip address' lists"));
+        Cluster cluster = settings.control().cluster();
+        if (cluster.enabled()) {
+            refusal(() -> Membership.requireHost(cluster)).ifPresent(missing::add);
+        }
+        return missing;
+    }
+
+    private static List<String> refusedKeys(ControlPlane control) {
+        List<String> refused = new ArrayList<>();
+        Optional.of(control.adminApi())
+                .filter(AdminApi::enabled)
+                .map(AdminServer::refusedFiles)
+                .ifPresent(refused::addAll);
+        refusal(() -> ClusterService.requireKeyring(control.cluster())).ifPresent(refused::add);
+        return refused;
+    }
+
+    /** Why Weir will not write to some of its files: other users could put others in their places. */
+    private static List<String> replaceable(Settings settings) {
+        ControlPlane control = settings.control();
+        List<String> found = new ArrayList<>();
+        Stream.of(
+                        Optional.of(settings.pinPath()),
+                        Optional.of(control.accessLog())
+                                .filter(AccessLog::enabled)
+                                .map(AccessLog::path),
+                        control.dnsCache(),
+                        control.vrrpNotifyFifo())
+                .flatMap(Optional::stream)
+                .forEach(file -> {
+                    try {
+                        OwnFiles.require(file);
+                    } catch (UntrustedFileException theirs) {
+                        found.add(String.valueOf(theirs.getMessage()));
+                    } catch (IOException unreadable) {
+                        // Who may not look there may still check a file.
+                    }
+                });
+        return found;
+    }
+
+    /** The files that can be read and hold what cannot work, by the path of the setting that names them. */
+    public static Map<String, String> unusableFiles(Desired desired) {
+        AdminApi admin = desired.settings().control().adminApi();
+        Cluster cluster = desired.settings().control().cluster();
+        Map<String, String> found = new TreeMap<>();
+        if (admin.enabled()) {
+            unusable(() -> AdminServer.requireKeys(admin))
+                    .ifPresent(why -> found.put(
+                            "settings.admin-api."
+                                    + (admin.apiKeyFile().isPresent() ? "api-key-file" : "read-only-key-file"),
+                            why));
+            unusable(() -> AdminServer.requireCertificate(admin))
+                    .ifPresent(why -> found.put("settings.admin-api.tls", why));
+        }
+        unusable(() -> ClusterService.requireKeyring(cluster))
+                .ifPresent(why -> found.put("settings.cluster.keyring-file", why));
+        return found;
+    }
+
+    private static Optional<String> unusable(Runnable requirement) {
+        try {
+            requirement.run();
+            return Optional.empty();
+        } catch (UnusableFileException refused) {
+            return Optional.of(String.valueOf(refused.getMessage()));
+        } catch (IllegalStateException missingHere) {
+            return Optional.empty();
+        }
+    }
+
+    private static Optional<String> refusal(Runnable requirement) {
+        try {
+            requirement.run();
+            return Optional.empty();
+        } catch (IllegalStateException refused) {
+            return Optional.of(String.valueOf(refused.getMessage()));
+        }
+    }
+}

@@ -1,0 +1,116 @@
+package io.weir.cli.doctor;
+
+import static io.weir.cli.Finding.good;
+import static io.weir.cli.Finding.problem;
+import static io.weir.cli.Finding.warning;
+
+import io.weir.cli.Finding;
+import io.weir.dataplane.host.KernelNeeds;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** The kernel's features, its limits and its clock. */
+public final class KernelChecks {
+
+    private final Path root;
+
+    /** @param root the directory with proc and sys */
+    public KernelChecks(Path root) {
+        this.root = root;
+    }
+
+    public List<Finding> features() {
+        String version = System.getProperty("os.version", "");
+        if (!Files.exists(root.resolve("sys/kernel/btf/vmlinux"))) {
+            return List.of(problem("the kernel " + version
+                    + " has no BTF: install one that is built with CONFIG_DEBUG_INFO_BTF, as Debian's are"));
+        }
+        if (content("proc/sys/net/core/bpf_jit_enable").equals("0")) {
+            return List.of(
+                    problem(
+                            "the kernel's BPF JIT is off, and the data path does not load without it: sysctl -w net.core.bpf_jit_enable=1"));
+        }
+        return List.of(KernelNeeds.ofThisHost()
+                .tooOld()
+                .map(Finding::warning)
+                .orElse(good("kernel " + version + " with BPF, its JIT and BTF")));
+    }
+
+    /** Nodes do not compare their clocks, but people compare their logs. */
+    public static Finding clock(boolean isSynchronised) {
+        return isSynchronised
+                ? good("the clock is synchronised")
+                : warning(
+                        "the clock is not synchronised, so the times in the nodes' logs may differ; traffic does not depend on it: timedatectl set-ntp true");
+    }
+
+    /** @param node the process that runs, if one does */
+    public List<Finding> limits(Optional<Long> node) {
+        List<Limit> limits = Stream.of(
+                        neighbours("ipv4", "arp_cache"),
+                        neighbours("ipv6", "ndisc_cache"),
+                        number("proc/sys/net/netfilter/nf_conntrack_count", "(\\d+)", 10)
+                                .flatMap(used -> sysctl(
+                                        "connections that the firewall tracks",
+                                        used,
+                                        "net.netfilter.nf_conntrack_max")),
+                        memory(),
+                        node.flatMap(this::openFiles))
+                .flatMap(Optional::stream)
+                .toList();
+        return limits.stream().map(Limit::finding).toList();
+    }
+
+    private Optional<Limit> neighbours(String family, String table) {
+        return number("proc/net/stat/" + table, "\n(\\p{XDigit}+)", 16)
+                .flatMap(used -> sysctl(family + " neighbours", used, "net." + family + ".neigh.default.gc_thresh3"));
+    }
+
+    private Optional<Limit> sysctl(String what, long used, String name) {
+        return number("proc/sys/" + name.replace('.', '/'), "([1-9]\\d*)", 10)
+                .map(most -> new Limit(what, used, most, "sysctl -w " + name + "=" + 2 * Math.max(most, used)));
+    }
+
+    private Optional<Limit> memory() {
+        return number("proc/meminfo", "MemTotal: *(\\d+)", 10)
+                .flatMap(total -> number("proc/meminfo", "MemAvailable: *(\\d+)", 10)
+                        .map(free -> new Limit(
+                                "MB of memory",
+                                (total - free) >> 10,
+                                total >> 10,
+                                "add some, or lower :max-connections")));
+    }
+
+    private Optional<Limit> openFiles(long pid) {
+        return Optional.ofNullable(root.resolve("proc/" + pid + "/fd").toFile().list())
+                .flatMap(open -> number("proc/" + pid + "/limits", "Max open files *(\\d+)", 10)
+                        .map(most -> new Limit(
+                                "open files of weir",
+                                open.length,
+                                most,
+                                "raise LimitNOFILE with 'systemctl edit weir'")));
+    }
+
+    /** Empty where the kernel, or this network namespace, has no such file. */
+    private Optional<Long> number(String file, String pattern, int radix) {
+        return Pattern.compile(pattern)
+                .matcher(content(file))
+                .results()
+                .findFirst()
+                .map(found -> Long.parseLong(found.group(1), radix));
+    }
+
+    private String content(String file) {
+        try {
+            // By lines: a sysctl gives its value to the first read alone, and readString begins with one byte.
+            return String.join("\n", Files.readAllLines(root.resolve(file)));
+        } catch (IOException absent) {
+            return "";
+        }
+    }
+}

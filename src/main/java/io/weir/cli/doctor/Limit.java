@@ -1,0 +1,21 @@
+package io.weir.cli.doctor;
+
+import static io.weir.cli.Finding.good;
+import static io.weir.cli.Finding.warning;
+
+import io.weir.cli.Finding;
+
+/**
+ * Something that can run out.
+ *
+ * @param what in the plural
+ */
+record Limit(String what, long used, long most, String remedy) {
+
+    private static final int NEAR_PERCENT = 90;
+
+    Finding finding() {
+        String text = used + " of " + most + " " + what + (used == 1 ? " is" : " are") + " in use";
+        return 100 * used >= NEAR_PERCENT * most ? warning(text + ": " + remedy) : good(text);
+    }
+}

@@ -1,0 +1,102 @@
+package io.weir.cli.doctor;
+
+import io.weir.cli.Finding;
+import io.weir.model.IpAddress;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Whether systemd-networkd would remove a VIP. When it starts again, as after its upgrade or {@code netplan apply}, it
+ * takes all addresses off its interfaces that its own files do not name (systemd.network(5), KeepConfiguration=).
+ *
+ * @param root of the file system
+ * @param indices of interfaces, by name
+ */
+record NetworkdChecks(Path root, Function<String, OptionalInt> indices) {
+
+    /** A drop-in replaces those of the same name in the directories before. */
+    private static final List<String> DIRECTORIES = List.of("usr/lib", "usr/local/lib", "run", "etc");
+
+    /** @param moves whether keepalived adds the address, so that no file of networkd may name it */
+    Optional<Finding> of(IpAddress address, String interfaceName, boolean moves) {
+        return networkFile(interfaceName)
+                .filter(file -> !keeps(settings(file), address))
+                .map(file -> Finding.warning("systemd-networkd manages " + interfaceName + " and may remove " + address
+                        + " when it restarts: write "
+                        + (moves
+                                ? "KeepConfiguration=static"
+                                : "Address=" + address + "/" + address.family().bits())
+                        + " under [Network] in /etc/systemd/network/" + file.getFileName() + ".d/weir.conf"));
+    }
+
+    /** Empty if networkd does not manage the interface. */
+    private Optional<Path> networkFile(String interfaceName) {
+        return indices.apply(interfaceName).stream()
+                .mapToObj(index -> text(root.resolve("run/systemd/netif/links/" + index)))
+                .filter(state -> values(state, "ADMIN_STATE").noneMatch("unmanaged"::equals))
+                .flatMap(state -> values(state, "NETWORK_FILE"))
+                .map(file -> root.resolve(file.replaceFirst("^/", "")))
+                .findFirst();
+    }
+
+    /** The file, and its drop-ins in the order in which they count. */
+    private String settings(Path file) {
+        Map<Path, Path> dropIns = new TreeMap<>();
+        for (String directory : DIRECTORIES) {
+            Path place = root.resolve(directory + "/systemd/network/" + file.getFileName() + ".d");
+            if (Files.isDirectory(place)) {
+                try (Stream<Path> entries = Files.list(place)) {
+                    entries.filter(entry -> entry.toString().endsWith(".conf"))
+                            .forEach(entry -> dropIns.put(entry.getFileName(), entry));
+                } catch (IOException unreadable) {
+                    throw new UncheckedIOException(unreadable);
+                }
+            }
+        }
+        List<String> texts = new ArrayList<>(List.of(text(file)));
+        dropIns.values().forEach(dropIn -> texts.add(text(dropIn)));
+        return String.join("\n", texts);
+    }
+
+    private static boolean keeps(String settings, IpAddress address) {
+        String kept = values(settings, "KeepConfiguration").reduce("no", (_, later) -> later);
+        return kept.matches("(?i)static|yes|true|on|1")
+                || values(settings, "Address").anyMatch(value -> names(value, address));
+    }
+
+    private static boolean names(String value, IpAddress address) {
+        try {
+            return IpAddress.parse(value.replaceFirst("/.*", "")).equals(address);
+        } catch (IllegalArgumentException noAddress) {
+            return false;
+        }
+    }
+
+    private static Stream<String> values(String text, String key) {
+        return Pattern.compile("(?m)^[ \t]*" + key + "[ \t]*=(.*)")
+                .matcher(text)
+                .results()
+                .map(match -> match.group(1).strip());
+    }
+
+    /** Empty if there is no such file. */
+    private static String text(Path file) {
+        try {
+            return Files.exists(file) ? Files.readString(file, StandardCharsets.ISO_8859_1) : "";
+        } catch (IOException unreadable) {
+            throw new UncheckedIOException("cannot read " + file, unreadable);
+        }
+    }
+}

@@ -1,0 +1,99 @@
+package io.weir.cli.doctor;
+
+import static io.weir.cli.Finding.good;
+import static io.weir.cli.Finding.problem;
+import static io.weir.cli.Finding.warning;
+
+import io.weir.cli.Finding;
+import io.weir.cluster.AdvertisedAddress;
+import io.weir.cluster.link.Keyring;
+import io.weir.cluster.link.LinkRefusal;
+import io.weir.cluster.link.LinkSecurity;
+import io.weir.cluster.link.PeerAddress;
+import io.weir.cluster.link.TrialCall;
+import io.weir.config.setup.Network;
+import io.weir.model.Cluster;
+import io.weir.model.IpAddress;
+import io.weir.model.IpAddress.Family;
+import io.weir.node.host.Obstacles;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Whether the nodes of a cluster reach each other and have the same keys. */
+public final class PeerChecks {
+
+    private final Cluster cluster;
+    private final LinkSecurity security;
+
+    /** @throws IllegalStateException if the keyring cannot be read */
+    public PeerChecks(Cluster cluster) {
+        this.cluster = AdvertisedAddress.bound(cluster);
+        this.security = new LinkSecurity(
+                cluster.keyringFile().map(Keyring::read).orElseGet(Keyring::none), cluster.requireForwardSecrecy());
+    }
+
+    public List<Finding> peers() {
+        return cluster.seeds().stream()
+                .map(PeerAddress::of)
+                .filter(seed ->
+                        !seed.equals(new PeerAddress(cluster.bindAddress().toString(), cluster.bindPort())))
+                .map(this::peer)
+                .toList();
+    }
+
+    private Finding peer(PeerAddress address) {
+        String peer = "the peer " + address;
+        String copy = cluster.keyringFile()
+                        .map(file -> "copy " + file + " of one node to all others")
+                        .orElse("give all nodes the same :keyring-file")
+                + ", then 'weir reload' on each";
+        return switch (TrialCall.to(address, cluster.bindAddress(), security)) {
+            case TrialCall.Answered answered
+            when answered.hasFirstKey() ->
+                good(peer + " answers as " + answered.node().name()
+                        + (cluster.keyringFile().isPresent() ? ", and has our key" : ""));
+            case TrialCall.Answered _ ->
+                warning(peer + " lacks the first key of our keyring: before another is taken out, " + copy);
+            case TrialCall.Refused refused
+            when refused.refusal() == LinkRefusal.NO_KEY ->
+                problem(peer + " has another keyring, so no connections are shared: " + copy);
+            case TrialCall.Refused refused -> problem(peer + " " + refused.why());
+            case TrialCall.Unreachable silent ->
+                problem(peer + " does not answer (" + silent.why()
+                        + "): start weir there, and let its TCP port through firewalls");
+        };
+    }
+
+    /** Peers are asked with the keys of the file. The node that runs here may still have others. */
+    public List<Finding> ownNode() {
+        IpAddress bind = cluster.bindAddress();
+        String loopback = bind.family() == Family.V4 ? "127.0.0.1" : "::1";
+        PeerAddress own = new PeerAddress(bind.isUnspecified() ? loopback : bind.toString(), cluster.bindPort());
+        String stale = "the weir on this host runs with other keys than its keyring has now: weir reload";
+        return switch (TrialCall.to(own, bind, security)) {
+            case TrialCall.Answered answered -> answered.hasFirstKey() ? List.of() : List.of(warning(stale));
+            case TrialCall.Refused refused ->
+                List.of(problem(
+                        refused.refusal() == LinkRefusal.NO_KEY ? stale : "this host's " + own + " " + refused.why()));
+            case TrialCall.Unreachable silent ->
+                List.of(warning("the weir on this host does not answer at " + own + " (" + silent.why()
+                        + "): if :cluster has changed, systemctl restart weir"));
+        };
+    }
+
+    /** A call from here does not show whether those of peers get in. */
+    public List<Finding> firewall(Network network) {
+        Obstacles obstacles = Obstacles.ofThisHost();
+        return cluster.seeds().stream()
+                .flatMap(seed -> Stream.ofNullable(new InetSocketAddress(seed.host(), seed.port()).getAddress()))
+                .map(IpAddress::of)
+                .flatMap(
+                        peer -> network
+                                .interfaceTo(peer)
+                                .flatMap(by -> obstacles.ofPeers(by, peer.family(), cluster.bindPort()))
+                                .stream())
+                .map(Finding::problem)
+                .toList();
+    }
+}

@@ -1,0 +1,199 @@
+package io.weir.cli.doctor;
+
+import io.weir.cli.StatusView;
+import io.weir.cli.StatusView.HelloView;
+import io.weir.cli.StatusView.InterfaceView;
+import io.weir.cli.StatusView.ListenerView;
+import io.weir.cli.StatusView.SniRouteView;
+import io.weir.cli.StatusView.TargetView;
+import io.weir.cli.StatusView.VerdictView;
+import io.weir.cli.StatusView.VolumeView;
+import io.weir.dataplane.maps.Counters;
+import io.weir.engine.image.Image;
+import io.weir.engine.image.Image.GroupKey;
+import io.weir.engine.image.Image.Service;
+import io.weir.engine.image.Image.ServiceKey;
+import io.weir.engine.image.Image.Slots;
+import io.weir.engine.image.ServiceOptions;
+import io.weir.linux.net.Interfaces;
+import io.weir.model.IpAddress;
+import io.weir.model.IpAddress.Family;
+import io.weir.model.PortRange;
+import io.weir.node.host.HostObstacles;
+import io.weir.node.reload.ReloadRecord;
+import io.weir.node.reload.RunningConfig;
+import io.weir.stats.HelloOutcome;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** Reads the status of a pinned data path from its maps, for {@code weir status}. */
+public final class PinnedStatus {
+
+    private PinnedStatus() {}
+
+    /** @param pinPath of the data path */
+    public static StatusView of(Path pinPath, Image image, Counters counters, Optional<String> elsewhere) {
+        List<InterfaceView> interfaces = new TreeMap<>(image.hooks())
+                .entrySet().stream()
+                        .map(hook -> new InterfaceView(
+                                hook.getKey(), hook.getValue().mode().name().toLowerCase(Locale.ROOT)))
+                        .toList();
+        List<VerdictView> verdicts = counters.verdicts().entrySet().stream()
+                .map(of -> new VerdictView(
+                        of.getKey().verdict().text(), of.getKey().text(), of.getValue()))
+                .toList();
+        Map<Integer, List<String>> sniListeners = sniListeners(image, elsewhere.isEmpty());
+        return new StatusView(
+                interfaces,
+                elsewhere,
+                listeners(image, elsewhere.isEmpty()),
+                sniRoutes(image, sniListeners),
+                hellos(counters, sniListeners),
+                targets(image, counters),
+                verdicts,
+                0,
+                elsewhere.isPresent() ? List.of() : obstacles(pinPath, image));
+    }
+
+    /** Known as long as there is the configuration that the node has read. A node that stops removes it. */
+    private static List<String> obstacles(Path pinPath, Image image) {
+        if (!Files.isReadable(ReloadRecord.configuration(ReloadRecord.of(pinPath)))) {
+            return List.of();
+        }
+        try {
+            return HostObstacles.of(
+                    RunningConfig.fromRecord(pinPath).desired(), image.hooks().keySet());
+        } catch (RuntimeException failed) { // such as a configuration of another version
+            return List.of("cannot look for settings of this host that stop traffic: " + failed.getMessage());
+        }
+    }
+
+    /** @param isHere whether the interface indices belong to this network namespace */
+    private static List<ListenerView> listeners(Image image, boolean isHere) {
+        return ranges(image.services()).entrySet().stream()
+                .map(entry -> new ListenerView(
+                        place(entry.getKey(), isHere) + ":" + entry.getValue(),
+                        entry.getKey().protocol().name().toLowerCase(Locale.ROOT),
+                        shares(
+                                image,
+                                Objects.requireNonNull(image.services().get(entry.getKey()))
+                                        .group())))
+                .sorted(Comparator.comparing(ListenerView::address).thenComparing(ListenerView::protocol))
+                .toList();
+    }
+
+    /** The addresses of listeners that read hellos, by the number of their proxy. */
+    private static Map<Integer, List<String>> sniListeners(Image image, boolean isHere) {
+        Map<Integer, List<String>> addresses = new TreeMap<>();
+        ranges(image.services()).forEach((key, ports) -> {
+            Service service = Objects.requireNonNull(image.services().get(key));
+            if (service.options().has(ServiceOptions.Flag.SNI)) {
+                addresses
+                        .computeIfAbsent(service.proxy(), _ -> new ArrayList<>())
+                        .add(place(key, isHere) + ":" + ports);
+            }
+        });
+        addresses.replaceAll((_, ofProxy) -> ofProxy.stream().sorted().toList());
+        return addresses;
+    }
+
+    private static List<SniRouteView> sniRoutes(Image image, Map<Integer, List<String>> listeners) {
+        Map<Integer, SortedMap<String, Double>> byGroup = new HashMap<>();
+        List<SniRouteView> views = new ArrayList<>();
+        image.routes().forEach((match, route) -> {
+            List<String> addresses = listeners.get(match.proxy());
+            if (addresses != null && match instanceof Image.SniKey key) {
+                views.add(new SniRouteView(
+                        addresses, key.name(), byGroup.computeIfAbsent(route.group(), group -> shares(image, group))));
+            }
+        });
+        views.sort(Comparator.comparing((SniRouteView view) -> view.listeners().getFirst())
+                .thenComparing(SniRouteView::sniHostname));
+        return views;
+    }
+
+    private static List<HelloView> hellos(Counters counters, Map<Integer, List<String>> listeners) {
+        Map<Integer, Map<HelloOutcome, Long>> counted = counters.hellos();
+        List<HelloView> views = new ArrayList<>();
+        listeners.forEach((proxy, addresses) -> counted.getOrDefault(proxy, Map.of())
+                .forEach((outcome, count) -> views.add(new HelloView(addresses, outcome.text(), count))));
+        return views.stream().filter(view -> view.connections() > 0).toList();
+    }
+
+    /** The ports of each listener, by its first key: a range has several keys. */
+    private static Map<ServiceKey, PortRange> ranges(Map<ServiceKey, Service> services) {
+        Map<ServiceKey, PortRange> ranges = new HashMap<>();
+        Map<List<Object>, ServiceKey> last = new HashMap<>();
+        services.entrySet().stream()
+                .sorted(Comparator.comparing(entry -> entry.getKey().port()))
+                .forEach(entry -> {
+                    ServiceKey key = entry.getKey();
+                    PortRange ports = key.ports();
+                    List<Object> listener =
+                            List.of(key.address(), key.interfaceIndex(), key.protocol(), entry.getValue());
+                    ServiceKey first = last.get(listener);
+                    PortRange before = first == null ? null : ranges.get(first);
+                    if (key.portBits() > 0 && first != null && before != null && before.last() + 1 == ports.first()) {
+                        ranges.put(first, new PortRange(before.first(), ports.last()));
+                    } else {
+                        ranges.put(key, ports);
+                        last.put(listener, key);
+                    }
+                });
+        return ranges;
+    }
+
+    private static String place(ServiceKey key, boolean isHere) {
+        return key.address()
+                .map(IpAddress::beforePort)
+                .or(() -> isHere ? Interfaces.name(key.interfaceIndex()) : Optional.empty())
+                .orElse("interface " + key.interfaceIndex());
+    }
+
+    /** The share of each target in percent, separately for IPv4 and IPv6 clients. */
+    private static SortedMap<String, Double> shares(Image image, int group) {
+        SortedMap<String, Double> shares = new TreeMap<>();
+        for (Family family : Family.values()) {
+            Optional.ofNullable(image.groups().get(new GroupKey(group, family)))
+                    .flatMap(slice -> Optional.ofNullable(image.slots().get(slice)))
+                    .ifPresent(slots -> addShares(image, slots, shares));
+        }
+        return shares;
+    }
+
+    private static void addShares(Image image, Slots slots, Map<String, Double> shares) {
+        Map<Integer, Integer> counts = new HashMap<>();
+        slots.targets().forEach(index -> counts.merge(index, 1, Integer::sum));
+        double part = 100.0 / slots.targets().size();
+        counts.forEach((index, count) -> Optional.ofNullable(image.targets().get(index))
+                .ifPresent(target -> shares.merge(target.toString(), count * part, Double::sum)));
+    }
+
+    private static List<TargetView> targets(Image image, Counters counters) {
+        return image.targets().entrySet().stream()
+                .sorted(Map.Entry.comparingByValue())
+                .map(entry -> {
+                    Counters.TargetCounts counts = counters.target(entry.getKey());
+                    return new TargetView(
+                            entry.getValue().toString(),
+                            counts.connections(),
+                            new VolumeView(
+                                    counts.open(),
+                                    counts.packetsToTarget(),
+                                    counts.bytesToTarget(),
+                                    counts.packetsToClient(),
+                                    counts.bytesToClient()));
+                })
+                .toList();
+    }
+}

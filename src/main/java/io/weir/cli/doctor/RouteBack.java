@@ -1,0 +1,76 @@
+package io.weir.cli.doctor;
+
+import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.PacketTap;
+import io.weir.linux.net.RawSocket;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress.Family;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
+
+/**
+ * Finds out where backends send their answers to clients. A connection cannot tell: another router brings answers for this host's
+ * addresses here all the same. So SYNs are sent in the name of clients, and the interfaces are watched for the answers.
+ */
+final class RouteBack {
+
+    private static final int ROUNDS = 3;
+    private static final Duration ROUND = Duration.ofMillis(500);
+
+    private RouteBack() {}
+
+    /**
+     * @param probes with the interface that leads to each one's backend, where its answer is expected
+     * @return the interfaces by which the answer to each arrived; probes without an answer are absent
+     */
+    static Map<Probe, Set<String>> arrivals(Map<Probe, String> probes) {
+        Map<Probe, Set<String>> arrivals = new HashMap<>();
+        int sequence = ThreadLocalRandom.current().nextInt();
+        for (Family family : Family.values()) {
+            Map<Probe, String> awaited = new HashMap<>(probes);
+            awaited.keySet().removeIf(probe -> probe.client().family() != family);
+            if (awaited.isEmpty()) {
+                continue;
+            }
+            // One tap for all: each one is shown every packet of a busy host.
+            try (PacketTap tap = new PacketTap(Probe.acknowledgementOffset(family), sequence + 1)) {
+                for (int round = 0; round < ROUNDS; round++) {
+                    Map<Probe, String> sent = Map.copyOf(awaited);
+                    sent.forEach((probe, by) -> send(probe.syn(sequence), probe.backend(), by));
+                    listen(tap, awaited, arrivals);
+                    sent.forEach((probe, by) -> send(probe.reset(sequence), probe.backend(), by));
+                }
+            }
+        }
+        return arrivals;
+    }
+
+    private static void send(byte[] packet, Endpoint to, String by) {
+        try (RawSocket socket =
+                new RawSocket(to.address().bytes(), Interfaces.index(by).orElse(0))) {
+            socket.send(packet);
+        }
+    }
+
+    private static void listen(PacketTap tap, Map<Probe, String> awaited, Map<Probe, Set<String>> arrivals) {
+        long end = System.nanoTime() + ROUND.toNanos();
+        while (!awaited.isEmpty() && end - System.nanoTime() > 0) {
+            tap.next(Duration.ofNanos(end - System.nanoTime())).ifPresent(arrival -> {
+                Optional<Probe> answered = awaited.keySet().stream()
+                        .filter(probe -> probe.isAnsweredBy(arrival.head()))
+                        .findFirst();
+                Optional<String> by = Interfaces.name(arrival.interfaceIndex());
+                if (answered.isPresent() && by.isPresent()) {
+                    arrivals.computeIfAbsent(answered.get(), _ -> new HashSet<>())
+                            .add(by.get());
+                    awaited.remove(answered.get(), by.get());
+                }
+            });
+        }
+    }
+}

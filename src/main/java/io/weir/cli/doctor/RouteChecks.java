@@ -1,0 +1,144 @@
+package io.weir.cli.doctor;
+
+import static io.weir.cli.Finding.good;
+import static io.weir.cli.Finding.problem;
+import static io.weir.cli.Finding.warning;
+
+import io.weir.cli.Finding;
+import io.weir.config.setup.Network;
+import io.weir.config.setup.Network.Held;
+import io.weir.model.IpAddress;
+import io.weir.model.IpAddress.Family;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** Whether backends answer clients through this host. */
+final class RouteChecks {
+
+    /** Stand for clients behind routers. No host of the Internet has them (RFC 5737, RFC 3849). */
+    private static final List<IpAddress> DISTANT = Stream.of("203.0.113.119", "198.51.100.119", "2001:db8:ffff:119::1")
+            .map(IpAddress::parse)
+            .toList();
+
+    /** Above the ports that Linux gives to connections by itself. */
+    private static final int FIRST_PORT = 61_000;
+
+    private final Network network;
+    private final List<Held> addresses;
+    private final Vrrp vrrp;
+    private final boolean hasPeers;
+
+    /**
+     * @param by the interface that leads to the backend
+     * @param direct from this host's address there, to see whether the backend answers probes at all
+     * @param clients from the network of the listener's interface and from beyond, as far as the host has these
+     */
+    private record Trial(Backend backend, String by, Optional<Probe> direct, List<Probe> clients) {}
+
+    RouteChecks(Network network, Vrrp vrrp, boolean hasPeers) {
+        this.network = network;
+        this.addresses = network.addresses();
+        this.vrrp = vrrp;
+        this.hasPeers = hasPeers;
+    }
+
+    /** Nothing is said of backends on this host. */
+    List<Finding> examine(List<Backend> backends) {
+        List<Trial> trials = backends.stream()
+                .flatMap(backend -> backend.interfaceIn(network).map(by -> trial(backend, by)).stream())
+                .toList();
+        Map<Probe, String> probes = new HashMap<>();
+        trials.forEach(trial -> Stream.concat(trial.direct().stream(), trial.clients().stream())
+                .forEach(probe -> probes.put(probe, trial.by())));
+        Map<Probe, Set<String>> arrivals = RouteBack.arrivals(probes);
+        return trials.stream().map(trial -> judge(trial, arrivals)).toList();
+    }
+
+    private Trial trial(Backend backend, String by) {
+        Family family = backend.endpoint().address().family();
+        int port = ThreadLocalRandom.current().nextInt(FIRST_PORT, 1 << 16);
+        Function<IpAddress, Probe> from = client -> new Probe(client, port, backend.endpoint());
+        Optional<IpAddress> near = own(
+                family,
+                name -> !name.equals(by)
+                        && backend.proxy().listen().interfaces().contains(name));
+        Optional<IpAddress> distant = DISTANT.stream()
+                .filter(client ->
+                        client.family() == family && network.interfaceTo(client).isPresent())
+                .filter(client ->
+                        addresses.stream().noneMatch(held -> held.network().contains(client)))
+                .findFirst();
+        return new Trial(
+                backend,
+                by,
+                own(family, by::equals).map(from),
+                Stream.concat(near.stream(), distant.stream()).map(from).toList());
+    }
+
+    private Optional<IpAddress> own(Family family, Predicate<String> onInterface) {
+        return addresses.stream()
+                .filter(held -> held.hasNeighbours()
+                        && held.address().family() == family
+                        && onInterface.test(held.interfaceName()))
+                .map(Held::address)
+                .findFirst();
+    }
+
+    private Finding judge(Trial trial, Map<Probe, Set<String>> arrivals) {
+        Backend backend = trial.backend();
+        List<IpAddress> astray = trial.clients().stream()
+                .filter(probe -> !comesBack(trial, arrivals.getOrDefault(probe, Set.of())))
+                .map(Probe::client)
+                .toList();
+        boolean someComeBack = astray.size() < trial.clients().size();
+        if (!someComeBack
+                && !backend.hasTcp()
+                && trial.direct().filter(arrivals::containsKey).isEmpty()) {
+            return backend.unresolved().orElseGet(() -> unknown(backend, "it is silent to TCP"));
+        }
+        if (vrrp.standsBy(backend.proxy(), addresses)) {
+            return someComeBack && vrrp.isBackupOfAll()
+                    ? problem(
+                            backend
+                                    + " answers clients through this host, which is the backup: make the address that moves with the VIP its default gateway")
+                    : good(backend + " is reached; 'weir doctor' on the node with the VIP sees its route back");
+        }
+        if (trial.clients().isEmpty()) {
+            return unknown(backend, "this host has neither a default route nor another network for clients");
+        }
+        return astray.isEmpty()
+                ? good(backend + " answers clients through this host")
+                : astray(backend, astray, someComeBack);
+    }
+
+    private Finding astray(Backend backend, List<IpAddress> clients, boolean othersComeBack) {
+        String text = backend + " answers clients such as " + clients.getFirst()
+                + " through another router, or not at all: make "
+                + (vrrp.isUsed() ? "the address that moves with the VIP" : "this host")
+                + " its default gateway; 'ip route get " + clients.getFirst() + "' there shows the way";
+        // A service may have no distant clients, and where routers spread traffic over a cluster, the other router may
+        // be a peer.
+        boolean mayBeMeant = othersComeBack || DISTANT.containsAll(clients) || (hasPeers && !vrrp.isUsed());
+        return mayBeMeant ? warning(text) : problem(text);
+    }
+
+    /** An answer that arrives from the clients' side has gone round this host. */
+    private static boolean comesBack(Trial trial, Set<String> arrivedBy) {
+        return arrivedBy.contains(trial.by())
+                || (!arrivedBy.isEmpty()
+                        && trial.backend().proxy().listen().interfaces().stream()
+                                .noneMatch(arrivedBy::contains));
+    }
+
+    private static Finding unknown(Backend backend, String why) {
+        return warning("cannot see the route back of " + backend + ", as " + why
+                + ": 'ip route get CLIENT' there must lead through this host");
+    }
+}

@@ -1,0 +1,201 @@
+package io.weir.cli.doctor;
+
+import io.weir.node.host.ListeningAddress;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+
+/** What systemd lets the service read, write and listen on (systemd.exec(5)). Says only what is certain. */
+final class Sandbox {
+
+    private static final Path CREDENTIALS = Path.of("/run/credentials");
+    private static final String LISTEN = "0A";
+
+    private final UnaryOperator<String> properties;
+    private final ServiceChecks.Commands commands;
+    private final String user;
+
+    /** Whether the kernel can be asked as the service's user, which takes root. */
+    private final boolean mayAsk;
+
+    /** @param properties those of the unit, operator's drop-ins included */
+    Sandbox(UnaryOperator<String> properties, ServiceChecks.Commands commands) {
+        this.properties = properties;
+        this.commands = commands;
+        this.user = properties.apply("User");
+        this.mayAsk = !user.isEmpty() && test(user, "-r", Path.of("/"));
+    }
+
+    /** Why the service cannot read a file. */
+    Optional<String> unreadable(Path named) {
+        Path file = resolve(named);
+        if (isProvided(file)) {
+            return Optional.empty();
+        }
+        if (Files.notExists(file)) {
+            return Optional.of("the service finds no file " + file + ": create it, or correct its path");
+        }
+        return hiddenBy(file)
+                .map(setting ->
+                        "the service does not see " + file + " (" + setting + " in its unit): move it to /etc/weir")
+                .or(() -> Optional.of("the service's user " + user + " may not read " + file + ": chgrp " + user + " "
+                                + file + " && chmod g+r " + file + ", and let it enter the directories above")
+                        .filter(_ -> isDenied("-r", file)));
+    }
+
+    /** Why the service cannot make or write a file. */
+    Optional<String> unwritable(Path named) {
+        Path file = resolve(named);
+        if (isProvided(file) || ownDirectories().anyMatch(real(file)::startsWith)) {
+            return Optional.empty(); // systemd makes these, and gives them to the user
+        }
+        return hiddenBy(file)
+                .or(() -> Optional.of("ProtectSystem").filter(_ -> isReadOnly(real(file))))
+                .map(setting -> "the service cannot write " + file + " (" + setting + " in its unit): choose a place in"
+                        + " /var/log/weir or /var/lib/weir, or add ReadWritePaths= with 'systemctl edit weir'")
+                .or(() -> denied(existing(file)));
+    }
+
+    /** Why the service's user may not write to a file or directory that is there. */
+    Optional<String> denied(Path path) {
+        return Optional.of("the service's user " + user + " may not write to " + path
+                        + ": give it to that user, or choose another place")
+                .filter(_ -> Files.exists(path) && isDenied("-w", path));
+    }
+
+    /** Why the service cannot listen on a port of this host. */
+    Optional<String> unavailable(ListeningAddress address) {
+        if (user.isEmpty() || !address.isOfThisHost()) {
+            return Optional.empty();
+        }
+        String port = address.portKey() + " " + address.port() + " of " + address.section();
+        int unprivileged = lines("/proc/sys/net/ipv4/ip_unprivileged_port_start")
+                .findFirst()
+                .map(Integer::parseInt)
+                .orElse(0);
+        if (address.port() < unprivileged
+                && !user.equals("root")
+                && !properties.apply("AmbientCapabilities").contains("cap_net_bind_service")) {
+            return Optional.of("the service's user " + user + " may not listen on " + port + ": write one from "
+                    + unprivileged + " on");
+        }
+        List<String> listeners = listeners(address.port());
+        return Optional.of("another program listens on " + port + ": write another port; 'ss -ltnp' names the program")
+                .filter(_ -> !listeners.isEmpty() && !listeners.contains(properties.apply("UID")) && !address.isFree());
+    }
+
+    /** The ids of the users who listen on a TCP port (proc_net(5)). */
+    private static List<String> listeners(int port) {
+        String suffix = String.format(Locale.ROOT, ":%04X", port);
+        return Stream.of("/proc/net/tcp", "/proc/net/tcp6")
+                .flatMap(Sandbox::lines)
+                .map(line -> line.strip().split(" +"))
+                .filter(columns -> columns[1].endsWith(suffix) && columns[3].equals(LISTEN))
+                .map(columns -> columns[7])
+                .toList();
+    }
+
+    private static Stream<String> lines(String file) {
+        try {
+            return Files.readAllLines(Path.of(file)).stream();
+        } catch (IOException absent) {
+            return Stream.of();
+        }
+    }
+
+    private Path resolve(Path file) {
+        return file.isAbsolute()
+                ? file
+                : paths("WorkingDirectory")
+                        .findFirst()
+                        .orElse(Path.of("/"))
+                        .resolve(file)
+                        .normalize();
+    }
+
+    /** Whether the unit itself puts something there, which cannot be seen from outside. */
+    private boolean isProvided(Path file) {
+        return file.startsWith(CREDENTIALS)
+                || Stream.concat(paths("BindPaths"), paths("BindReadOnlyPaths")).anyMatch(file::startsWith);
+    }
+
+    private Optional<String> hiddenBy(Path file) {
+        if (isBelow(file, "/home", "/root", "/run/user")
+                && List.of("yes", "tmpfs").contains(properties.apply("ProtectHome"))) {
+            return Optional.of("ProtectHome");
+        }
+        return Optional.of("PrivateTmp")
+                .filter(name -> isBelow(file, "/tmp", "/var/tmp")
+                        && properties.apply(name).equals("yes"));
+    }
+
+    private boolean isReadOnly(Path file) {
+        return properties.apply("ProtectSystem").equals("strict")
+                && !isBelow(file, "/dev", "/proc", "/sys")
+                && paths("ReadWritePaths").map(Sandbox::real).noneMatch(file::startsWith);
+    }
+
+    private Stream<Path> ownDirectories() {
+        return Stream.of(
+                        below("/run", "RuntimeDirectory"),
+                        below("/var/lib", "StateDirectory"),
+                        below("/var/log", "LogsDirectory"))
+                .flatMap(directories -> directories)
+                .map(Sandbox::real);
+    }
+
+    private Stream<Path> below(String parent, String property) {
+        return words(property).map(Path.of(parent)::resolve);
+    }
+
+    private Stream<Path> paths(String property) {
+        return words(property)
+                .map(word -> word.replaceFirst("^[-+!]+", ""))
+                .map(Path::of)
+                .filter(Path::isAbsolute);
+    }
+
+    private Stream<String> words(String property) {
+        return Stream.of(properties.apply(property).split("[ :]")).filter(word -> !word.isEmpty());
+    }
+
+    private static boolean isBelow(Path file, String... directories) {
+        return Stream.of(directories)
+                .anyMatch(directory -> file.startsWith(directory) || real(file).startsWith(directory));
+    }
+
+    /** Without links, as far as it exists. */
+    private static Path real(Path file) {
+        Path existing = existing(file);
+        try {
+            return existing.toRealPath().resolve(existing.relativize(file));
+        } catch (IOException unreachable) {
+            return file;
+        }
+    }
+
+    /** The file, or the nearest directory above it that exists. */
+    private static Path existing(Path file) {
+        Path parent = file.getParent();
+        return parent == null || Files.exists(file) ? file : existing(parent);
+    }
+
+    /** The kernel is asked as that user, since directories, groups and access lists all have a say. */
+    private boolean isDenied(String access, Path file) {
+        return mayAsk
+                && Stream.of(Stream.of(user), words("Group"), words("SupplementaryGroups"))
+                        .flatMap(groups -> groups)
+                        .noneMatch(group -> test(group, access, file));
+    }
+
+    private boolean test(String group, String access, Path file) {
+        return commands.run(
+                        "setpriv", "--reuid", user, "--regid", group, "--init-groups", "test", access, file.toString())
+                .isPresent();
+    }
+}

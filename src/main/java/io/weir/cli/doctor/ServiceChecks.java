@@ -1,0 +1,164 @@
+package io.weir.cli.doctor;
+
+import static io.weir.cli.Finding.good;
+import static io.weir.cli.Finding.problem;
+import static io.weir.cli.Finding.warning;
+
+import io.weir.cli.Finding;
+import io.weir.model.AccessLog;
+import io.weir.model.AdminApi;
+import io.weir.model.Cluster;
+import io.weir.model.ControlPlane;
+import io.weir.model.Settings;
+import io.weir.node.host.ListeningAddress;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Whether systemd's service can start with a configuration, now and at the next boot. It takes root to find out what its user may read. */
+public final class ServiceChecks {
+
+    private final Commands commands;
+    private final Map<String, String> properties = new HashMap<>();
+
+    interface Commands {
+
+        /** What a command prints; empty if it fails, or is not there. */
+        Optional<String> run(String... words);
+    }
+
+    public ServiceChecks() {
+        this(ServiceChecks::run);
+    }
+
+    ServiceChecks(Commands commands) {
+        this.commands = commands;
+    }
+
+    /** Whether the service is started with this file. */
+    public boolean runs(Path file) {
+        return List.of(property("weir", "ExecStart").split(" "))
+                .contains(file.toAbsolutePath().normalize().toString());
+    }
+
+    /** What the service's user and sandbox do not allow, so that a start with this file fails. One line each. */
+    public List<String> stoppers(Path file, Settings settings) {
+        Sandbox sandbox = sandbox();
+        return Stream.concat(
+                        sandbox.unreadable(file.toAbsolutePath().normalize()).stream(), stoppers(sandbox, settings))
+                .toList();
+    }
+
+    private static Stream<String> stoppers(Sandbox sandbox, Settings settings) {
+        // Before each start, the package makes the pin path, and gives the default one to the service.
+        Stream<Path> pins = Stream.of(settings.pinPath()).filter(path -> !path.equals(Settings.DEFAULT.pinPath()));
+        return Stream.of(
+                        keyFiles(settings.control()).map(sandbox::unreadable),
+                        pins.map(sandbox::denied),
+                        ListeningAddress.of(settings.control()).stream().map(sandbox::unavailable))
+                .flatMap(found -> found.flatMap(Optional::stream))
+                .distinct();
+    }
+
+    /** All that the service could not do with these settings, also what it would start without. Nothing if there is no service. */
+    public List<String> obstacles(Settings settings) {
+        if (property("weir", "ExecStart").isEmpty()) {
+            return List.of();
+        }
+        Sandbox sandbox = sandbox();
+        return Stream.concat(stoppers(sandbox, settings), unwritable(sandbox, settings.control()))
+                .toList();
+    }
+
+    private static Stream<String> unwritable(Sandbox sandbox, ControlPlane control) {
+        return Stream.of(
+                        Optional.of(control.accessLog())
+                                .filter(AccessLog::enabled)
+                                .map(AccessLog::path),
+                        control.dnsCache(),
+                        control.vrrpNotifyFifo().filter(Files::notExists)) // keepalived may have made it
+                .flatMap(file -> file.flatMap(sandbox::unwritable).stream());
+    }
+
+    private Sandbox sandbox() {
+        return new Sandbox(name -> property("weir", name), commands);
+    }
+
+    /** Finds nothing if no service runs this file. */
+    public List<Finding> examine(Path file, Settings settings) {
+        if (!runs(file)) {
+            return List.of();
+        }
+        ControlPlane control = settings.control();
+        List<Finding> findings = new ArrayList<>();
+        stoppers(file, settings).forEach(line -> findings.add(problem(line)));
+        unwritable(sandbox(), control).forEach(line -> findings.add(warning(line)));
+        notAtBoot("weir", "nothing is forwarded").ifPresent(findings::add);
+        control.vrrpNotifyFifo()
+                .flatMap(_ -> notAtBoot("keepalived", "this host takes no VIP"))
+                .ifPresent(findings::add);
+        if (settings.bgp().enabled()) {
+            notAtBoot("bird", "no VIP is announced").ifPresent(findings::add);
+            commands.run("id", "-nG", property("weir", "User"))
+                    .filter(groups -> Stream.of(groups.strip().split(" ")).noneMatch(List.of("bird", "root")::contains))
+                    .ifPresent(
+                            _ -> findings.add(
+                                    warning(
+                                            "the service may not ask BIRD for its sessions: usermod -aG bird weir, then systemctl restart weir")));
+        }
+        return findings.isEmpty() ? List.of(good("the service can read its files, and starts at boot")) : findings;
+    }
+
+    private Optional<Finding> notAtBoot(String service, String consequence) {
+        return property(service, "UnitFileState").equals("disabled")
+                ? Optional.of(warning(service + " does not start at boot, so after the next one " + consequence
+                        + ": systemctl enable " + service))
+                : Optional.empty();
+    }
+
+    /** The keys and certificates that a node reads. */
+    public static Stream<Path> keyFiles(ControlPlane control) {
+        return Stream.of(
+                        Stream.of(control.adminApi()).filter(AdminApi::enabled).flatMap(ServiceChecks::keyFiles),
+                        Stream.of(control.cluster())
+                                .filter(Cluster::enabled)
+                                .flatMap(cluster -> cluster.keyringFile().stream()))
+                .flatMap(files -> files);
+    }
+
+    private static Stream<Path> keyFiles(AdminApi admin) {
+        return Stream.of(
+                        admin.apiKeyFile(),
+                        admin.readOnlyKeyFile(),
+                        admin.tls().map(AdminApi.Tls::certificate),
+                        admin.tls().map(AdminApi.Tls::key))
+                .flatMap(Optional::stream);
+    }
+
+    private String property(String service, String name) {
+        return properties.computeIfAbsent(
+                service + " " + name,
+                _ -> commands.run("systemctl", "show", "--value", "--property", name, service + ".service")
+                        .orElse("")
+                        .strip());
+    }
+
+    private static Optional<String> run(String... words) {
+        try {
+            Process process = new ProcessBuilder(words)
+                    .redirectError(ProcessBuilder.Redirect.DISCARD)
+                    .start();
+            String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            return process.onExit().join().exitValue() == 0 ? Optional.of(said) : Optional.empty();
+        } catch (IOException absent) {
+            return Optional.empty();
+        }
+    }
+}

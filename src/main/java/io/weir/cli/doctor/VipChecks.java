@@ -1,0 +1,304 @@
+package io.weir.cli.doctor;
+
+import static io.weir.cli.Finding.good;
+import static io.weir.cli.Finding.problem;
+import static io.weir.cli.Finding.warning;
+
+import io.weir.cli.Finding;
+import io.weir.config.setup.Network.Held;
+import io.weir.linux.KernelException;
+import io.weir.linux.net.Interfaces;
+import io.weir.model.BgpStatus;
+import io.weir.model.Desired;
+import io.weir.model.IpAddress;
+import io.weir.model.Proxy;
+import io.weir.node.bgp.Announcements;
+import io.weir.node.bgp.Bird;
+import io.weir.node.host.HeldVips;
+import io.weir.node.host.HostAddresses;
+import io.weir.node.host.Obstacles;
+import io.weir.node.host.PinLock;
+import io.weir.node.host.StandbyFile;
+import io.weir.node.host.UnansweredAddresses;
+import io.weir.node.vip.KeepalivedFile;
+import io.weir.policy.VipRole;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
+
+/** Whether the VIPs are where they belong: on this host alone, or where keepalived puts them. */
+public final class VipChecks {
+
+    private static final Duration POLL = Duration.ofMillis(100);
+
+    /** Long enough for the kernel's second request. */
+    private static final int ANSWER_POLLS = 12;
+
+    private final NetworkdChecks networkd = new NetworkdChecks(Path.of("/"), Interfaces::index);
+    private final Desired desired;
+    private final List<Held> addresses;
+
+    public VipChecks(Desired desired, List<Held> addresses) {
+        this.desired = desired;
+        this.addresses = addresses;
+    }
+
+    /** @param seesProcesses whether this user would see a keepalived */
+    public List<Finding> addresses(boolean seesProcesses) {
+        boolean mayBeGiven = fifo().isPresent() || !seesProcesses || HeldVips.keepalivedRuns();
+        List<Finding> findings = new ArrayList<>();
+        Set<IpAddress> unanswered = unanswered();
+        vips().forEach((vip, proxy) -> {
+            Optional<Held> held = held(vip);
+            if (held.isPresent()) {
+                findings.add(good("this host has " + vip + " of " + proxy.name() + " on "
+                        + held.get().interfaceName()));
+                if (fifo().isEmpty()) { // else keepalived's file tells, also on the backup
+                    networkd.of(vip, held.get().interfaceName(), HeldVips.speaksVrrp())
+                            .ifPresent(findings::add);
+                }
+            } else if (unanswered.contains(vip)) {
+                findings.add(problem(UnansweredAddresses.text(vip)));
+            } else if (!mayBeGiven) {
+                findings.add(warning(vip + " of " + proxy.name()
+                        + " is no address of this host: unless routers lead it here, ip address add " + vip + "/"
+                        + vip.family().bits() + " dev "
+                        + proxy.listen().interfaces().stream().findFirst().orElse("IFACE")));
+            }
+        });
+        return findings;
+    }
+
+    /** Whether routers are told of the VIPs. */
+    public List<Finding> announcements() {
+        List<IpAddress> announced = new Announcements(desired.settings().pinPath()).vips();
+        BgpStatus status = Bird.status(
+                desired.settings().bgp(),
+                announced.stream()
+                        .map(vip -> new BgpStatus.Vip(vip, Optional.empty()))
+                        .toList());
+        List<Finding> findings = new ArrayList<>();
+        status.outages()
+                .forEach(outage -> findings.add(
+                        !announced.isEmpty() && status.vips().stream().allMatch(status::isExported)
+                                ? warning(outage.text())
+                                : problem(outage.text())));
+        status.sessions().stream()
+                .filter(BgpStatus.Session::established)
+                .forEach(session -> findings.add(
+                        good("the BGP session " + session.name() + " with " + session.neighbor() + " is established")));
+        findings.addAll(bfd(status.sessions().stream()
+                .filter(BgpStatus.Session::established)
+                .toList()));
+        vips().forEach((vip, proxy) -> findings.add(
+                announced.contains(vip)
+                        ? good("BIRD is to announce " + vip + " of " + proxy.name())
+                        : warning(vip + " of " + proxy.name() + " is not announced: 'weir status' says why")));
+        return findings;
+    }
+
+    private List<Finding> bfd(List<BgpStatus.Session> established) {
+        if (established.isEmpty()) {
+            return List.of();
+        }
+        try {
+            Map<String, String> states = Bird.bfdStates(desired.settings().bgp().controlSocket());
+            return established.stream()
+                    .map(session -> bfd(session.neighbor(), states))
+                    .toList();
+        } catch (IOException failed) {
+            return List.of(warning("the state of BFD is not known: " + failed.getMessage()));
+        }
+    }
+
+    private static Finding bfd(String neighbor, Map<String, String> states) {
+        String state = states.getOrDefault(neighbor, "off");
+        String subject = "BFD with " + neighbor + " is " + state;
+        return state.equals("up")
+                ? good(subject)
+                : warning(subject + ", so if this host dies, the router sends it traffic until BGP's hold time ends: "
+                        + (state.equals("off")
+                                ? "add 'protocol bfd' and 'bfd on' to BIRD's configuration, as 'weir setup --bgp' does"
+                                : "enable BFD on the router, and allow UDP port 3784"));
+    }
+
+    /** The VIPs of a running node that no host has. Before its start, that is as it should be. */
+    private Set<IpAddress> unanswered() {
+        if (PinLock.holder(desired.settings().pinPath()).isEmpty()) {
+            return Set.of();
+        }
+        try {
+            HostAddresses host = HostAddresses.read();
+            UnansweredAddresses.ask(vips().keySet(), host);
+            Set<IpAddress> silent = UnansweredAddresses.ask(vips().keySet(), host);
+            for (int i = 0; i < ANSWER_POLLS && !silent.isEmpty(); i++) {
+                LockSupport.parkNanos(POLL.toNanos());
+                silent = UnansweredAddresses.ask(silent, host);
+            }
+            return silent;
+        } catch (KernelException unprivileged) {
+            return Set.of();
+        }
+    }
+
+    public List<Finding> keepalived(Vrrp vrrp) {
+        Optional<ProcessHandle> process = HeldVips.keepalived();
+        if (!vrrp.isUsed()) {
+            return process.map(HeldVips::fileOf).map(this::compareWithoutFifo).orElse(List.of());
+        }
+        if (process.isEmpty()) {
+            return List.of(
+                    problem("keepalived does not run, so this host gets no VIP: systemctl enable --now keepalived"
+                            + (Files.exists(Path.of("/usr/sbin/keepalived")) ? "" : ", after apt install keepalived")));
+        }
+        KeepalivedFile file = HeldVips.fileOf(process.get());
+        List<Finding> findings = new ArrayList<>(compare(file, vrrp.roles()));
+        adverts(file).forEach(findings::add);
+        file.devices()
+                .forEach((address, device) -> networkd.of(address, device, true).ifPresent(findings::add));
+        if (findings.isEmpty()) {
+            findings.add(good("keepalived runs, and " + file.path() + " has all VIPs"));
+        }
+        readiness(file).ifPresent(findings::add);
+        return findings;
+    }
+
+    /** For a keepalived that moves addresses of the listeners but does not report to Weir, as after a migration by hand. */
+    List<Finding> compareWithoutFifo(KeepalivedFile file) {
+        boolean hasWildcardListener = desired.proxies().stream()
+                .anyMatch(proxy -> proxy.listen().address().isEmpty());
+        if (file.instances().keySet().stream()
+                .noneMatch(address -> hasWildcardListener || vips().containsKey(address))) {
+            return List.of();
+        }
+        List<Finding> findings = new ArrayList<>();
+        vips().forEach((vip, proxy) -> {
+            if (!file.instances().containsKey(vip) && held(vip).isEmpty() && !vip.isLoopback()) {
+                findings.add(missing(vip, proxy, file));
+            }
+        });
+        findings.add(warning("weir does not know which host has the VIPs, and weir-vips moves no new VIP: set"
+                + " :vrrp-notify-fifo, and vrrp_notify_fifo in " + file.path() + " (docs/high-availability.md)"));
+        readiness(file).ifPresent(findings::add);
+        announcements(file).ifPresent(findings::add);
+        return findings;
+    }
+
+    private static Optional<Finding> readiness(KeepalivedFile file) {
+        return file.tracksReadiness() || !file.isUnderstood()
+                ? Optional.empty()
+                : Optional.of(
+                        warning(
+                                "no script in " + file.path() + " runs weir-ready, so this host can take the VIPs"
+                                        + " while it cannot forward: track it as in docs/high-availability.md, and restart keepalived"));
+    }
+
+    private boolean isOnLink(IpAddress vip) {
+        return addresses.stream()
+                .anyMatch(held -> held.hasNeighbours() && held.network().contains(vip));
+    }
+
+    /** What does not agree between the configuration, keepalived's file, its roles and the host's addresses. */
+    List<Finding> compare(KeepalivedFile file, Map<String, VipRole> roles) {
+        List<Finding> findings = new ArrayList<>();
+        vips().forEach((vip, proxy) -> {
+            if (!file.instances().containsKey(vip) && !(file.followsWeir() && isOnLink(vip))) {
+                findings.add(missing(vip, proxy, file));
+            }
+        });
+        fifo().filter(fifo -> file.isUnderstood() && !file.fifos().contains(fifo))
+                .ifPresent(fifo ->
+                        findings.add(warning("keepalived does not tell weir who has the VIPs: add 'vrrp_notify_fifo "
+                                + fifo + "' to global_defs in " + file.path() + ", and restart keepalived")));
+        announcements(file).ifPresent(findings::add);
+        file.instances().forEach((address, instance) -> {
+            VipRole role = roles.get(instance);
+            if (role == null) {
+                findings.add(
+                        warning(
+                                "weir knows no role of the VRRP instance " + instance
+                                        + ", so an address that was added by hand is not seen: start weir, or if it runs, see 'weir status'"));
+                return;
+            }
+            misplaced(address, instance, role).ifPresent(findings::add);
+            if (role instanceof VipRole.Fault
+                    && !StandbyFile.of(desired.settings().pinPath()).exists()) {
+                findings.add(
+                        problem(
+                                "the VRRP instance " + instance
+                                        + " has a fault, so this host takes no VIP: 'weir ready' or 'journalctl -u keepalived' says why"));
+            }
+        });
+        return findings.stream().distinct().toList();
+    }
+
+    private static Optional<Finding> announcements(KeepalivedFile file) {
+        return Optional.of(String.join(", ", file.withoutRefresh()))
+                .filter(instances -> !instances.isEmpty())
+                .map(instances -> warning("keepalived does not repeat the announcements of " + instances
+                        + ", so after two masters neighbours may stay with the backup: add 'vrrp_garp_master_refresh 2'"
+                        + " to global_defs in " + file.path() + " on each node, and restart keepalived"));
+    }
+
+    private Finding missing(IpAddress vip, Proxy proxy, KeepalivedFile file) {
+        String what = "the VIP " + vip + " of " + proxy.name();
+        if (!file.isUnderstood()) {
+            return warning(what + " is not found in " + file.path()
+                    + ", whose parameters and conditions are not followed here: see that a virtual_ipaddress has it");
+        }
+        String text = what + " is missing in " + file.path()
+                + ", so it does not move: add it to virtual_ipaddress on each node, and restart keepalived";
+        return isOnLink(vip) ? problem(text) : warning(text + ", unless routers lead it to an address that moves");
+    }
+
+    private Optional<Finding> misplaced(IpAddress address, String instance, VipRole role) {
+        String state = " although its VRRP instance " + instance + " is " + role.word();
+        if (role instanceof VipRole.Master) {
+            return held(address).isPresent()
+                    ? Optional.empty()
+                    : Optional.of(problem("this host lacks " + address + state + ": systemctl restart keepalived"));
+        }
+        return held(address)
+                .map(held ->
+                        problem("this host has " + address + state + ", so two hosts answer for it: ip address del "
+                                + address + "/" + held.network().prefixLength() + " dev " + held.interfaceName()
+                                + ", and take it out of the network configuration"));
+    }
+
+    /** An instance speaks the family of its first address. */
+    private static Stream<Finding> adverts(KeepalivedFile file) {
+        Obstacles obstacles = Obstacles.ofThisHost();
+        return file.interfaces().entrySet().stream()
+                .flatMap(heard -> file.instances().entrySet().stream()
+                        .filter(address -> address.getValue().equals(heard.getKey()))
+                        .limit(1)
+                        .flatMap(address -> obstacles
+                                .ofAdverts(heard.getValue(), address.getKey().family())
+                                .stream()))
+                .map(Finding::problem);
+    }
+
+    /** Each with the first proxy that uses it. */
+    private Map<IpAddress, Proxy> vips() {
+        Map<IpAddress, Proxy> vips = new LinkedHashMap<>();
+        desired.proxies().forEach(proxy -> proxy.listen().address().ifPresent(vip -> vips.putIfAbsent(vip, proxy)));
+        return vips;
+    }
+
+    private Optional<Held> held(IpAddress address) {
+        return addresses.stream().filter(held -> held.address().equals(address)).findFirst();
+    }
+
+    private Optional<Path> fifo() {
+        return desired.settings().control().vrrpNotifyFifo();
+    }
+}

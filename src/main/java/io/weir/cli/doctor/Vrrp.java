@@ -1,0 +1,45 @@
+package io.weir.cli.doctor;
+
+import io.weir.config.setup.Network.Held;
+import io.weir.model.Desired;
+import io.weir.model.Proxy;
+import io.weir.node.host.HeldVips;
+import io.weir.node.host.PinLock;
+import io.weir.node.vip.VipWatch;
+import io.weir.policy.VipRole;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * What keepalived has told the node.
+ *
+ * @param isUsed whether the configuration expects keepalived
+ * @param roles by VRRP instance; empty while no node runs, as they may have changed since
+ */
+public record Vrrp(boolean isUsed, Map<String, VipRole> roles) {
+
+    public static Vrrp of(Desired desired) {
+        Path pins = desired.settings().pinPath();
+        boolean isUsed = desired.settings().control().vrrpNotifyFifo().isPresent();
+        return new Vrrp(
+                isUsed,
+                isUsed && PinLock.holder(pins).isPresent() ? VipWatch.lastKnown(HeldVips.record(pins)) : Map.of());
+    }
+
+    boolean isBackupOfAll() {
+        return !roles.isEmpty() && roles.values().stream().allMatch(VipRole.Backup.class::isInstance);
+    }
+
+    /** Whether the clients of a proxy are another node's at present. */
+    boolean standsBy(Proxy proxy, List<Held> addresses) {
+        boolean lacksVip = proxy.listen()
+                .address()
+                .filter(vip ->
+                        addresses.stream().noneMatch(held -> held.address().equals(vip)))
+                .isPresent();
+        return isUsed
+                && (lacksVip
+                        || (!roles.isEmpty() && roles.values().stream().noneMatch(VipRole.Master.class::isInstance)));
+    }
+}

@@ -1,0 +1,475 @@
+package io.weir.cli.local;
+
+import io.weir.admin.metrics.ReloadCounts;
+import io.weir.admin.server.AdminServer;
+import io.weir.cli.CommandFailure;
+import io.weir.cli.CommandServices;
+import io.weir.cli.Configuration;
+import io.weir.cli.ExitCode;
+import io.weir.cli.Finding;
+import io.weir.cli.StatusView;
+import io.weir.cli.doctor.Doctor;
+import io.weir.cli.doctor.HostRequirements;
+import io.weir.cli.doctor.PinnedStatus;
+import io.weir.cli.doctor.ServiceChecks;
+import io.weir.cli.setup.SetupHost;
+import io.weir.cluster.link.Invitations;
+import io.weir.cluster.link.PeerAddress;
+import io.weir.config.ConfigException;
+import io.weir.config.ConfigFile;
+import io.weir.config.Flags;
+import io.weir.config.keys.ClusterKeys;
+import io.weir.config.setup.Network;
+import io.weir.dataplane.PinnedDataplane;
+import io.weir.dataplane.TrialLoad;
+import io.weir.dataplane.attach.Detach;
+import io.weir.dataplane.host.DataPathLocations;
+import io.weir.engine.DataplaneException;
+import io.weir.engine.RefusedException;
+import io.weir.engine.plan.TrialPlan;
+import io.weir.linux.Errno;
+import io.weir.linux.KernelException;
+import io.weir.model.Change;
+import io.weir.model.Cluster;
+import io.weir.model.Desired;
+import io.weir.model.Flow;
+import io.weir.model.IpAddress;
+import io.weir.model.NodeLocation;
+import io.weir.model.Settings;
+import io.weir.model.TranslatedSource;
+import io.weir.node.AdminApiSetup;
+import io.weir.node.Daemon;
+import io.weir.node.Node;
+import io.weir.node.RunRequest;
+import io.weir.node.RunningNode;
+import io.weir.node.bgp.Announcements;
+import io.weir.node.host.ConfigOutages;
+import io.weir.node.host.HeldVips;
+import io.weir.node.host.HostObstacles;
+import io.weir.node.host.PinLock;
+import io.weir.node.host.ReadyFile;
+import io.weir.node.host.VipFile;
+import io.weir.node.host.WarmUp;
+import io.weir.node.peers.StoredRevisions;
+import io.weir.node.problems.VipHoldings;
+import io.weir.node.reload.NodeFile;
+import io.weir.node.reload.NodeRecord;
+import io.weir.node.reload.ReloadForecast;
+import io.weir.node.reload.ReloadRecord;
+import io.weir.node.reload.ReloadSignal;
+import io.weir.node.reload.RunningConfig;
+import io.weir.node.state.StateKeeper;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiPredicate;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Implements the commands of the command line with the other packages, and translates their exceptions into exit codes
+ * and messages.
+ */
+public final class LocalServices implements CommandServices {
+
+    private final WarmUp warmUp = new WarmUp();
+    private final Map<Desired, TrialLoad> trials = new IdentityHashMap<>();
+
+    /** A warning for each list of clients whose file was unusable at startup. */
+    private List<String> listWarnings = List.of();
+
+    @Override
+    public void expectStart() {
+        warmUp.begin();
+    }
+
+    @Override
+    public Configuration load(Path file) {
+        return checked(() -> configuration(NodeFile.read(file), List.of()));
+    }
+
+    @Override
+    public Configuration loadForStart(Path file) {
+        NodeFile read = checked(() -> NodeFile.atStart(file));
+        listWarnings = read.listWarnings();
+        return configuration(read.content(), read.listWarnings());
+    }
+
+    private Configuration configuration(ConfigFile read, List<String> moreWarnings) {
+        warmUp.await();
+        return new Configuration(
+                read.desired(),
+                refusals(read),
+                Stream.concat(read.warnings().stream(), moreWarnings.stream()).toList(),
+                read.notes(),
+                () -> unusableFiles(read));
+    }
+
+    @Override
+    public Configuration check(Path file) {
+        Configuration read = checked(() -> NextStart.of(load(file), file));
+        Optional<String> shortage = TrialPlan.shortage(read.desired());
+        if (shortage.isPresent()) {
+            throw new CommandFailure(
+                    ExitCode.USAGE, refusedFor(shortage.get(), read).refusals());
+        }
+        return warnedOfNames(read);
+    }
+
+    @Override
+    public Map<Integer, String> errors(String text) {
+        try {
+            return TrialPlan.shortage(ConfigFile.read(text, "").runnable())
+                    .map(why -> Map.of(0, why))
+                    .orElse(Map.of());
+        } catch (ConfigException wrong) {
+            Map<Integer, String> errors = new LinkedHashMap<>();
+            wrong.errors().forEach(error -> errors.putIfAbsent(error.line(), error.message()));
+            return errors;
+        }
+    }
+
+    /** As {@link #check}, but a shortage of room is only a refusal, so that the doctor goes on. */
+    Configuration loadForDoctor(Path file) {
+        Configuration read = checked(() -> NextStart.of(load(file), file));
+        return TrialPlan.shortage(read.desired())
+                .map(shortage -> refusedFor(shortage, read))
+                .orElseGet(() -> warnedOfNames(read));
+    }
+
+    @Override
+    public String text(Path file) {
+        return checked(() -> ConfigFile.revisionText(file));
+    }
+
+    @Override
+    public boolean hasStoredRevision(Settings settings) {
+        return settings.revisions() && StoredRevisions.exist(settings.pinPath());
+    }
+
+    @Override
+    public Desired served(Desired own, Path file) {
+        return own.settings().revisions()
+                ? checked(() -> translated(
+                        () -> StoredRevisions.of(own, Optional.of(file)).desired()))
+                : own;
+    }
+
+    @Override
+    public String join(String node, String token) {
+        Cluster.Seed seed;
+        try {
+            seed = ClusterKeys.seed(
+                    node.matches("([^:]*|.*]):[0-9]+")
+                            ? node
+                            : new Cluster.Seed(node, Cluster.DEFAULT.bindPort()).toString());
+        } catch (IllegalArgumentException none) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    "--join: " + none.getMessage() + "; write it as 'weir cluster invite' prints it",
+                    none);
+        }
+        return translated(() -> new String(Invitations.fetch(PeerAddress.of(seed), token), StandardCharsets.UTF_8));
+    }
+
+    /** A start reports other refusals first. They name the line of an SNI route too many. */
+    private static Configuration refusedFor(String shortage, Configuration read) {
+        return read.refusals().isEmpty()
+                ? new Configuration(
+                        read.desired(), List.of(shortage), read.warnings(), read.notes(), read.unusableFiles())
+                : read;
+    }
+
+    private static Configuration warnedOfNames(Configuration read) {
+        List<String> warnings = new ArrayList<>(read.warnings());
+        TrialPlan.shortageWithNames(read.desired())
+                .ifPresent(line -> warnings.add(
+                        "'weir run' would refuse it if each host name had an address of its own: " + line));
+        return new Configuration(read.desired(), read.refusals(), warnings, read.notes(), read.unusableFiles());
+    }
+
+    private static List<String> refusals(ConfigFile read) {
+        try {
+            read.runnable();
+            return List.of();
+        } catch (ConfigException e) {
+            return e.lines();
+        }
+    }
+
+    private static List<String> unusableFiles(ConfigFile read) {
+        Map<String, String> unusable = HostRequirements.unusableFiles(read.desired());
+        return unusable.isEmpty() ? List.of() : read.wrong(unusable).lines();
+    }
+
+    @Override
+    public List<String> missingOnHost(Desired desired) {
+        return Stream.of(
+                        programs(desired).stoppers(),
+                        programs(desired).losses(),
+                        HostRequirements.missing(desired),
+                        new ServiceChecks().obstacles(desired.settings()))
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    @Override
+    public List<String> risksOnHost(Desired desired) {
+        return HostObstacles.exposures(desired);
+    }
+
+    @Override
+    public Optional<NodeLocation> locateDespiteErrors(Path file) {
+        return NodeRecord.find(file);
+    }
+
+    @Override
+    public List<String> stopsService(Path file, Desired desired) {
+        ServiceChecks service = new ServiceChecks();
+        return service.runs(file)
+                ? Stream.of(
+                                programs(desired).stoppers(),
+                                HostRequirements.stoppers(desired),
+                                service.stoppers(file, desired.settings()))
+                        .flatMap(List::stream)
+                        .toList()
+                : List.of();
+    }
+
+    @Override
+    public List<String> refusedByReload(Path file) {
+        return ReloadForecast.refusals(file);
+    }
+
+    private TrialLoad programs(Desired desired) {
+        return trials.computeIfAbsent(desired, HostRequirements::programs);
+    }
+
+    @Override
+    public Desired fromFlags(List<String> interfaces, int port, String target) {
+        warmUp.await();
+        return checked(() -> new Flags(interfaces, port, target).desired());
+    }
+
+    @Override
+    public RunningNode start(RunRequest request) {
+        Desired desired = request.desired();
+        return checked(() -> translated(() -> {
+            AdminApiSetup.requireFiles(desired.settings().control().adminApi());
+            // One processor is idle while the kernel clears the memory of the tables.
+            CompletableFuture<Void> classes =
+                    desired.settings().control().adminApi().enabled()
+                            ? CompletableFuture.runAsync(
+                                    AdminServer::loadClasses,
+                                    Thread.ofPlatform().name("weir-warm-up").daemon()::start)
+                            : CompletableFuture.completedFuture(null);
+            Node node = started(request);
+            classes.exceptionally(_ -> null).join(); // the server's own start reports what fails
+            if (!listWarnings.isEmpty()) {
+                node.reloads().failed(ReloadCounts.Result.REFUSED, listWarnings);
+            }
+            Daemon daemon = new Daemon(node, request);
+            NodeRecord.write(request.file(), NodeLocation.of(desired.settings()));
+            return daemon;
+        }));
+    }
+
+    /** Names the lines of host names that have no address. */
+    private static Node started(RunRequest request) {
+        try {
+            return Node.start(request.desired(), request.file());
+        } catch (RefusedException refused) {
+            Optional<Path> again = request.file().filter(Files::isRegularFile); // a pipe can be read only once
+            if (refused.hosts().isEmpty() || again.isEmpty()) {
+                throw refused;
+            }
+            ConfigFile file = NodeFile.atStart(again.get()).content();
+            Map<String, String> wrong = new LinkedHashMap<>();
+            file.hosts().forEach((path, host) -> {
+                if (refused.hosts().containsKey(host)) {
+                    wrong.put(path, refused.hosts().get(host) + "; correct the name, or tell a DNS server of it");
+                }
+            });
+            throw wrong.isEmpty()
+                    ? refused
+                    : new CommandFailure(exitCode(refused), file.wrong(wrong).lines());
+        }
+    }
+
+    @Override
+    public List<Change> reload(Path pinPath) {
+        ReloadRecord.Entry entry = translated(() -> signalled(pinPath)).orElseThrow(() -> noNodeRuns(pinPath));
+        ReloadCounts.Result result = entry.result().orElseThrow();
+        if (!result.isGood()) {
+            throw new CommandFailure(
+                    result == ReloadCounts.Result.REFUSED ? ExitCode.USAGE : ExitCode.FAILED, entry.lines());
+        }
+        return entry.changes();
+    }
+
+    private static CommandFailure noNodeRuns(Path pinPath) {
+        return new CommandFailure(
+                ExitCode.UNREACHABLE,
+                "no weir runs on " + pinPath + ": start it with 'weir run', or name the place with --pin-path");
+    }
+
+    @Override
+    public List<Change> difference(Map<?, ?> running, Desired wanted) {
+        return checked(() -> RunningConfig.fromAdminApi(running).changesTo(wanted));
+    }
+
+    @Override
+    public List<Change> difference(Path pinPath, Desired wanted) {
+        if (PinLock.holder(pinPath).isEmpty()) {
+            throw noNodeRuns(pinPath);
+        }
+        return checked(() -> RunningConfig.fromRecord(pinPath).changesTo(wanted));
+    }
+
+    private static Optional<ReloadRecord.Entry> signalled(Path pinPath) {
+        try {
+            return ReloadSignal.send(pinPath);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted before weir has said how the reload went", e);
+        }
+    }
+
+    @Override
+    public List<String> detach(Path pinPath, boolean force) {
+        return translated(() -> {
+            // Checked before the lock: the operator must hand the VIPs over first, and stop weir after that.
+            if (!force && PinLock.holder(pinPath).isPresent()) {
+                requireNoVips(pinPath);
+            }
+            try (PinLock _ = PinLock.acquire(pinPath)) {
+                if (!force) {
+                    requireNoVips(pinPath);
+                }
+                new Announcements(pinPath).withdraw();
+                List<String> done = Detach.everythingUnder(pinPath);
+                ReloadRecord.open(ReloadRecord.of(pinPath)).remove(); // left by a node that was killed
+                ReadyFile.remove(pinPath);
+                VipFile.remove(pinPath);
+                new ConfigOutages(pinPath).write(List.of());
+                StateKeeper.forgetHealth(pinPath);
+                StoredRevisions.removeCopy(pinPath);
+                VipHoldings.remove(HeldVips.holdings(pinPath));
+                return done;
+            }
+        });
+    }
+
+    private static void requireNoVips(Path pinPath) {
+        List<String> vips = HeldVips.under(pinPath);
+        if (!vips.isEmpty()) {
+            throw new IllegalStateException("this host has VIPs by VRRP (" + String.join(", ", vips)
+                    + "), and their connections would end with the data path: run 'weir standby' or stop keepalived before, so that they"
+                    + " go on at another node; --force ends them");
+        }
+        List<IpAddress> announced = new Announcements(pinPath).vips();
+        if (!announced.isEmpty()) {
+            throw new IllegalStateException(
+                    "this host announces VIPs by BGP ("
+                            + announced.stream().map(IpAddress::toString).collect(Collectors.joining(", "))
+                            + "), and their packets would be lost with the data path: run 'weir standby' before; --force withdraws them");
+        }
+    }
+
+    @Override
+    public StatusView status(Path pinPath) {
+        return read(pinPath, pinned -> PinnedStatus.of(pinPath, pinned.read(), pinned.counters(), pinned.elsewhere()));
+    }
+
+    @Override
+    public void connections(Path pinPath, BiPredicate<Flow, Optional<TranslatedSource>> visitor) {
+        read(pinPath, pinned -> {
+            pinned.walk(visitor);
+            return true;
+        });
+    }
+
+    @Override
+    public Network network() {
+        return new SetupHost();
+    }
+
+    @Override
+    public void writeShared(Path file, String text) {
+        SetupHost.writeShared(file, text);
+    }
+
+    @Override
+    public void writeRecord(Path file, String text) {
+        SetupHost.writeRecord(file, text);
+    }
+
+    @Override
+    public Optional<String> run(List<String> command) {
+        return SetupHost.run(command);
+    }
+
+    @Override
+    public void writeSecret(Path file, String text) {
+        SetupHost.writeSecret(file, text);
+    }
+
+    @Override
+    public List<Finding> examine(Path config) {
+        return new Doctor(network()).examine(config, () -> loadForDoctor(config));
+    }
+
+    private static <T> T read(Path pinPath, Function<PinnedDataplane, T> view) {
+        return translated(() -> {
+            try (PinnedDataplane pinned = PinnedDataplane.open(pinPath)
+                    .orElseThrow(() -> new CommandFailure(ExitCode.UNREACHABLE, DataPathLocations.absence(pinPath)))) {
+                return view.apply(pinned);
+            }
+        });
+    }
+
+    private static <T> T checked(Supplier<T> work) {
+        try {
+            return work.get();
+        } catch (ConfigException e) {
+            throw new CommandFailure(ExitCode.USAGE, e.lines());
+        }
+    }
+
+    private static <T> T translated(Supplier<T> work) {
+        try {
+            return work.get();
+        } catch (DataplaneException e) {
+            throw new CommandFailure(exitCode(e.errno()), String.valueOf(e.getMessage()), e);
+        } catch (KernelException e) {
+            throw new CommandFailure(exitCode(e.errno()), String.valueOf(e.getMessage()), e);
+        } catch (RefusedException e) {
+            throw new CommandFailure(exitCode(e), String.valueOf(e.getMessage()), e);
+        } catch (IllegalStateException e) {
+            throw new CommandFailure(ExitCode.FAILED, String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    /** systemd does not start the service again after {@link ExitCode#USAGE}, so a cause that can pass must not end with it. */
+    private static int exitCode(RefusedException refused) {
+        return switch (refused.reason()) {
+            case UNRESOLVED_NAME, UNKNOWN_INTERFACE, NOT_NOW, BUSY, CLOSED -> ExitCode.FAILED;
+            default -> ExitCode.USAGE;
+        };
+    }
+
+    private static int exitCode(int errno) {
+        return errno == Errno.EPERM || Errno.of(errno).category() == Errno.Category.UNSUPPORTED
+                ? ExitCode.UNSUPPORTED
+                : ExitCode.FAILED;
+    }
+}

@@ -1,0 +1,75 @@
+package io.weir.cli.local;
+
+import io.weir.cli.commands.Cli;
+import io.weir.config.KeyTable;
+import io.weir.dataplane.abi.AbiCheck;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.Writer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Writes what a package has beside the program and what the program itself knows: manual pages, shell completion, and the
+ * explanation of each key for its configuration file. The build of the package runs it.
+ */
+public final class PackageFiles {
+
+    private PackageFiles() {}
+
+    /** @param arguments the directory, and the configuration file that is to be explained */
+    public static void main(String[] arguments) throws IOException {
+        Path directory = Files.createDirectories(Path.of(arguments[0]));
+        PrintWriter nowhere = new PrintWriter(Writer.nullWriter());
+        Cli cli = new Cli(new LocalServices(), nowhere, nowhere);
+        for (Map.Entry<String, String> page : cli.manualPages().entrySet()) {
+            Files.writeString(directory.resolve(page.getKey() + ".8"), page.getValue());
+        }
+        Files.writeString(directory.resolve("weir.bash"), cli.bashCompletion());
+        Files.writeString(directory.resolve("weir.edn"), Files.readString(Path.of(arguments[1])) + explanation());
+        Files.writeString(directory.resolve("weir.edn.5"), manualPage());
+        Files.writeString(directory.resolve("tables"), AbiCheck.hash() + "\n");
+    }
+
+    /** The manual page of the configuration file. */
+    private static String manualPage() {
+        StringBuilder page =
+                new StringBuilder(".TH WEIR.EDN 5\n.SH NAME\nweir.edn \\- configuration of weir(8)\n.SH DESCRIPTION\n"
+                        + "The file is EDN: {:proxies [PROXY ...] :settings {...}}. weir\\-check(8) finds its errors.\n"
+                        + ":listen :port is the key :port of the map at :listen.\n");
+        KeyTable.all().forEach((heading, rows) -> {
+            page.append(".SH ").append(heading).append('\n');
+            rows.forEach(row -> page.append(".TP\n\\fB")
+                    .append(Cli.manualText(row.key()))
+                    .append("\\fR\n")
+                    .append(Cli.manualText(row.meaning() + " (" + row.missing() + ")"))
+                    .append('\n'));
+        });
+        return page.append(
+                        ".SH FILES\n/etc/weir/weir.edn\n.br\n/usr/share/doc/weir/docs/configuration.md\n.SH SEE ALSO\n.BR weir (8)\n")
+                .toString();
+    }
+
+    /** A comment with a line for each key. */
+    static String explanation() {
+        StringBuilder text = new StringBuilder();
+        KeyTable.all().forEach((heading, rows) -> {
+            text.append(";;\n;; ").append(heading).append('\n');
+            int width = width(rows);
+            rows.forEach(row -> text.append(";;   ")
+                    .append(row.key())
+                    .append(" ".repeat(width - row.key().length() + 2))
+                    .append(row.meaning().replace("`", ""))
+                    .append(" (")
+                    .append(row.missing().replace("`", ""))
+                    .append(")\n"));
+        });
+        return text.toString();
+    }
+
+    private static int width(List<KeyTable.Row> rows) {
+        return rows.stream().mapToInt(row -> row.key().length()).max().orElse(0);
+    }
+}

@@ -1,0 +1,362 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cluster.revision;
+
+import io.weir.cluster.revision.ConfigFrame.Status;
+import io.weir.cluster.revision.ConfigFrame.Verdict;
+import io.weir.cluster.revision.Revision.Header;
+import io.weir.engine.RefusedException;
+import io.weir.model.NodeId;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Makes all nodes run the same revision. For one thread at a time; it has no clock and no network of its own.
+ *
+ * <p>A node that proposes a revision has each living peer check it. A peer that agrees promises to agree to no other meanwhile. When all
+ * have, the proposer stores it, and that decides. Each node tells the others which revisions it has, and they fetch what they lack. So a
+ * lost frame, a dead peer and a split all end in the same way: with the same {@link History} on all nodes.
+ */
+public final class Agreement {
+
+    private static final long STATUS_EVERY_MS = 1000;
+    private static final long FETCH_TIMEOUT_MS = 3000;
+
+    /** For a peer that lives and does not answer. A dead one is given up much earlier. */
+    private static final long TIMEOUT_MS = 30_000;
+
+    /** Port: the other nodes. */
+    public interface Peers {
+        /** Those that have revisions. */
+        Set<NodeId> living();
+
+        /** @return false if the frame is dropped */
+        boolean send(NodeId peer, ConfigFrame frame);
+
+        String nameOf(NodeId peer);
+
+        /** Whether this node could take no VIP. */
+        boolean isSelfOut();
+    }
+
+    /**
+     * @param stranded by proxy, the connections of all nodes to targets that the revision removes
+     * @param nodes how many have checked it
+     * @param failures of nodes that have agreed to it, and then could not run it
+     * @param silent the peers that have not said in time that they run it
+     */
+    public record Outcome(
+            Header revision, Map<String, Long> stranded, int nodes, List<String> failures, List<String> silent) {}
+
+    /**
+     * For other threads.
+     *
+     * @param deadline when the head takes itself back
+     * @param behind what a starting node must still fetch
+     * @param hasFitPeer whether a peer runs its newest revision and could take the VIPs
+     * @param isCatchingUp whether a peer has newer revisions, which may confirm the head or settle a split
+     */
+    public record View(
+            History history,
+            String running,
+            Optional<Replica.Refusal> refusal,
+            Optional<Long> deadline,
+            Set<NodeId> peers,
+            Optional<String> behind,
+            boolean hasFitPeer,
+            boolean isCatchingUp) {}
+
+    private static final class Proposal {
+        private final ConfigFrame.Check check;
+        private final Verdict localVerdict;
+        private final long deadline;
+        private final Map<NodeId, Verdict> verdicts = new TreeMap<>();
+        private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
+        private boolean isStored;
+
+        Proposal(ConfigFrame.Check check, Verdict own, long deadline) {
+            this.check = check;
+            this.localVerdict = own;
+            this.deadline = deadline;
+        }
+    }
+
+    private record Promise(NodeId to, Revision revision) {}
+
+    private final Replica replica;
+    private final Peers peers;
+    private final Map<NodeId, Status> statuses = new TreeMap<>();
+    private final Set<String> fetching = new HashSet<>();
+    private Set<NodeId> living = Set.of();
+    private Optional<Proposal> proposal = Optional.empty();
+    private Optional<Promise> promise = Optional.empty();
+    private Optional<Status> told = Optional.empty();
+    private long toldAt;
+    private long fetchingUntil;
+
+    public Agreement(Replica replica, Peers peers) {
+        this.replica = replica;
+        this.peers = peers;
+    }
+
+    /** The future fails with a {@link RefusedException} if no node has changed. */
+    public CompletableFuture<Outcome> propose(Revision revision, boolean isDryRun, long now) {
+        step(now);
+        ConfigFrame.Check check = new ConfigFrame.Check(revision, isDryRun);
+        Verdict own = proposal.isPresent() ? busy(revision) : examine(check);
+        if (!own.refusal().isEmpty()) {
+            return CompletableFuture.failedFuture(refused(own.refusal()));
+        }
+        Proposal next = new Proposal(check, own, now + TIMEOUT_MS);
+        proposal = Optional.of(next);
+        living.forEach(peer -> peers.send(peer, check));
+        step(now);
+        return next.outcome;
+    }
+
+    private Verdict examine(ConfigFrame.Check check) {
+        Revision revision = check.revision();
+        Optional<Header> head = replica.history().head();
+        if (!head.map(Header::id).orElse("").equals(revision.header().parent())) {
+            return new Verdict(
+                    revision.id(), overtakenBy(head.map(Header::number).orElse(0)), Map.of());
+        }
+        boolean isTaken = promise.isPresent()
+                || proposal.filter(own -> !own.check.isDryRun() && !own.isStored)
+                        .isPresent();
+        return isTaken && !check.isDryRun() ? busy(revision) : replica.examine(revision, check.isDryRun());
+    }
+
+    private static String overtakenBy(int number) {
+        return "revision " + number + " has come meanwhile: see 'weir history', and make the change again";
+    }
+
+    private static Verdict busy(Revision revision) {
+        return new Verdict(revision.id(), "another change is under way: try again", Map.of());
+    }
+
+    public void received(NodeId from, ConfigFrame frame, long now) {
+        meet();
+        switch (frame) {
+            case ConfigFrame _ when !living.contains(from) -> {}
+            case Status status -> heard(from, status, now);
+            case ConfigFrame.Check check -> answer(from, check);
+            case Verdict verdict ->
+                proposal.filter(own -> own.check.revision().id().equals(verdict.id()))
+                        .ifPresent(own -> own.verdicts.put(from, verdict));
+            case ConfigFrame.Want(List<String> ids) -> {
+                for (String id : ids) {
+                    if (replica.read(id)
+                            .filter(revision -> !peers.send(from, new ConfigFrame.Copy(revision)))
+                            .isPresent()) {
+                        break; // the link is full, and the peer asks again
+                    }
+                }
+            }
+            case ConfigFrame.Copy(Revision revision) -> take(revision, now);
+            case ConfigFrame.Serves _, ConfigFrame.Show _, ConfigFrame.Served _, ConfigFrame.Forget _ -> {}
+        }
+        step(now);
+    }
+
+    /** A node that lacks the parent answers when it has fetched that. The proposer asks again after each status. */
+    private void answer(NodeId from, ConfigFrame.Check check) {
+        Revision revision = check.revision();
+        if (promise.equals(Optional.of(new Promise(from, revision)))) {
+            peers.send(from, new Verdict(revision.id(), "", Map.of()));
+            return;
+        }
+        promise = promise.filter(given -> !given.to().equals(from) || check.isDryRun());
+        String parent = revision.header().parent();
+        if (parent.isEmpty() || replica.history().get(parent).isPresent()) {
+            Verdict verdict = examine(check);
+            if (verdict.refusal().isEmpty() && !check.isDryRun()) {
+                promise = Optional.of(new Promise(from, revision));
+            }
+            peers.send(from, verdict);
+        } else {
+            replica.refusal()
+                    .ifPresent(refusal -> peers.send(from, new Verdict(revision.id(), refusal.text(), Map.of())));
+        }
+    }
+
+    private void heard(NodeId from, Status status, long now) {
+        statuses.put(from, status);
+        promise.map(Promise::revision)
+                .filter(revision -> status.held().contains(revision.id()))
+                .ifPresent(revision -> take(revision, now));
+        promise = promise.filter(
+                given -> !given.to().equals(from) || given.revision().id().equals(status.proposed()));
+        proposal.filter(own -> !own.isStored && !own.verdicts.containsKey(from))
+                .ifPresent(own -> peers.send(from, own.check));
+        List<String> missing = missing(status);
+        if (!missing.isEmpty() && !isFetching(now)) {
+            fetching.clear();
+            fetching.addAll(missing);
+            fetchingUntil = now + FETCH_TIMEOUT_MS;
+            peers.send(from, new ConfigFrame.Want(missing));
+        }
+    }
+
+    /** The oldest first, so that no gap looks like a fork. */
+    private List<String> missing(Status status) {
+        History history = replica.history();
+        int floor = history.floor();
+        return status.held().stream()
+                .filter(id -> history.get(id).isEmpty() && Revision.numberOf(id) > floor)
+                .sorted(Comparator.comparing(Revision::numberOf).thenComparing(id -> id))
+                .toList();
+    }
+
+    private boolean isFetching(long now) {
+        return !fetching.isEmpty() && now < fetchingUntil;
+    }
+
+    private void take(Revision revision, long now) {
+        replica.add(revision, now).ifPresent(why -> replica.noteUnstored(revision.id(), why));
+        fetching.remove(revision.id());
+        fetchingUntil = now + FETCH_TIMEOUT_MS;
+        promise = promise.filter(given -> !given.revision().equals(revision));
+    }
+
+    /** Call this a few times a second. */
+    public void step(long now) {
+        meet();
+        proposal.filter(own -> !own.isStored).ifPresent(own -> decide(own, now));
+        if (!isFetching(now)) {
+            replica.follow(now);
+        }
+        proposal.filter(own -> own.isStored).ifPresent(own -> conclude(own, now));
+        tell(now);
+    }
+
+    private void meet() {
+        Set<NodeId> present = new TreeSet<>(peers.living());
+        told = told.filter(_ -> living.containsAll(present));
+        living = present;
+        statuses.keySet().retainAll(living);
+        promise = promise.filter(given -> living.contains(given.to()));
+    }
+
+    private void decide(Proposal own, long now) {
+        Revision revision = own.check.revision();
+        List<String> silent = names(living.stream().filter(peer -> !own.verdicts.containsKey(peer)));
+        Optional<String> refusal = own.verdicts.entrySet().stream()
+                .filter(verdict -> !verdict.getValue().refusal().isEmpty())
+                .map(verdict -> peers.nameOf(verdict.getKey()) + " refuses it: "
+                        + verdict.getValue().refusal())
+                .findFirst()
+                .or(() -> replica.history()
+                        .head()
+                        .filter(head -> !head.id().equals(revision.header().parent()))
+                        .map(head -> overtakenBy(head.number())))
+                .or(() -> Optional.of(String.join(", ", silent) + " lives and does not answer: see its log, or stop it")
+                        .filter(_ -> !silent.isEmpty() && now >= own.deadline));
+        if (refusal.isEmpty() && silent.isEmpty() && !own.check.isDryRun()) {
+            refusal = replica.add(revision, now); // this decides
+        }
+        if (refusal.isPresent()) {
+            proposal = Optional.empty();
+            own.outcome.completeExceptionally(refused(refusal.get()));
+        } else if (silent.isEmpty() && own.check.isDryRun()) {
+            finish(own, List.of(), List.of());
+        } else if (silent.isEmpty()) {
+            own.isStored = true;
+            tell(now); // so that the peers work while this node does
+        }
+    }
+
+    private void conclude(Proposal own, long now) {
+        Header revision = own.check.revision().header();
+        Predicate<Status> isDone = status ->
+                status.refused().equals(revision.id()) || Revision.numberOf(status.running()) >= revision.number();
+        List<String> silent = names(living.stream()
+                .filter(peer ->
+                        Optional.ofNullable(statuses.get(peer)).filter(isDone).isEmpty()));
+        if (silent.isEmpty() && !isFetching(now) || now >= own.deadline) {
+            Stream<String> here = replica
+                    .refusal()
+                    .filter(refusal -> refusal.id().equals(revision.id()))
+                    .map(refusal -> "this node: " + refusal.why())
+                    .stream();
+            Stream<String> there = statuses.entrySet().stream()
+                    .filter(status -> status.getValue().refused().equals(revision.id())
+                            && own.verdicts.containsKey(status.getKey()))
+                    .map(status -> peers.nameOf(status.getKey()) + ": "
+                            + status.getValue().refusal());
+            finish(own, Stream.concat(here, there).toList(), silent);
+        }
+    }
+
+    private void finish(Proposal own, List<String> failures, List<String> silent) {
+        Map<String, Long> stranded = new TreeMap<>(own.localVerdict.stranded());
+        own.verdicts
+                .values()
+                .forEach(verdict ->
+                        verdict.stranded().forEach((proxy, count) -> stranded.merge(proxy, count, Long::sum)));
+        proposal = Optional.empty();
+        own.outcome.complete(
+                new Outcome(own.check.revision().header(), stranded, 1 + own.verdicts.size(), failures, silent));
+    }
+
+    private void tell(long now) {
+        Status status = new Status(
+                replica.history().all().keySet(),
+                replica.running(),
+                replica.refusal().map(Replica.Refusal::id).orElse(""),
+                replica.refusal().map(Replica.Refusal::why).orElse(""),
+                proposal.map(own -> own.check.revision().id()).orElse(""),
+                peers.isSelfOut());
+        if (!told.equals(Optional.of(status)) || now - toldAt >= STATUS_EVERY_MS) {
+            told = Optional.of(status);
+            toldAt = now;
+            living.forEach(peer -> peers.send(peer, status));
+        }
+    }
+
+    public View view() {
+        Optional<String> behind = living.stream()
+                .filter(peer -> Optional.ofNullable(statuses.get(peer))
+                        .filter(status ->
+                                missing(status).isEmpty() || replica.refusal().isPresent())
+                        .isEmpty())
+                .findFirst()
+                .map(peer -> "the revisions of " + peers.nameOf(peer) + " are not fetched yet");
+        return new View(
+                replica.history(),
+                replica.running(),
+                replica.refusal(),
+                replica.deadline(),
+                living,
+                behind,
+                statuses.values().stream()
+                        .anyMatch(status ->
+                                status.refused().isEmpty() && !status.running().isEmpty() && !status.isOut()),
+                isCatchingUp());
+    }
+
+    /** A node with a refusal may never catch up. */
+    private boolean isCatchingUp() {
+        int newest = replica.history().head().map(Header::number).orElse(0);
+        return replica.refusal().isEmpty()
+                && statuses.values().stream()
+                        .flatMap(status -> status.held().stream())
+                        .anyMatch(id -> Revision.numberOf(id) > newest);
+    }
+
+    private List<String> names(Stream<NodeId> nodes) {
+        return nodes.map(peers::nameOf).toList();
+    }
+
+    private static RefusedException refused(String why) {
+        return new RefusedException(RefusedException.Reason.NOT_NOW, "nothing has changed, because " + why);
+    }
+}

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cluster.revision;
+
+import io.weir.model.Desired;
+import io.weir.model.Destination;
+import io.weir.model.Endpoint;
+import io.weir.model.Group;
+import io.weir.model.Listen;
+import io.weir.model.OnUnhealthy;
+import io.weir.model.Plural;
+import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
+import io.weir.model.Target;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Says what a change of the configuration does to traffic, by the configured weights. */
+public final class Effects {
+
+    private Effects() {}
+
+    /** @param stranded by proxy, the connections to targets that the change removes */
+    public static List<String> between(Desired before, Desired after, Map<String, Long> stranded) {
+        Map<String, Proxy> young = new LinkedHashMap<>();
+        after.proxies().forEach(proxy -> young.put(proxy.name(), proxy));
+        List<String> lines = new ArrayList<>();
+        for (Proxy old : before.proxies()) {
+            Optional<Proxy> next = Optional.ofNullable(young.remove(old.name()));
+            List<String> parts =
+                    new ArrayList<>(next.map(proxy -> moves(old, proxy)).orElse(List.of("takes no more connections")));
+            long left = stranded.getOrDefault(old.name(), 0L);
+            boolean resets = next.filter(proxy -> proxy.option(ProxyOption.ON_UNHEALTHY) == OnUnhealthy.RESET)
+                    .isPresent();
+            if (left > 0) {
+                parts.add(Plural.of(left, "connection")
+                        + (resets
+                                ? " to a removed target will be reset"
+                                : (left == 1 ? " stays" : " stay") + " on a removed target"));
+            }
+            if (!parts.isEmpty()) {
+                lines.add(old.name() + ": " + String.join("; ", parts));
+            }
+        }
+        young.keySet().forEach(name -> lines.add(name + ": is new"));
+        return lines;
+    }
+
+    private static List<String> moves(Proxy old, Proxy young) {
+        if (old.equals(young)) {
+            return List.of();
+        }
+        List<String> parts = new ArrayList<>();
+        if (!old.listen().equals(young.listen())) {
+            parts.add("listens elsewhere");
+        }
+        Map<String, Group> before = groups(old);
+        Map<String, Group> after = groups(young);
+        Stream.concat(after.keySet().stream(), before.keySet().stream())
+                .distinct()
+                .forEach(clients -> {
+                    long percent = moved(
+                            young.listen(),
+                            before.getOrDefault(clients, old.defaultGroup()),
+                            after.getOrDefault(clients, young.defaultGroup()));
+                    if (percent > 0) {
+                        parts.add(percent + " % of new connections" + clients + " go elsewhere");
+                    }
+                });
+        return parts;
+    }
+
+    private static Map<String, Group> groups(Proxy proxy) {
+        Map<String, Group> groups = new LinkedHashMap<>(Map.of("", proxy.defaultGroup()));
+        proxy.sourceRoutes()
+                .forEach(route -> groups.put(" from " + route.source().text(), route.group()));
+        proxy.sniRoutes().forEach(route -> groups.put(" for " + route.hostname(), route.group()));
+        return groups;
+    }
+
+    private static long moved(Listen listen, Group before, Group after) {
+        Map<Destination, Double> shares = shares(listen, after);
+        return Math.round(100
+                * shares(listen, before).entrySet().stream()
+                        .mapToDouble(old -> Math.max(0, old.getValue() - shares.getOrDefault(old.getKey(), 0.0)))
+                        .sum());
+    }
+
+    private static Map<Destination, Double> shares(Listen listen, Group group) {
+        List<Target> serving = group.targets().stream()
+                .filter(target -> !group.options(target).backup())
+                .filter(target -> listen.addresses().isEmpty()
+                        || !(target.destination() instanceof Destination.Fixed(Endpoint endpoint))
+                        || listen.addresses().stream()
+                                .anyMatch(vip ->
+                                        vip.family() == endpoint.address().family()))
+                .toList();
+        double sum = Math.max(1, serving.stream().mapToInt(Target::weight).sum());
+        return serving.stream()
+                .collect(Collectors.toMap(Target::destination, target -> target.weight() / sum, Double::sum));
+    }
+}

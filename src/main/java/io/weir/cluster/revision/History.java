@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cluster.revision;
+
+import io.weir.cluster.revision.Revision.Header;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The revisions that a node has. All that follows from them is a function of the set, so nodes with the same set agree. */
+public record History(Map<String, Header> all) {
+
+    public static final History EMPTY = new History(Map.of());
+
+    /** So many numbers are kept. */
+    static final int KEPT = 200;
+
+    /** Each revision has its own copy of the lists of clients, so fewer are kept if the head is large. */
+    private static final int KEPT_BYTES = 128 << 20;
+
+    private static final int MIN_KEPT = 10;
+
+    /** The side of a split with more revisions wins. Of equal numbers, a person's wins over a timer's, and then the earlier one. */
+    private static final Comparator<Header> PRECEDENCE = Comparator.comparing(Header::number)
+            .thenComparing(header -> !header.isByTimer())
+            .thenComparing(header -> -header.origin().time())
+            .thenComparing(Header::id);
+
+    public History {
+        all = Map.copyOf(all);
+    }
+
+    History with(Header header) {
+        Map<String, Header> more = new HashMap<>(all);
+        more.put(header.id(), header);
+        return new History(more);
+    }
+
+    History without(Header header) {
+        Map<String, Header> fewer = new HashMap<>(all);
+        fewer.remove(header.id());
+        return new History(fewer);
+    }
+
+    public Optional<Header> get(String id) {
+        return Optional.ofNullable(all.get(id));
+    }
+
+    /** The revision that all nodes are to run. */
+    public Optional<Header> head() {
+        return all.values().stream().max(PRECEDENCE);
+    }
+
+    /** The head and its ancestors, the newest first. */
+    public List<Header> chain() {
+        return Stream.iterate(head(), Optional::isPresent, header -> header.flatMap(child -> get(child.parent())))
+                .map(Optional::orElseThrow)
+                .toList();
+    }
+
+    /** Whether an earlier revision has the same text, as with a rollback or a confirmation. */
+    boolean repeatsText(Header header) {
+        return all.values().stream()
+                .anyMatch(other ->
+                        other.number() < header.number() && other.content().equals(header.content()));
+    }
+
+    /** Whether a revision replaces the text of its parent with an earlier one. */
+    public boolean isRollback(Header header) {
+        return repeatsText(header)
+                && get(header.parent())
+                        .filter(parent -> parent.content().equals(header.content()))
+                        .isEmpty();
+    }
+
+    public List<Header> newestFirst() {
+        return all.values().stream().sorted(PRECEDENCE.reversed()).toList();
+    }
+
+    /** Changes that a split has left aside, and that nobody has looked at. One whose text the winning side has too is no loss. */
+    public List<Header> lost() {
+        List<Header> chain = chain();
+        if (chain.size() == all.size()) {
+            return List.of();
+        }
+        Set<String> settled = all.values().stream()
+                .flatMap(header -> header.settles().stream())
+                .collect(Collectors.toSet());
+        // A replaced node makes its first revision again from the same file.
+        Set<String> settledFirstTexts = all.values().stream()
+                .filter(header -> header.parent().isEmpty() && settled.contains(header.id()))
+                .map(Header::withoutLists)
+                .collect(Collectors.toSet());
+        Set<String> onChain = chain.stream().map(Header::id).collect(Collectors.toSet());
+        return all.values().stream()
+                .filter(header ->
+                        !onChain.contains(header.id()) && !header.isByTimer() && !settled.contains(header.id()))
+                .filter(header -> chain.stream()
+                        .noneMatch(won ->
+                                won.number() >= header.number() && won.content().equals(header.content())))
+                .filter(header -> !header.parent().isEmpty() || !settledFirstTexts.contains(header.withoutLists()))
+                .filter(header -> !header.parent().isEmpty() || !differsOnlyInLists(header, chain))
+                .filter(header -> !mayBeAncestor(header, chain))
+                .sorted(PRECEDENCE.reversed())
+                .toList();
+    }
+
+    /**
+     * A replaced node stores the current lists in its first revision, and a node of an earlier version stores none. So lists are compared
+     * only while the chain has one revision, and both revisions store lists.
+     */
+    private static boolean differsOnlyInLists(Header first, List<Header> chain) {
+        return chain.stream()
+                .filter(won -> chain.size() > 1 || !first.isFirstWithLists() || !won.isFirstWithLists())
+                .anyMatch(won -> first.withoutLists().equals(won.withoutLists()));
+    }
+
+    /**
+     * The chain ends at a damaged file, or where old revisions were removed. A revision before that gap does not indicate a split: a node
+     * that was offline or replaced has such revisions. The exception is a change that is newer than the oldest revision of a full chain.
+     */
+    private static boolean mayBeAncestor(Header header, List<Header> chain) {
+        Header oldest = chain.getLast();
+        boolean isNewerChange = chain.size() >= kept(chain.getFirst())
+                && !header.parent().isEmpty()
+                && header.origin().time() > oldest.origin().time();
+        return header.number() < oldest.number() && !isNewerChange;
+    }
+
+    /** The chain, followed by the revisions before a gap in it, the newest first. */
+    public List<Header> ancestry() {
+        List<Header> chain = chain();
+        Map<String, Header> earlier = new HashMap<>(all);
+        earlier.values().removeIf(header -> !mayBeAncestor(header, chain));
+        return earlier.isEmpty()
+                ? chain
+                : Stream.concat(chain.stream(), new History(earlier).ancestry().stream())
+                        .toList();
+    }
+
+    private static int kept(Header head) {
+        return Math.clamp(KEPT_BYTES / head.size(), MIN_KEPT, KEPT);
+    }
+
+    /** Revisions up to this number are forgotten, but none while it is lost. */
+    int floor() {
+        int floor = head().map(head -> head.number() - kept(head)).orElse(0);
+        return floor <= 0
+                ? 0
+                : lost().stream().mapToInt(header -> header.number() - 1).reduce(floor, Math::min);
+    }
+
+    /** What operators call a revision: its number, or its id if it was left aside. */
+    public Optional<Header> called(String name) {
+        return get(name)
+                .or(() -> ancestry().stream()
+                        .filter(header -> name.equals(String.valueOf(header.number())))
+                        .findFirst());
+    }
+}

@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cluster.revision;
+
+import io.weir.cluster.revision.Revision.Header;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A node's own part in the revisions: it stores them, runs the newest that it can, and takes back one that nobody confirms. */
+public final class Replica {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
+
+    /** The cause of a refusal may pass, as a missing interface or a host name without an address. */
+    private static final long RETRY_MS = 10_000;
+
+    private static final long REPAIR_EVERY_MS = 1000;
+
+    /** A revision that this node cannot run or store. */
+    public record Refusal(String id, String why) {
+        public String text() {
+            return "revision " + Revision.numberOf(id) + ": " + why;
+        }
+    }
+
+    private final RevisionStore store;
+    private final Runner runner;
+    private final Map<String, Long> deadlines = new HashMap<>();
+    private History history;
+    private String running;
+    private String checked = "";
+    private Optional<String> fallback;
+    private Optional<Refusal> runFailure = Optional.empty();
+    private Optional<Refusal> storeFailure = Optional.empty();
+    private long retryAt;
+    private long repairAt;
+
+    /** @param running the id of the revision that the node has started with; empty text without one */
+    public Replica(RevisionStore store, Runner runner, String running, long now, long wall) {
+        this.store = store;
+        this.runner = runner;
+        this.running = running;
+        this.history = store.history();
+        this.repairAt = now;
+        this.fallback = store.fallback();
+        store.unreadable().stream()
+                .filter(id -> Revision.numberOf(id) > Revision.numberOf(running))
+                .forEach(id -> noteUnstored(id, "its file is damaged, or of a later version"));
+        store.list()
+                .forEach((header, storedAt) ->
+                        deadlines.put(header.id(), now + RevisionStore.millisLeft(header, storedAt, wall)));
+    }
+
+    History history() {
+        return history;
+    }
+
+    String running() {
+        return running;
+    }
+
+    Optional<Refusal> refusal() {
+        return storeFailure
+                .filter(refusal -> history.get(refusal.id()).isEmpty())
+                .or(() -> runFailure);
+    }
+
+    /** When the head takes itself back. */
+    Optional<Long> deadline() {
+        return history.head().filter(head -> head.confirmSeconds() > 0).map(head -> deadlines.get(head.id()));
+    }
+
+    /** Checks a proposal, and unless it is a dry run makes room for it. */
+    ConfigFrame.Verdict examine(Revision revision, boolean isDryRun) {
+        ConfigFrame.Verdict verdict = runner.check(revision, isDryRun);
+        try {
+            if (verdict.refusal().isEmpty() && !isDryRun) {
+                store.stage(revision);
+                checked = revision.id();
+            }
+            return verdict;
+        } catch (IOException full) {
+            return new ConfigFrame.Verdict(revision.id(), cannotStore(full), Map.of());
+        }
+    }
+
+    /** @return why it was not stored */
+    Optional<String> add(Revision revision, long now) {
+        if (history.get(revision.id()).isPresent()) {
+            return Optional.empty();
+        }
+        try {
+            store.add(revision);
+        } catch (IOException full) {
+            return Optional.of(cannotStore(full));
+        }
+        storeFailure = Optional.empty();
+        history = history.with(revision.header());
+        deadlines.put(revision.id(), now + 1000L * revision.header().confirmSeconds());
+        return Optional.empty();
+    }
+
+    void noteUnstored(String id, String why) {
+        storeFailure = Optional.of(new Refusal(id, why));
+    }
+
+    private static String cannotStore(IOException failed) {
+        return "it cannot be stored (" + failed.getMessage() + ")";
+    }
+
+    public Optional<Revision> read(String id) {
+        try {
+            Optional<Header> header = history.get(id);
+            return header.isPresent() ? Optional.of(store.read(header.get())) : Optional.empty();
+        } catch (IOException damaged) {
+            LOG.warn("revision {} cannot be read: {}", id, damaged.getMessage());
+            return Optional.empty();
+        }
+    }
+
+    /** Runs the head, or else the newest revision that this node can run and that is newer than the one that it runs. */
+    void follow(long now) {
+        if (now >= repairAt) {
+            repairAt = now + REPAIR_EVERY_MS;
+            history = store.repair() ? store.history() : history;
+        }
+        List<Header> wanted = wanted(now);
+        boolean isRefused = !wanted.isEmpty()
+                && runFailure
+                        .filter(refusal -> refusal.id().equals(wanted.getFirst().id()))
+                        .isPresent();
+        if (wanted.isEmpty() || isRefused && now < retryAt) {
+            return;
+        }
+        runFailure = attempt(wanted.getFirst())
+                .map(why -> new Refusal(wanted.getFirst().id(), why));
+        retryAt = now + RETRY_MS;
+        if (runFailure.isPresent() && !isRefused && !running.isEmpty()) {
+            for (Header earlier : wanted.subList(1, wanted.size())) {
+                if (earlier.number() <= Revision.numberOf(running)
+                        || attempt(earlier).isEmpty()) {
+                    break;
+                }
+            }
+        }
+        tidy();
+    }
+
+    /** A full disk or a damaged file does not keep a change from being taken back. */
+    private List<Header> wanted(long now) {
+        if (isOverdue(now) && (runFailure.isEmpty() || now >= retryAt)) {
+            Header head = history.head().orElseThrow();
+            read(head.parent())
+                    .map(earlier -> Revision.takingBack(head, earlier.text()))
+                    .ifPresent(back -> add(back, now).ifPresent(why -> noteUnstored(back.id(), why)));
+        }
+        return history.chain().stream().skip(isOverdue(now) ? 1 : 0).toList();
+    }
+
+    private boolean isOverdue(long now) {
+        return deadline().filter(end -> now >= end).isPresent();
+    }
+
+    private Optional<String> attempt(Header header) {
+        if (header.id().equals(running)) {
+            return Optional.empty();
+        }
+        Optional<Revision> revision = read(header.id());
+        Optional<String> refusal = revision.isEmpty()
+                ? Optional.of("its file is damaged: restart weir to fetch it again")
+                : revision.filter(_ -> !header.id().equals(checked))
+                        .map(unchecked -> runner.check(unchecked, false).refusal())
+                        .filter(why -> !why.isEmpty())
+                        .or(() -> runner.run(revision.get()));
+        checked = "";
+        running = refusal.isEmpty() ? header.id() : running;
+        return refusal;
+    }
+
+    private void tidy() {
+        try {
+            Optional<String> instead = runFailure.map(_ -> running);
+            if (!instead.equals(fallback)) {
+                store.fallback(instead);
+                fallback = instead;
+            }
+            int floor = history.floor();
+            for (Header old : history.all().values()) {
+                if (old.number() <= floor && !old.id().equals(running)) {
+                    store.remove(old);
+                    history = history.without(old);
+                    deadlines.remove(old.id());
+                }
+            }
+        } catch (IOException full) {
+            LOG.debug("the revisions are tidied later", full);
+        }
+    }
+}

@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cluster.revision;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * One state of the shared configuration, in the form in which it is stored and sent:
+ *
+ * <pre>
+ * weir-revision 1
+ * number 7
+ * parent 6-0123456789abcdef
+ * ...
+ *
+ * {:proxies [...]}
+ * </pre>
+ *
+ * Its id is the number and a hash of all of that. Later versions may add lines to the header.
+ */
+public record Revision(Header header, String stored) {
+
+    /** The limit of the stored form. A frame of 16 MiB must hold it. */
+    public static final int MAX_BYTES = (16 << 20) - 1024;
+
+    private static final String VERSION = "weir-revision 1";
+    private static final String TIMER = "(timer)";
+    private static final Pattern ID = Pattern.compile("[1-9][0-9]{0,8}-[0-9a-f]{16}");
+
+    /** The lines that {@code io.weir.config.StoredList} writes. */
+    private static final Pattern LIST = Pattern.compile("^;; weir-list .*\\R?", Pattern.MULTILINE);
+
+    /** @param time milliseconds since 1970, by the clock of that node */
+    public record Origin(String author, String node, long time, String note) {}
+
+    /**
+     * @param parent empty text for a first revision
+     * @param content a hash of the text
+     * @param withoutLists for a first revision, a hash of the text without its stored lists of clients; otherwise {@code content}
+     * @param isFirstWithLists whether this is a first revision that stores lists of clients
+     * @param confirmSeconds after which it takes itself back; 0: never
+     * @param settles revisions that a split has left aside, and that somebody has looked at
+     * @param size the length of the stored form, in characters
+     */
+    public record Header(
+            String id,
+            String parent,
+            String content,
+            String withoutLists,
+            boolean isFirstWithLists,
+            Origin origin,
+            int confirmSeconds,
+            List<String> settles,
+            int size) {
+
+        public int number() {
+            return Integer.parseInt(id, 0, id.indexOf('-'), 10);
+        }
+
+        public boolean isByTimer() {
+            return origin.author().equals(TIMER);
+        }
+    }
+
+    public static Revision of(
+            Optional<Header> parent, Origin origin, int confirmSeconds, List<String> settles, String text) {
+        return parse(String.join(
+                "\n",
+                VERSION,
+                "number " + (parent.map(Header::number).orElse(0) + 1),
+                "parent " + parent.map(Header::id).orElse(""),
+                "author " + oneLine(origin.author()),
+                "node " + oneLine(origin.node()),
+                "time " + origin.time(),
+                "note " + oneLine(origin.note()),
+                "confirm " + confirmSeconds,
+                "settles " + String.join(" ", settles),
+                "",
+                text));
+    }
+
+    /** What follows a revision that nobody has confirmed. It is the same on all nodes, so their timers make no fork. */
+    static Revision takingBack(Header unconfirmed, String earlierText) {
+        long time = unconfirmed.origin().time() + 1000L * unconfirmed.confirmSeconds();
+        return of(
+                Optional.of(unconfirmed),
+                new Origin(TIMER, "", time, "revision " + unconfirmed.number() + " was not confirmed"),
+                0,
+                List.of(),
+                earlierText);
+    }
+
+    /** @throws IllegalArgumentException if it is malformed, or of a later format */
+    public static Revision parse(String stored) {
+        int end = stored.indexOf("\n\n");
+        if (end < 0 || !stored.startsWith(VERSION + "\n")) {
+            throw new IllegalArgumentException("it does not begin with '" + VERSION + "'");
+        }
+        Map<String, String> fields = new HashMap<>();
+        stored.substring(0, end)
+                .lines()
+                .map(line -> line.split(" ", 2))
+                .forEach(parts -> fields.put(parts[0], parts.length > 1 ? parts[1] : ""));
+        UnaryOperator<String> field = name -> fields.getOrDefault(name, "");
+        String text = stored.substring(end + 2);
+        String content = hash(text);
+        boolean isFirst = field.apply("parent").isEmpty();
+        Header header = new Header(
+                field.apply("number") + "-" + hash(stored),
+                field.apply("parent"),
+                content,
+                isFirst ? hashWithoutLists(text) : content,
+                isFirst && LIST.matcher(text).find(),
+                new Origin(
+                        field.apply("author"),
+                        field.apply("node"),
+                        Long.parseLong(field.apply("time")),
+                        field.apply("note")),
+                Integer.parseInt(field.apply("confirm")),
+                Stream.of(field.apply("settles").split(" "))
+                        .filter(Revision::isId)
+                        .toList(),
+                stored.length());
+        if (numberOf(header.id()) != numberOf(header.parent()) + 1) {
+            throw new IllegalArgumentException("its number does not follow that of its parent");
+        }
+        return new Revision(header, stored);
+    }
+
+    /** Storing a list adds a line end to a text that has none. */
+    private static String hashWithoutLists(String text) {
+        String plain = LIST.matcher(text).replaceAll("");
+        return hash(plain.endsWith("\n") ? plain : plain + "\n");
+    }
+
+    public String text() {
+        return stored.substring(stored.indexOf("\n\n") + 2);
+    }
+
+    public String id() {
+        return header.id();
+    }
+
+    static boolean isId(String text) {
+        return ID.matcher(text).matches();
+    }
+
+    /** 0 for what is no id. */
+    static int numberOf(String id) {
+        return isId(id) ? Integer.parseInt(id.substring(0, id.indexOf('-'))) : 0;
+    }
+
+    private static String oneLine(String text) {
+        return text.substring(0, Math.min(text.length(), 200)).replaceAll("[\\p{C}\\p{Zl}\\p{Zp}]", " ");
+    }
+
+    private static String hash(String text) {
+        return Fingerprint.of(Stream.of(text));
+    }
+}

@@ -1,0 +1,291 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cluster.revision;
+
+import io.weir.cluster.revision.Revision.Header;
+import io.weir.linux.files.OwnFiles;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileTime;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A directory with a file for each revision, named by its id. A revision that has been decided and cannot be written stays in memory
+ * until it can. For one thread at a time.
+ */
+public final class RevisionFiles implements RevisionStore {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RevisionFiles.class);
+    private static final int MAX_BYTES = 16 << 20;
+    private static final int MAX_UNWRITTEN_BYTES = 16 << 20;
+    private static final String STAGED = "staged";
+    private static final String FALLBACK = "fallback";
+
+    private final Path directory;
+    private final Map<Header, Long> listed = new HashMap<>();
+    private final List<String> unreadable = new ArrayList<>();
+    private final RunRecord record;
+    private final Map<String, Revision> unwritten = new HashMap<>();
+
+    /** The running revision and its parent, kept in memory so that the node can continue or roll back if their files are lost. */
+    private Map<String, Revision> inUse = Map.of();
+
+    private Optional<RunRecord.Entry> last;
+    private String staged = "";
+    private volatile Optional<String> storageError = Optional.empty();
+
+    /**
+     * Writes nothing.
+     *
+     * @throws IOException if the directory is there, and cannot be read
+     */
+    public RevisionFiles(Path directory, RunRecord record) throws IOException {
+        this.directory = directory;
+        this.record = record;
+        names().forEach(this::enter);
+        this.last = record.read();
+        last.filter(entry -> history().get(entry.id()).isEmpty())
+                .flatMap(this::restored)
+                .ifPresent(revision -> {
+                    LOG.warn("the file of revision {} is lost or damaged; a copy is used", revision.id());
+                    unreadable.remove(revision.id());
+                    unwritten.put(revision.id(), revision);
+                    listed.put(revision.header(), revision.header().origin().time());
+                });
+    }
+
+    private Optional<Revision> restored(RunRecord.Entry entry) {
+        return entry.whole()
+                .or(() -> listed.keySet().stream()
+                        .filter(header -> header.content().equals(entry.content()))
+                        .flatMap(header -> find(header.id()).stream())
+                        .findFirst()
+                        .flatMap(same -> entry.withText(same.text())));
+    }
+
+    private Optional<Revision> find(String id) {
+        try {
+            return Optional.of(read(id));
+        } catch (IOException unusable) {
+            return Optional.empty();
+        }
+    }
+
+    private Set<String> names() throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.map(file -> String.valueOf(file.getFileName()))
+                    .filter(Revision::isId)
+                    .collect(Collectors.toSet());
+        } catch (NoSuchFileException first) {
+            return Set.of();
+        }
+    }
+
+    private void enter(String id) {
+        try {
+            listed.put(
+                    read(id).header(),
+                    Files.getLastModifiedTime(directory.resolve(id)).toMillis());
+        } catch (IOException unusable) {
+            unreadable.add(id);
+            LOG.warn("a revision is left out until a peer sends it again: {}", unusable.getMessage());
+        }
+    }
+
+    @Override
+    public List<String> unreadable() {
+        return List.copyOf(unreadable);
+    }
+
+    @Override
+    public Map<Header, Long> list() {
+        return Map.copyOf(listed);
+    }
+
+    @Override
+    public Revision read(Header header) throws IOException {
+        return read(header.id());
+    }
+
+    private Revision read(String id) throws IOException {
+        Revision inMemory = unwritten.containsKey(id) ? unwritten.get(id) : inUse.get(id);
+        if (inMemory != null) {
+            return inMemory;
+        }
+        Path file = directory.resolve(id);
+        try {
+            return Optional.of(Revision.parse(OwnFiles.read(file, MAX_BYTES)))
+                    .filter(revision -> revision.id().equals(id))
+                    .orElseThrow(() -> new IOException(file + " has been changed or damaged"));
+        } catch (IllegalArgumentException malformed) {
+            throw new IOException(file + " is damaged, or of a later version: " + malformed.getMessage(), malformed);
+        }
+    }
+
+    /** A rollback must succeed on a full disk, so its write errors are ignored. */
+    @Override
+    public void stage(Revision revision) throws IOException {
+        try {
+            writeStaged(revision);
+        } catch (IOException full) {
+            if (!history().repeatsText(revision.header())) {
+                throw full;
+            }
+        }
+    }
+
+    private void writeStaged(Revision revision) throws IOException {
+        staged = "";
+        OwnFiles.directory(directory, "rwxr-x---");
+        OwnFiles.replace(directory.resolve(STAGED), revision.stored(), OwnFiles.FOR_GROUP);
+        staged = revision.id();
+    }
+
+    @Override
+    public void add(Revision revision) throws IOException {
+        try {
+            write(revision);
+        } catch (IOException full) {
+            long held = unwritten.values().stream()
+                    .mapToLong(other -> other.header().size())
+                    .sum();
+            if (held > MAX_UNWRITTEN_BYTES && !history().repeatsText(revision.header())) {
+                throw full;
+            }
+            unwritten.put(revision.id(), revision);
+            noteFailure(full);
+        }
+        listed.put(revision.header(), System.currentTimeMillis());
+    }
+
+    private void write(Revision revision) throws IOException {
+        if (!staged.equals(revision.id())) {
+            writeStaged(revision);
+        }
+        staged = "";
+        Files.move(directory.resolve(STAGED), directory.resolve(revision.id()), StandardCopyOption.ATOMIC_MOVE);
+        try (FileChannel names = FileChannel.open(directory)) {
+            names.force(true);
+        }
+    }
+
+    private void noteFailure(IOException failed) {
+        storageError = Optional.of("cannot store revisions in " + directory + " (" + failed.getMessage()
+                + "), so only a rollback is possible: free disk space, or let Weir's user write to that directory");
+    }
+
+    /** The error that keeps a revision from being stored, if any. Thread-safe. */
+    public Optional<String> storageError() {
+        return storageError;
+    }
+
+    @Override
+    public boolean repair() {
+        int before = listed.size();
+        try {
+            forgetVanished();
+            for (Revision revision : unwritten.values().stream()
+                    .sorted(Comparator.comparing(revision -> revision.header().number()))
+                    .toList()) {
+                write(revision);
+                unwritten.remove(revision.id());
+                // The timer of an unconfirmed revision counts from this time.
+                Files.setLastModifiedTime(
+                        directory.resolve(revision.id()),
+                        FileTime.fromMillis(listed.getOrDefault(revision.header(), 0L)));
+            }
+            storageError = Optional.empty();
+        } catch (IOException failed) {
+            noteFailure(failed);
+        }
+        return listed.size() != before;
+    }
+
+    private void forgetVanished() throws IOException {
+        Set<String> present = names();
+        List<Header> vanished = listed.keySet().stream()
+                .filter(header -> !present.contains(header.id()) && !unwritten.containsKey(header.id()))
+                .toList();
+        for (Header header : vanished) {
+            Optional.ofNullable(inUse.get(header.id()))
+                    .ifPresentOrElse(revision -> unwritten.put(header.id(), revision), () -> listed.remove(header));
+        }
+        if (!vanished.isEmpty()) {
+            LOG.warn(
+                    "{} has lost {} of its revisions: the running one is stored again, and others are fetched from the peers",
+                    directory,
+                    vanished.size());
+        }
+    }
+
+    /**
+     * Records that the node runs a revision.
+     *
+     * @param unresolved the revision's host names that have no address, which must not block the next start
+     */
+    public void markRunning(Revision revision, Set<String> unresolved) {
+        inUse = Stream.concat(
+                        Stream.of(revision),
+                        history().get(revision.header().parent()).flatMap(parent -> find(parent.id())).stream())
+                .collect(Collectors.toMap(Revision::id, each -> each));
+        last = Optional.of(new RunRecord.Entry(revision.id(), revision.header().content(), unresolved, ""));
+        record.write(revision, unresolved);
+    }
+
+    /** The record of the revision that the node ran last, even if that revision is lost. */
+    public Optional<RunRecord.Entry> last() {
+        return last;
+    }
+
+    @Override
+    public Optional<String> lastRun() {
+        return last.map(RunRecord.Entry::id);
+    }
+
+    /** The unreadable files of revisions newer than the given number. */
+    public List<Path> unreadableAfter(int number) {
+        return unreadable.stream()
+                .filter(id -> Revision.numberOf(id) > number)
+                .sorted()
+                .map(directory::resolve)
+                .toList();
+    }
+
+    @Override
+    public void remove(Header header) throws IOException {
+        OwnFiles.remove(directory.resolve(header.id()));
+        listed.remove(header);
+        unwritten.remove(header.id());
+    }
+
+    @Override
+    public Optional<String> fallback() {
+        try {
+            return Optional.of(OwnFiles.read(directory.resolve(FALLBACK), 64).strip());
+        } catch (IOException none) {
+            return Optional.empty();
+        }
+    }
+
+    @Override
+    public void fallback(Optional<String> id) throws IOException {
+        if (id.isPresent()) {
+            OwnFiles.replace(directory.resolve(FALLBACK), id.get() + "\n", OwnFiles.FOR_GROUP);
+        } else {
+            Files.deleteIfExists(directory.resolve(FALLBACK));
+        }
+    }
+}

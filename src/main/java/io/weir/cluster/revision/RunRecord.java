@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cluster.revision;
+
+import io.weir.linux.files.OwnFiles;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Records which revision a node runs, outside the directory of the revisions, so that a start notices a loss there.
+ *
+ * <pre>
+ * weir-running 1
+ * ID CONTENT-HASH UNRESOLVED-NAME...
+ * the revision
+ * </pre>
+ *
+ * @param onDisk the persistent file, with only the revision's header. It is overwritten in place, which also works on a full disk.
+ * @param runtimeCopy the file with the whole revision, which is lost at a reboot
+ * @param isAdopted whether a data path is pinned. If none is, {@code runtimeCopy} is stale.
+ */
+public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RunRecord.class);
+    private static final String VERSION = "weir-running 1";
+    private static final int BLOCK_BYTES = 4096;
+
+    /**
+     * @param content the hash of the revision's text
+     * @param unresolved host names with which the revision ran although they had no address
+     * @param stored the revision, or its header followed by padding
+     */
+    public record Entry(String id, String content, Set<String> unresolved, String stored) {
+
+        public int number() {
+            return Revision.numberOf(id);
+        }
+
+        Optional<Revision> whole() {
+            return verified(stored);
+        }
+
+        /** A rollback has the text of an earlier revision, so its header is enough to restore it. */
+        Optional<Revision> withText(String text) {
+            return verified(headerOf(stored) + text);
+        }
+
+        private Optional<Revision> verified(String candidate) {
+            try {
+                return Optional.of(Revision.parse(candidate))
+                        .filter(revision -> revision.id().equals(id));
+            } catch (IllegalArgumentException damaged) {
+                return Optional.empty();
+            }
+        }
+    }
+
+    private static String headerOf(String stored) {
+        return stored.substring(0, Math.min(stored.length(), stored.indexOf("\n\n") + 2));
+    }
+
+    /** The files that a start would read. */
+    public List<Path> files() {
+        return Stream.concat(Stream.of(runtimeCopy).filter(_ -> isAdopted), Stream.of(onDisk))
+                .filter(Files::exists)
+                .toList();
+    }
+
+    Optional<Entry> read() {
+        return files().stream().flatMap(file -> read(file).stream()).findFirst();
+    }
+
+    private static Optional<Entry> read(Path file) {
+        try {
+            String[] lines = OwnFiles.read(file, 2 * Revision.MAX_BYTES).split("\n", 3);
+            List<String> words = lines.length == 3 ? List.of(lines[1].split(" ")) : List.of();
+            if (words.size() >= 2 && lines[0].equals(VERSION) && Revision.isId(words.getFirst())) {
+                return Optional.of(
+                        new Entry(words.get(0), words.get(1), Set.copyOf(words.subList(2, words.size())), lines[2]));
+            }
+            LOG.warn("{} is damaged or of a later version, and is ignored", file);
+        } catch (IOException unreadable) {
+            LOG.debug("{} cannot be read", file, unreadable);
+        }
+        return Optional.empty();
+    }
+
+    void write(Revision revision, Set<String> unresolved) {
+        String start = Stream.concat(
+                        Stream.of(revision.id(), revision.header().content()), new TreeSet<>(unresolved).stream())
+                .collect(Collectors.joining(" ", VERSION + "\n", "\n"));
+        try {
+            OwnFiles.replace(runtimeCopy, start + revision.stored(), OwnFiles.FOR_GROUP);
+        } catch (IOException failed) {
+            discard(runtimeCopy, failed);
+        }
+        byte[] header = (start + headerOf(revision.stored())).getBytes(StandardCharsets.UTF_8);
+        ByteBuffer block = ByteBuffer.allocate(Math.max(BLOCK_BYTES, header.length))
+                .put(header)
+                .clear();
+        try (FileChannel channel = OwnFiles.open(onDisk, OwnFiles.FOR_GROUP).channel()) {
+            while (block.hasRemaining()) {
+                channel.write(block);
+            }
+            channel.force(true);
+        } catch (IOException failed) {
+            discard(onDisk, failed);
+        }
+    }
+
+    /** A stale record would permit a start with an older revision. */
+    private static void discard(Path file, IOException failed) {
+        LOG.warn("cannot record the running revision in {}: {}", file, failed.getMessage());
+        try {
+            OwnFiles.remove(file);
+        } catch (IOException failure) {
+            LOG.debug("cannot remove {}", file, failure);
+        }
+    }
+}

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * A test of a connection, with the keys by which a {@link RuleList} can look it up.
+ *
+ * @param keySets a connection can pass only if it has a key of each of these sets. A key is a prefix that contains the client, a
+ *     server name, or {@code *.domain} for all names below a domain
+ */
+record Condition(Predicate<Connection> test, List<Set<?>> keySets) {
+
+    /** Many rules can share one long list, and indexing it for each of them would take quadratic memory. */
+    private static final int MAX_KEYS = 256;
+
+    static Condition of(Predicate<Connection> test) {
+        return new Condition(test, List.of());
+    }
+
+    static Condition of(Predicate<Connection> test, Set<?> keys) {
+        return keys.size() > MAX_KEYS ? of(test) : new Condition(test, List.of(keys));
+    }
+
+    static Condition of(NamePattern pattern) {
+        return of(connection -> pattern.matches(connection.name()), Set.copyOf(pattern.keys()));
+    }
+
+    static Condition all(List<Condition> terms) {
+        return terms.size() == 1
+                ? terms.getFirst()
+                : new Condition(
+                        connection -> terms.stream().allMatch(term -> term.test.test(connection)),
+                        terms.stream().flatMap(term -> term.keySets.stream()).toList());
+    }
+
+    static Condition any(List<Condition> terms) {
+        if (terms.size() == 1) {
+            return terms.getFirst();
+        }
+        RuleList<Boolean> rules = new RuleList<>();
+        terms.forEach(term -> rules.add(term, true));
+        Predicate<Connection> test = connection -> rules.first(connection).isPresent();
+        if (terms.stream().anyMatch(term -> term.keySets.isEmpty())) {
+            return of(test);
+        }
+        Set<Object> keys = new HashSet<>();
+        terms.forEach(term -> keys.addAll(term.keySets.getLast()));
+        return of(test, keys);
+    }
+
+    Condition negate() {
+        return of(test.negate());
+    }
+}

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import io.weir.model.Cidr;
+import io.weir.model.IpAddress;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Stands for all connections that no rule tells apart.
+ *
+ * @param clients those of this prefix that are in no more specific one of the rules
+ * @param name the server name of TLS, or {@code *.domain} for those below a domain that no rule names
+ */
+record Connection(Listener listener, Cidr clients, String name) {
+
+    static final String NO_HELLO = "";
+    static final String OTHER_NAME = "?";
+
+    /** The most specific of these prefixes that has its client. */
+    Optional<Cidr> within(Set<Cidr> prefixes) {
+        return MatchKeys.enclosing(clients, clients.prefixLength(), prefixes);
+    }
+
+    int port() {
+        if (!listener.ports().isOnePort()) {
+            throw new Unsupported("a rule asks for the port, but " + listener.ports()
+                    + " is a range; give each port its own listener");
+        }
+        return listener.ports().first();
+    }
+
+    IpAddress vip() {
+        if (listener.address().isUnspecified()) {
+            throw new Unsupported(
+                    "a rule asks for the address that the client called, but the listener takes all; give each address its own listener");
+        }
+        return listener.address();
+    }
+}

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import io.weir.model.IpAddress;
+import io.weir.model.PortRange;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * A change in who is served that the import has reported, in a form that a program can compare with its observations.
+ *
+ * @param line the number of the line that was reported
+ * @param ports the listeners' ports that it applies to; empty for all
+ */
+public record Difference(Effect effect, int line, Set<PortRange> ports) {
+
+    public enum Effect {
+        /** The program answered some clients itself, with a status page or an error page. */
+        OWN_PAGE,
+        /** A server on the balancer sees the client's address. */
+        CLIENT_ADDRESS,
+        /** IPv4 clients are served by only one of the programs, or by fewer servers. */
+        IPV4_CLIENTS,
+        /** The same for IPv6 clients. */
+        IPV6_CLIENTS,
+        /** Programs on the balancer are not served. */
+        LOCAL_CLIENTS,
+        /** Server names that a pattern only partly spells take another route. */
+        LONGER_NAMES,
+        /** Clients are treated differently while a server is down. */
+        SERVER_DOWN,
+        /** The line breaks, so nothing is promised. */
+        ANYTHING;
+
+        static Effect clientsOf(IpAddress.Family family) {
+            return family == IpAddress.Family.V4 ? IPV4_CLIENTS : IPV6_CLIENTS;
+        }
+    }
+
+    private static final Pattern PORTS = Pattern.compile("(?:^|:)([0-9]{1,5})(?:-([0-9]{1,5}))?(?=,|$)");
+
+    public boolean appliesTo(int port) {
+        return ports.isEmpty() || ports.stream().anyMatch(range -> range.contains(port));
+    }
+
+    static Difference of(Effect effect, Directive about, Collection<Draft.Service> services) {
+        Set<PortRange> ports = new HashSet<>();
+        // Listeners that were left out are in no service.
+        tree(about)
+                .filter(line -> List.of("bind", "listen").contains(line.keyword()))
+                .flatMap(line -> line.from(1).stream().limit(2))
+                .flatMap(word -> PORTS.matcher(word).results())
+                .map(found -> List.of(found.group(1), found.group(found.group(2) == null ? 1 : 2)))
+                .map(ends -> ends.stream().map(Integer::valueOf).sorted().toList())
+                .filter(ends -> ends.getFirst() > 0 && ends.getLast() <= 65_535)
+                .forEach(ends -> ports.add(new PortRange(ends.getFirst(), ends.getLast())));
+        if (ports.isEmpty()) {
+            services.stream()
+                    .filter(service -> Stream.concat(
+                                    Stream.of(service.origin()),
+                                    service.routing().pools().stream().map(pool -> pool.origin))
+                            .flatMap(Difference::tree)
+                            .anyMatch(about::equals))
+                    .forEach(service -> service.listeners().forEach(listener -> ports.add(listener.ports())));
+        }
+        return new Difference(effect, about.line.number(), Set.copyOf(ports));
+    }
+
+    private static Stream<Directive> tree(Directive root) {
+        return Stream.concat(Stream.of(root), root.block.stream().flatMap(Difference::tree));
+    }
+}

@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import io.weir.config.importer.Difference.Effect;
+import io.weir.model.Cidr;
+import io.weir.model.IpAddress;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** Weir's file while it is being made. */
+final class Draft {
+
+    /**
+     * A proxy.
+     *
+     * @param listeners each of their addresses with each of their ports and protocols
+     * @param options keys that the pools do not decide
+     * @param files lists of clients that the proxy may name instead of copying them
+     */
+    record Service(
+            Directive origin,
+            String name,
+            List<Listener> listeners,
+            Routing routing,
+            Map<String, String> options,
+            Map<Path, Set<Cidr>> files) {}
+
+    final Remarks remarks = new Remarks();
+    final InputFiles files = new InputFiles();
+    final List<Service> services = new ArrayList<>();
+    /** The values are EDN. */
+    final Map<String, String> settings = new LinkedHashMap<>();
+    /** The name of each command line. */
+    final Map<List<String>, String> commands = new LinkedHashMap<>();
+
+    /** Whether nginx may also serve HTTP, so that it must go on running. */
+    boolean mayHaveSites;
+
+    private final Map<String, Integer> serviceNames = new HashMap<>();
+    private final Map<String, Integer> commandNames = new HashMap<>();
+
+    /** Adds a proxy for each group of listeners that can share one. */
+    void add(
+            Directive origin,
+            String name,
+            List<Listener> listeners,
+            Function<Listener, Routing> routings,
+            Map<String, String> options,
+            Map<Path, Set<Cidr>> lists) {
+        record Alike(Routing routing, String device, boolean isOnAll, boolean isLoopback) {}
+        Map<Alike, List<Listener>> groups = new LinkedHashMap<>();
+        for (Listener listener : listeners) {
+            remarks.read(listener.origin(), () -> {
+                Routing routing = routings.apply(listener);
+                if (routing.pools().isEmpty()) {
+                    throw new Unsupported(
+                            "no client of it gets to a server by what could be carried over, so it is left out; see the other remarks, or remove it");
+                }
+                requireFamily(listener, routing);
+                Alike alike = new Alike(
+                        routing,
+                        listener.device(),
+                        listener.address().isUnspecified(),
+                        listener.address().isLoopback());
+                groups.computeIfAbsent(alike, _ -> new ArrayList<>()).add(listener);
+            });
+        }
+        groups.forEach((alike, group) -> listenerGroups(group, alike.routing())
+                .forEach(some -> services.add(
+                        new Service(origin, Forms.unique(name, serviceNames), some, alike.routing(), options, lists))));
+    }
+
+    private void requireFamily(Listener listener, Routing routing) {
+        IpAddress.Family family = listener.address().family();
+        String clients = family == IpAddress.Family.V6 ? "IPv6" : "IPv4";
+        if (routing.pools().stream()
+                .noneMatch(pool -> pool.options.containsKey("encapsulation")
+                        || pool.servers.stream().anyMatch(server -> server.mayServe(family)))) {
+            throw new Unsupported("Weir sends " + clients + " clients only to " + clients
+                    + " servers, and there is none; name the servers' " + clients
+                    + " addresses too, or remove this listener");
+        }
+        if (routing.pools().stream()
+                .anyMatch(pool -> !pool.options.containsKey("encapsulation")
+                        && pool.servers.stream().anyMatch(server -> !server.mayServe(family)))) {
+            remarks.differs(
+                    listener.origin(),
+                    Effect.clientsOf(family),
+                    "Weir sends " + clients + " clients only to " + clients
+                            + " servers, so the others get none of them; name their " + clients + " addresses too");
+        }
+        List<Server> serving = routing.pools().stream()
+                .flatMap(pool -> pool.servers.stream())
+                .filter(server -> server.mayServe(family))
+                .toList();
+        if (family == IpAddress.Family.V6
+                && !serving.isEmpty()
+                && serving.stream().allMatch(Server::isNamed)) {
+            remarks.differs(
+                    listener.origin(),
+                    Effect.IPV6_CLIENTS,
+                    "IPv6 clients are served only if the servers' names have IPv6 addresses; look that up before you switch");
+        }
+    }
+
+    /** A proxy listens on every combination of its addresses, ports and protocols, so it must not get listeners that lack one. */
+    private static Collection<List<Listener>> listenerGroups(List<Listener> listeners, Routing routing) {
+        boolean mapsPorts = routing.pools().stream()
+                .flatMap(pool -> pool.servers.stream())
+                .anyMatch(server -> server.portOffset != 0);
+        Map<Object, List<Listener>> byPlace = new LinkedHashMap<>();
+        listeners.forEach(one -> byPlace.computeIfAbsent(
+                        List.of(one.address().isUnspecified() ? Listener.ANY_V4 : one.address(), one.ports()),
+                        _ -> new ArrayList<>())
+                .add(one));
+        Collection<List<Listener>> byAddress = merged(
+                byPlace.values(),
+                some -> List.of(
+                        some.getFirst().address().isUnspecified()
+                                ? Listener.ANY_V4
+                                : some.getFirst().address(),
+                        setOf(some, Listener::protocol),
+                        mapsPorts ? some.getFirst().ports() : ""));
+        return merged(byAddress, some -> List.of(setOf(some, Listener::ports), setOf(some, Listener::protocol)));
+    }
+
+    private static Set<Object> setOf(List<Listener> listeners, Function<Listener, Object> part) {
+        return listeners.stream().map(part).collect(Collectors.toSet());
+    }
+
+    private static Collection<List<Listener>> merged(
+            Collection<List<Listener>> groups, Function<List<Listener>, Object> key) {
+        Map<Object, List<Listener>> merged = new LinkedHashMap<>();
+        groups.forEach(group ->
+                merged.computeIfAbsent(key.apply(group), _ -> new ArrayList<>()).addAll(group));
+        return merged.values();
+    }
+
+    /** Names a command line in the settings, and returns that name as EDN. */
+    String command(Directive origin, String name, List<String> words) {
+        remarks.differs(
+                origin,
+                "it runs as the user weir, without root's rights and with a read-only file system; try it so, and change it if it needs more");
+        return Forms.string(commands.computeIfAbsent(words, _ -> Forms.unique(name, commandNames)));
+    }
+
+    /** The times and counts of a check, within Weir's ranges. */
+    Map<String, String> timing(Directive origin, long intervalMs, long timeoutMs, int rise, int fall) {
+        long interval = Math.clamp(intervalMs, 1000, 300_000);
+        long timeout = Math.clamp(timeoutMs, 100, 60_000);
+        if (interval != intervalMs || timeout != timeoutMs) {
+            remarks.differs(
+                    origin,
+                    "Weir checks every %d ms and waits %d ms, because its interval is 1 to 300 s and its timeout 0.1 to 60 s"
+                            .formatted(interval, timeout));
+        }
+        if (rise > 10 || fall > 10) {
+            remarks.differs(origin, "at most 10 checks in a row decide; lengthen :interval-ms for more patience");
+        }
+        settings.putIfAbsent("recovery-step-sec", "0");
+        Map<String, String> timing = new LinkedHashMap<>();
+        timing.put("interval-ms", String.valueOf(interval));
+        timing.put("timeout-ms", String.valueOf(timeout));
+        timing.put("healthy-threshold", String.valueOf(Math.clamp(rise, 1, 10)));
+        timing.put("unhealthy-threshold", String.valueOf(Math.clamp(fall, 1, 10)));
+        return timing;
+    }
+
+    /** A recovered target has its whole weight after three steps. */
+    void slowStart(Directive origin, long millis) {
+        settings.put("recovery-step-sec", String.valueOf(Math.min(millis / 3000, 3600)));
+        remarks.differs(
+                origin, "in Weir a slow start has three steps and holds for all proxies; see :recovery-step-sec");
+    }
+
+    /** Within the range of Weir's timeouts. */
+    static String seconds(long millis) {
+        return String.valueOf(Math.clamp(Math.ceilDiv(millis, 1000), 1, 604_800));
+    }
+}

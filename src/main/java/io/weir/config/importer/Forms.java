@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+import java.util.HexFormat;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** Writes values as EDN. Whatever the input says stays inside its string or comment. */
+final class Forms {
+
+    private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}\\p{Cs}]");
+    private static final int MAX_NAME = 56;
+
+    private Forms() {}
+
+    static String string(String text) {
+        return '"'
+                + printable(text.replace("\\", "\\\\")
+                        .replace("\"", "\\\"")
+                        .replace("\r", "\\r")
+                        .replace("\n", "\\n")
+                        .replace("\t", "\\t"))
+                + '"';
+    }
+
+    /** What a check sends or expects. Each character of the text stands for a byte. */
+    static String payload(String text) {
+        return text.chars().allMatch(c -> (c >= ' ' && c <= '~') || c == '\r' || c == '\n' || c == '\t')
+                ? string(text)
+                : hex(HexFormat.of()
+                        .formatHex(text.getBytes(
+                                text.chars().allMatch(c -> c < 256)
+                                        ? StandardCharsets.ISO_8859_1
+                                        : StandardCharsets.UTF_8)));
+    }
+
+    static String hex(String digits) {
+        return "{:hex " + string(digits) + "}";
+    }
+
+    static String regex(String pattern) {
+        return "{:regex " + string(pattern) + "}";
+    }
+
+    static String strings(Collection<?> values) {
+        return values.stream().map(value -> string(value.toString())).collect(Collectors.joining(" ", "[", "]"));
+    }
+
+    /** A port or an HTTP status is a number, and a range of them is a string. */
+    static String range(String text) {
+        return Patterns.matches(text, "[0-9]{1,5}") ? String.valueOf(Integer.parseInt(text)) : string(text);
+    }
+
+    static String ranges(Collection<?> values) {
+        return values.stream().map(value -> range(value.toString())).collect(Collectors.joining(" ", "[", "]"));
+    }
+
+    /** @param entries the values are EDN already */
+    static String map(Map<String, String> entries) {
+        return entries.entrySet().stream()
+                .map(entry -> ":" + entry.getKey() + " " + entry.getValue())
+                .collect(Collectors.joining(" ", "{", "}"));
+    }
+
+    static String printable(String text) {
+        for (int i = 0; i < text.length(); i++) { // The pattern is slow, and nearly all text is plain.
+            if (text.charAt(i) < ' ' || text.charAt(i) > '~') {
+                return UNPRINTABLE.matcher(text).replaceAll("?");
+            }
+        }
+        return text;
+    }
+
+    /** A name as Weir allows it, which is not yet among those that are taken. */
+    static String unique(String wish, Map<String, Integer> taken) {
+        StringBuilder allowed = new StringBuilder();
+        wish.chars()
+                .limit(MAX_NAME)
+                .forEach(c -> allowed.append(
+                        c < 128 && (Character.isLetterOrDigit(c) || c == '.' || c == '_') ? (char) c : '-'));
+        String base = allowed.isEmpty() ? "unnamed" : allowed.toString();
+        String name = base;
+        while (taken.putIfAbsent(name, 1) != null) {
+            name = base + "-" + taken.merge(base, 1, Integer::sum);
+        }
+        return name;
+    }
+
+    /** One word for a shell. */
+    static String quoted(String word) {
+        return Patterns.matches(word, "[\\w./:=@%+,-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+    }
+}

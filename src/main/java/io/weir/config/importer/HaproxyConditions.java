@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import io.weir.config.importer.Difference.Effect;
+import io.weir.model.Cidr;
+import io.weir.model.PortRange;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** HAProxy's ACLs and the conditions made of them, as far as they ask for the client, the listener or the server name of TLS. */
+final class HaproxyConditions {
+
+    private static final Pattern SERVER_NAME = Pattern.compile("req[._]ssl_sni(,lower)?");
+    private static final Pattern HAS_HELLO = Pattern.compile("req[._]ssl_hello_type (eq )?1|req[._]ssl_ver gt 0");
+
+    final MatchKeys matchKeys = new MatchKeys();
+
+    private final Draft draft;
+    /** An ACL is understood only when a rule uses it, because one that no rule uses loses nothing. */
+    private final Map<String, List<Directive>> declared = new HashMap<>();
+
+    private final Map<String, Condition> understood = new HashMap<>();
+
+    HaproxyConditions(Draft draft) {
+        this.draft = draft;
+    }
+
+    /** A line of an ACL also counts for the rules above it, so all are declared before the first rule is read. */
+    void declare(Directive acl) {
+        acl.word(2);
+        declared.computeIfAbsent(acl.word(1), _ -> new ArrayList<>()).add(acl);
+    }
+
+    /** The condition that begins with {@code if} or {@code unless} at a word of a rule. A rule that ends before always holds. */
+    Condition of(Directive rule, int start) {
+        if (start >= rule.words.size()) {
+            return Condition.of(_ -> true);
+        }
+        if (!Patterns.matches(rule.word(start), "if|unless")) {
+            throw rule.refusal("'if' or 'unless' is expected in place of '" + rule.word(start) + "'");
+        }
+        rule.word(start + 1);
+        List<List<Condition>> alternatives = new ArrayList<>(List.of(new ArrayList<>()));
+        boolean isNegated = false;
+        for (int i = start + 1; i < rule.words.size(); i++) {
+            String word = Patterns.without(rule.word(i), "^!+");
+            isNegated ^= (rule.word(i).length() - word.length()) % 2 == 1;
+            if (word.equals("||") || word.equalsIgnoreCase("or")) {
+                alternatives.add(new ArrayList<>());
+            } else if (!word.isEmpty()) {
+                int length = word.equals("{") ? rule.from(i).indexOf("}") : 0;
+                if (length < 0 || length == 1) {
+                    throw rule.refusal("a '{' has no test and '}' after it; both braces stand between blanks");
+                }
+                Condition term = length == 0 ? named(rule, word) : test(rule, rule.words.subList(i + 1, i + length));
+                alternatives.getLast().add(isNegated ? term.negate() : term);
+                isNegated = false;
+                i += length;
+            }
+        }
+        Condition condition =
+                Condition.any(alternatives.stream().map(Condition::all).toList());
+        return rule.word(start).equals("if") ? condition : condition.negate();
+    }
+
+    private Condition named(Directive rule, String name) {
+        List<Directive> lines = declared.get(name);
+        if (lines != null && lines.getFirst().line.number() < rule.line.number()) {
+            return understood.computeIfAbsent(
+                    name,
+                    _ -> Condition.any(
+                            lines.stream().map(acl -> test(acl, acl.from(2))).toList()));
+        }
+        return switch (name) {
+            case "TRUE", "WAIT_END" -> Condition.of(_ -> true);
+            case "FALSE" -> Condition.of(_ -> false);
+            case "LOCALHOST" -> test(rule, List.of("src", "127.0.0.0/8", "::1"));
+            default ->
+                throw name.matches("HTTP.*|METH_.*|RDP_COOKIE|REQ_CONTENT")
+                        ? cannotAsk(rule, name)
+                        : rule.refusal("there is no ACL '" + name + "' above");
+        };
+    }
+
+    private static Unsupported cannotAsk(Directive origin, String what) {
+        return new Unsupported(
+                what.matches("(src_|sc[0-9]?_|table_).*(rate|cur|cnt|gpc).*|[fb]e_(conn|sess_rate).*")
+                        ? "Weir does not count " + what + " (line " + origin.line.number()
+                                + "); :rate-limits in the settings limits each client's new connections"
+                        : "Weir decides by the client's address, the listener and the server name of TLS, not by "
+                                + what + " (line " + origin.line.number() + "); leave this service where it is");
+    }
+
+    /** @param words what is fetched, then flags, then patterns */
+    private Condition test(Directive origin, List<String> words) {
+        String fetch = words.getFirst();
+        String method = "";
+        List<String> patterns = new ArrayList<>();
+        for (int i = 1; i < words.size(); i++) {
+            String word = words.get(i);
+            if (Patterns.matches(word, "-[mfu]") && ++i == words.size()) {
+                throw origin.refusal("a value is missing after '" + word + "'");
+            } else if (word.equals("-m")) {
+                method = words.get(i);
+            } else if (word.equals("-f")) {
+                patterns.addAll(fetch.equals("src") ? clients(origin, words.get(i)) : patterns(origin, words.get(i)));
+            } else if (!Patterns.matches(word, "-[inu-]")) {
+                patterns.add(word);
+            }
+        }
+        if (Patterns.matches(fetch, "src|dst") && Patterns.matches(method, "|ip")) {
+            Set<Cidr> prefixes = new LinkedHashSet<>();
+            patterns.forEach(pattern -> prefixes.add(MatchKeys.prefix(origin, pattern)));
+            if (fetch.equals("dst")) {
+                return Condition.of(
+                        connection -> prefixes.stream().anyMatch(prefix -> prefix.contains(connection.vip())));
+            }
+            matchKeys.prefixes.addAll(prefixes);
+            return Condition.of(connection -> connection.within(prefixes).isPresent(), prefixes);
+        }
+        if (fetch.equals("dst_port")
+                && patterns.stream().allMatch(pattern -> pattern.matches("eq|[0-9]+([:-][0-9]+)?"))) {
+            List<PortRange> ranges = patterns.stream()
+                    .filter(pattern -> !pattern.equals("eq"))
+                    .map(pattern -> origin.ports(pattern.replace(':', '-')))
+                    .toList();
+            return Condition.of(connection -> ranges.stream()
+                    .anyMatch(range -> range.first() <= connection.port() && connection.port() <= range.last()));
+        }
+        if (HAS_HELLO.matcher(String.join(" ", words)).matches()
+                || (SERVER_NAME.matcher(fetch).matches() && method.equals("found"))) {
+            return Condition.of(connection -> !connection.name().equals(Connection.NO_HELLO));
+        }
+        if (SERVER_NAME.matcher(fetch).matches()) {
+            return names(origin, method, patterns);
+        }
+        if (Patterns.matches(fetch, "always_(true|false)")) {
+            return Condition.of(_ -> fetch.equals("always_true"));
+        }
+        throw cannotAsk(origin, fetch);
+    }
+
+    private Condition names(Directive origin, String method, List<String> patterns) {
+        List<Condition> names = new ArrayList<>();
+        for (String text : patterns) {
+            NamePattern pattern = switch (method) {
+                case "", "str" -> NamePattern.exact(text);
+                case "reg" -> NamePattern.regex(text, why -> draft.remarks.differs(origin, Effect.LONGER_NAMES, why));
+                case "end" -> NamePattern.suffix(text);
+                default -> {
+                    if (!Patterns.matches(method, "sub|dom") || !Patterns.matches(text, ".*\\w\\.\\w.*\\w")) {
+                        throw cannotAsk(origin, "a part of that name");
+                    }
+                    draft.remarks.differs(origin, Effect.LONGER_NAMES, NamePattern.TAKEN_AS_END);
+                    yield NamePattern.suffix(text);
+                }
+            };
+            matchKeys.add(pattern);
+            if (pattern.below()) {
+                draft.remarks.differs(origin, Effect.LONGER_NAMES, NamePattern.ONE_LABEL);
+            }
+            names.add(Condition.of(pattern));
+        }
+        return Condition.any(names);
+    }
+
+    /** In place of a missing list stands an address that no client has, so that the proxy is written and its list can be filled in. */
+    private List<String> clients(Directive origin, String name) {
+        try {
+            List<String> clients = patterns(origin, name);
+            if (clients.isEmpty()) {
+                draft.remarks.breaks(
+                        origin,
+                        "this list is empty, so later entries would have no effect; name it as :allow or :deny {:file …} by hand");
+            }
+            return clients;
+        } catch (Unsupported missing) {
+            draft.remarks.breaks(origin, missing.getMessage() + "; 0.0.0.0 stands in its place");
+            return List.of("0.0.0.0");
+        }
+    }
+
+    private List<String> patterns(Directive origin, String name) {
+        Path path = InputFiles.beside(origin.line.file(), name, origin);
+        List<String> patterns = draft.files.named(path).stream()
+                .map(String::strip)
+                .filter(line -> !line.isEmpty() && !line.startsWith("#"))
+                .toList();
+        try {
+            matchKeys.files.put(path, patterns.stream().map(Cidr::parse).collect(Collectors.toSet()));
+        } catch (IllegalArgumentException otherFormat) {
+            // Weir could not read this file, so its entries are copied.
+        }
+        draft.remarks.differs(
+                origin, "unless the proxy names " + path + " as a :file, its entries are copied and do not follow it");
+        return patterns;
+    }
+}

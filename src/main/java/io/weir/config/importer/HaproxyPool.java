@@ -1,0 +1,323 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The servers of a backend of HAProxy, and how it chooses among them. */
+final class HaproxyPool {
+
+    /** The options of a server that are followed by a value. */
+    private static final Set<String> WITH_VALUE = Remarks.keywords("""
+            weight maxconn inter rise fall port addr fastinter downinter slowstart on-marked-down on-marked-up on-error error-limit observe source usesrc
+            track check-sni sni verify verifyhost ca-file crt cookie id guid maxqueue minconn resolvers resolve-prefer resolve-opts resolve-net
+            init-addr init-state pool-max-conn pool-purge-delay pool-low-conn max-reuse tcp-ut proxy-v2-options alpn check-alpn check-proto proto
+            ciphers ciphersuites ssl-min-ver ssl-max-ver agent-port agent-inter agent-send agent-addr redir namespace socks4 interface log-proto""");
+
+    private static final Set<String> MEANINGLESS = Remarks.keywords("""
+            id guid maxqueue minconn resolvers resolve-prefer resolve-opts resolve-net init-state pool-max-conn pool-purge-delay pool-low-conn
+            max-reuse tcp-ut cookie sni verifyhost crt alpn check-alpn check-proto ciphers ciphersuites ssl-min-ver ssl-max-ver agent-port
+            agent-inter agent-send agent-addr on-error error-limit tfo enabled stick non-stick""");
+    /** Those that {@link HaproxyCheck} or this class reads. */
+    private static final Set<String> CARRIED = Remarks.keywords("""
+            weight maxconn backup check inter rise fall port addr check-ssl check-sni check-send-proxy verify ca-file send-proxy send-proxy-v2 source usesrc
+            on-marked-down track init-addr""");
+
+    private final Draft draft;
+    private final Remarks remarks;
+    private final Pool pool;
+    private final HaproxyCheck check;
+    private final Map<String, String> defaults = new LinkedHashMap<>();
+    private final Map<Server, Map<String, String>> servers = new LinkedHashMap<>();
+    private final Map<String, Server> byName = new HashMap<>();
+    private final Map<String, Optional<Pool>> alone = new HashMap<>();
+    private Optional<Directive> balance = Optional.empty();
+    private Optional<Directive> stickTable = Optional.empty();
+    private Optional<Directive> stickRule = Optional.empty();
+    private int retries = 3;
+    private boolean redispatches;
+
+    HaproxyPool(Draft draft, Directive section) {
+        this.draft = draft;
+        this.remarks = draft.remarks;
+        this.pool = new Pool(section);
+        this.check = new HaproxyCheck(draft);
+    }
+
+    /** Returns whether the directive is about the servers. */
+    boolean take(Directive line) {
+        switch (line.keyword()) {
+            case "server" -> server(line, line.word(1), 2);
+            case "server-template" -> {
+                remarks.differs(line, "each address of the name is a target, however many there are");
+                server(line, line.word(1), 3);
+            }
+            case "default-server" -> options(line, 1, defaults);
+            case "source" -> options(line, 0, defaults);
+            case "balance" -> balance = Optional.of(line);
+            case "retries" -> retries = line.number(1);
+            case "redispatch", "redisp" -> redispatches = true;
+            case "stick-table" -> stickTable = Optional.of(line);
+            case "stick" -> stick(line);
+            default -> {
+                return check.take(line);
+            }
+        }
+        return true;
+    }
+
+    /** Returns whether the option is about the servers. */
+    boolean option(Directive line, String name, boolean isOn) {
+        switch (name) {
+            case "redispatch" -> redispatches = isOn && !line.wordOr(2, "").equals("0");
+            case "allbackups" -> pool.options.compute("use-backups", (_, _) -> isOn ? ":all" : null);
+            default -> {
+                return check.option(line, name, isOn);
+            }
+        }
+        return true;
+    }
+
+    private void stick(Directive line) {
+        if (Patterns.matches(line.word(2), "src(,ipmask\\([0-9,.]+\\))?")
+                && !line.words.contains("if")
+                && !line.words.contains("unless")) {
+            stickRule = Optional.of(line);
+        } else if (Patterns.matches(line.word(2), "(re[qs]\\.)?payload_lv\\(43,1\\)")) {
+            remarks.differs(
+                    line,
+                    "a resumed TLS session may go to another server, which then makes a whole handshake; set :session-persistence true to avoid that");
+        } else if (line.word(2).equals("dst")) {
+            remarks.breaks(
+                    line, "this keeps all clients on one server; make the others :backup, and set :failback false");
+        } else {
+            throw new Unsupported(
+                    "Weir keeps a client with its server by its address alone; set :session-persistence if that will do");
+        }
+    }
+
+    private void options(Directive line, int first, Map<String, String> options) {
+        for (int i = first; i < line.words.size(); i++) {
+            String name = line.word(i);
+            String value = WITH_VALUE.contains(name) ? line.word(++i) : "";
+            if (name.startsWith("no-")) {
+                options.remove(name.substring("no-".length()));
+                continue;
+            }
+            if (Patterns.matches(name, "weight|maxconn|rise|fall|port")) {
+                line.number(value);
+            } else if (Patterns.matches(name, "(fast|down)?inter|slowstart")) {
+                HaproxyReader.millis(line, value);
+            }
+            options.put(name, value);
+            remark(line, name, value);
+        }
+    }
+
+    private void remark(Directive line, String option, String value) {
+        switch (option) {
+            case "fastinter", "downinter" ->
+                remarks.differs(line, "Weir checks at one interval, whatever the server's state");
+            case "slowstart" -> draft.slowStart(line, HaproxyReader.millis(line, value));
+            case "disabled" -> remarks.differs(line, "it has the weight 0; give it another one when it is to serve");
+            case "observe" ->
+                remarks.differs(
+                        line, "the circuit breaker takes its place, and counts refused and unanswered connections");
+            case "on-marked-up" ->
+                remarks.differs(
+                        line,
+                        "connections stay with a backup when the others return; set :failback false to keep all of them there");
+            case "ssl" -> remarks.breaks(line, Remarks.NO_TLS);
+            case "agent-check" ->
+                remarks.breaks(line, "Weir asks no agent; let the agent call 'weir drain' or 'weir target weight'");
+            default -> {
+                if (!MEANINGLESS.contains(option) && !CARRIED.contains(option)) {
+                    remarks.breaks(
+                            line,
+                            "its option '" + option
+                                    + "' is not carried over, and may route or protect; remove it if it is not needed");
+                }
+            }
+        }
+    }
+
+    private void server(Directive line, String name, int addressAt) {
+        String place = Patterns.without(line.word(addressAt), "^(ipv|tcp)[46]?@");
+        if (Patterns.matches(place, "(/|\\w+@).*")) {
+            throw new Unsupported("Weir sends to IP addresses, not to local sockets; let the server listen on a port");
+        }
+        int colon = place.endsWith("]") ? -1 : place.lastIndexOf(':');
+        String host = colon < 0 ? place : place.substring(0, colon);
+        String port = colon < 0 ? "" : place.substring(colon + 1);
+        if (Patterns.matches(host, "|\\*|0\\.0\\.0\\.0|_.*\\._tcp\\..*")) {
+            throw new Unsupported("Weir needs the server's own address or a name with A or AAAA records; write one");
+        }
+        Server server = new Server(line);
+        server.name = name;
+        server.setHost(host);
+        if (Patterns.matches(port, "[+-].*")) {
+            server.portOffset = line.number(port.substring(1)) * (port.startsWith("-") ? -1 : 1);
+        } else if (!Patterns.matches(port, "0?")) {
+            server.port = line.port(port);
+        }
+        Map<String, String> options = new HashMap<>(defaults);
+        options(line, addressAt + 1, options);
+        server.weight = options.containsKey("disabled") && !line.words.contains("enabled")
+                ? 0
+                : line.number(options.getOrDefault("weight", "1"));
+        server.isBackup = options.containsKey("backup");
+        if (server.isNamed()) {
+            initialAddress(server, options.getOrDefault("init-addr", "libc"));
+        }
+        server.maxConnections = line.number(options.getOrDefault("maxconn", "0"));
+        servers.put(server, options);
+        byName.putIfAbsent(name, server);
+        pool.servers.add(server);
+    }
+
+    private void initialAddress(Server server, String methods) {
+        for (String method : methods.split(",", -1)) {
+            server.isOptional |= !Patterns.matches(method, "last|libc");
+            if (!Patterns.matches(method, "last|libc|none")) {
+                remarks.differs(
+                        server.origin,
+                        "while its name has no address it gets no clients, and the address of init-addr is not used; add that as a :backup");
+            }
+        }
+    }
+
+    /** Called after the last directive, because most of them also hold for the servers above them. */
+    void finish(Map<String, Long> timeouts, boolean isHttp) {
+        pool.options.put("mode", ":full-nat");
+        servers.forEach((server, options) ->
+                remarks.read(server.origin, () -> server.check = check.of(server, options, timeouts)));
+        ofAll(
+                "proxy-protocol",
+                options ->
+                        options.containsKey("send-proxy-v2") ? ":v2" : options.containsKey("send-proxy") ? ":v1" : "");
+        ofAll("on-unhealthy", options -> options.containsKey("on-marked-down") ? ":reset" : "");
+        ofAll("mode", options -> options.containsKey("usesrc") ? ":nat" : ":full-nat");
+        ofAll("source-addresses", options -> {
+            if (!options.containsKey("source") || options.containsKey("usesrc")) {
+                return "";
+            }
+            String source = options.get("source").replaceFirst("^([0-9.]+):.*", "$1");
+            return source.equals("0.0.0.0") ? "" : Forms.strings(List.of(source));
+        });
+        if (servers.values().stream().anyMatch(options -> options.containsKey("observe"))) {
+            pool.options.put("circuit-breaker", "{:enabled true}");
+        }
+        if (pool.servers.stream().anyMatch(server -> server.maxConnections > 0)) {
+            remarks.differs(
+                    pool.origin,
+                    "Weir has no queue: while all servers have their maxconn, new clients are not served. Idle connections count too, because Weir does not close them");
+        }
+        if (pool.servers.size() > 1 || pool.servers.stream().anyMatch(Server::isNamed)) {
+            pool.options.put("algorithm", ":round-robin");
+            balance.ifPresent(line -> remarks.read(line, () -> balance(line, isHttp)));
+            stickRule.ifPresent(line -> remarks.read(line, () -> persistence(line)));
+            if (redispatches && retries > 0) {
+                pool.options.put("retries", String.valueOf(Math.min(retries, Pool.MAX_RETRIES)));
+            }
+        }
+        if (stickRule.isEmpty()) {
+            stickTable.ifPresent(remarks::meaningless);
+        }
+    }
+
+    /** Sets a key that HAProxy has for each server, and Weir for all of them. An empty value leaves the key out. */
+    private void ofAll(String key, Function<Map<String, String>, String> value) {
+        String first = servers.values().stream().findFirst().map(value).orElse("");
+        servers.forEach((server, options) -> {
+            if (!value.apply(options).equals(first)) {
+                remarks.breaks(
+                        server.origin, "all servers of a proxy have the :" + key + " of the first; make them alike");
+            }
+        });
+        if (!first.isEmpty()) {
+            pool.options.put(key, first);
+        }
+    }
+
+    private void balance(Directive line, boolean isHttp) {
+        String algorithm = line.wordOr(1, "roundrobin").replaceFirst("\\(.*", "");
+        switch (algorithm.equals("hash") && line.word(2).equals("src") ? "source" : algorithm) {
+            case "roundrobin", "static-rr" -> {}
+            case "leastconn" -> pool.options.put("algorithm", ":least-connections");
+            case "random" -> pool.options.put("algorithm", ":maglev");
+            case "source" -> {
+                pool.options.remove("algorithm");
+                pool.options.put("session-persistence", "true");
+            }
+            case "first" -> {
+                pool.chain();
+                if (pool.servers.getFirst().maxConnections > 0) {
+                    throw new Unsupported(
+                            "the next server takes over when one has failed, not when it is full; choose :least-connections instead of the backups");
+                }
+            }
+            case "uri", "url_param", "hdr" -> {
+                if (isHttp) { // In mode tcp HAProxy falls back to round robin.
+                    throw new Unsupported(Remarks.NO_HTTP);
+                }
+            }
+            case "rdp-cookie" ->
+                throw new Unsupported(
+                        "Weir does not read RDP's cookie; set :session-persistence {:timeout-sec 28800} to keep each client's address with its server");
+            case "hash" ->
+                throw new Unsupported(
+                        "Weir hashes only the client's address; set :session-persistence true if that will do");
+            default -> throw line.refusal("'" + algorithm + "' is no algorithm");
+        }
+    }
+
+    private void persistence(Directive rule) {
+        int table = rule.words.indexOf("table");
+        Optional<Directive> expiring = stickTable.filter(line -> line.words.contains("expire"));
+        Map<String, String> keys = new LinkedHashMap<>();
+        keys.put(
+                "timeout-sec",
+                expiring.map(line ->
+                                Draft.seconds(HaproxyReader.millis(line, line.word(line.words.indexOf("expire") + 1))))
+                        .orElse("604800"));
+        if (expiring.isEmpty()) {
+            remarks.differs(
+                    rule,
+                    "this backend names no expiry, so clients are stored for a week; change :timeout-sec if you like");
+        }
+        Matcher mask = Pattern.compile("\\(([0-9.]+)").matcher(rule.word(2));
+        if (mask.find()) {
+            keys.put(
+                    "prefix-v4",
+                    String.valueOf(
+                            MatchKeys.prefix(rule, "0.0.0.0/" + mask.group(1)).prefixLength()));
+        }
+        keys.put(
+                "group",
+                Forms.string(Forms.unique(table > 0 ? rule.word(table + 1) : pool.origin.word(1), new HashMap<>())));
+        pool.options.put("session-persistence", Forms.map(keys));
+    }
+
+    Pool whole() {
+        return pool;
+    }
+
+    /** One of the servers as a pool of its own. */
+    Optional<Pool> alone(String name) {
+        return alone.computeIfAbsent(
+                name,
+                _ -> Optional.ofNullable(byName.get(name)).map(server -> {
+                    Pool one = new Pool(pool.origin);
+                    one.options.putAll(pool.options);
+                    one.servers.add(server.alone());
+                    return one;
+                }));
+    }
+}

@@ -1,0 +1,255 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Splits HAProxy's file into sections of directives, by chapter 2 of its manual: quotes, escapes, variables and conditional blocks. */
+final class HaproxyReader {
+
+    private static final Set<String> SECTIONS = Remarks.keywords("""
+            global defaults frontend backend listen resolvers peers userlist mailers cache program ring http-errors log-forward fcgi-app
+            crt-store traces log-profile acme""");
+    private static final Pattern VARIABLE = Pattern.compile(
+            "\\$(?:(?<bare>[A-Za-z_]\\w*)|\\{(?<name>\\.?\\w+)(?<words>\\[\\*])?(?:-(?<fallback>[^}]*))?})");
+    private static final Pattern PREDICATE =
+            Pattern.compile("(?<not>!?)\\s*(?<name>\\w+)(?:\\((?<arguments>[^()]*)\\))?");
+    /** Variables in these change no service. */
+    private static final Set<String> WITHOUT_EFFECT =
+            Remarks.keywords("log log-format stats user group chroot pidfile description node");
+
+    private enum Branch {
+        TAKEN,
+        NOT_YET,
+        SKIPPED
+    }
+
+    private final InputFiles files;
+    private final Remarks remarks;
+    private final Function<String, Optional<String>> environment;
+    private final Map<String, String> assigned = new HashMap<>();
+    private final Deque<Branch> branches = new ArrayDeque<>();
+    private final List<String> unset = new ArrayList<>();
+
+    HaproxyReader(Draft draft, Function<String, Optional<String>> environment) {
+        this.files = draft.files;
+        this.remarks = draft.remarks;
+        this.environment = environment;
+    }
+
+    List<Directive> sections(Path file, List<String> lines) {
+        List<Directive> sections = new ArrayList<>();
+        for (int i = 0; i < lines.size(); i++) {
+            Line line = new Line(file, i + 1);
+            if (!Patterns.matches(lines.get(i), "(?s)\\s*(#.*)?")) {
+                files.countDirective(line);
+            }
+            try {
+                List<String> words = words(line, lines.get(i));
+                if (!words.isEmpty()) {
+                    take(new Directive(line, words), sections);
+                }
+            } catch (Refusal refusal) {
+                remarks.refused(refusal);
+            }
+        }
+        if (!branches.isEmpty()) {
+            throw new Refusal(new Line(file, lines.size()), "an .if has no .endif");
+        }
+        return sections;
+    }
+
+    private void take(Directive directive, List<Directive> sections) {
+        if (Patterns.matches(directive.keyword(), "\\.(if|elif|else|endif)")) {
+            branch(directive);
+        } else if (branches.contains(Branch.NOT_YET)
+                || branches.contains(Branch.SKIPPED)
+                || Patterns.matches(directive.keyword(), "\\.(diag|notice|warning)")) {
+            remarks.meaningless(directive);
+        } else if (directive.keyword().equals(".alert")) {
+            throw directive.refusal("the file itself says: " + String.join(" ", directive.from(1)));
+        } else if (SECTIONS.contains(directive.keyword())) {
+            sections.add(directive);
+        } else if (sections.isEmpty()) {
+            throw directive.refusal("'" + directive.keyword() + "' stands before the first section");
+        } else if (!unset.isEmpty() && !WITHOUT_EFFECT.contains(directive.keyword())) {
+            remarks.breaks(
+                    directive,
+                    "it is left out, because the variable " + unset.getFirst()
+                            + " is not set; set it as for HAProxy, and import again");
+        } else if (directive.keyword().equals("setenv")
+                || (directive.keyword().equals("presetenv")
+                        && value(directive.word(1)).isEmpty())) {
+            assigned.put(directive.word(1), directive.word(2));
+        } else {
+            sections.getLast().block.add(directive);
+        }
+    }
+
+    private Optional<String> value(String variable) {
+        return Optional.ofNullable(assigned.get(variable)).or(() -> environment.apply(variable));
+    }
+
+    private void branch(Directive directive) {
+        if (!directive.keyword().equals(".if") && branches.isEmpty()) {
+            throw directive.refusal(directive.keyword() + " has no .if");
+        }
+        Branch before = directive.keyword().equals(".if") ? Branch.NOT_YET : branches.pop();
+        if (!directive.keyword().equals(".endif")) {
+            branches.push(
+                    before != Branch.NOT_YET
+                            ? Branch.SKIPPED
+                            : directive.keyword().equals(".else") || holds(directive) ? Branch.TAKEN : Branch.NOT_YET);
+        }
+    }
+
+    private boolean holds(Directive condition) {
+        return Stream.of(String.join(" ", condition.from(1)).split("\\|\\|"))
+                .anyMatch(all -> Stream.of(all.split("&&")).allMatch(term -> holds(condition, term.strip())));
+    }
+
+    private boolean holds(Directive condition, String term) {
+        Matcher parts = PREDICATE.matcher(term);
+        String name = parts.matches() ? parts.group("name") : term;
+        String[] arguments = parts.matches()
+                ? (Objects.toString(parts.group("arguments"), "") + ",").split(",", -1)
+                : new String[] {"", ""};
+        boolean holds = switch (name) {
+            case "defined" -> {
+                if (value(arguments[0]).isEmpty()) {
+                    unset.add(arguments[0]);
+                }
+                yield value(arguments[0]).isPresent();
+            }
+            case "streq" -> arguments[0].equals(arguments[1]);
+            case "strneq" -> !arguments[0].equals(arguments[1]);
+            case "version_before", "0", "" -> false;
+            case "version_atleast", "feature", "1" -> true;
+            default -> {
+                remarks.breaks(
+                        condition,
+                        "this condition cannot be decided here, and counts as true; keep only the lines that apply");
+                yield true;
+            }
+        };
+        if (!unset.isEmpty()) {
+            remarks.breaks(
+                    condition,
+                    "the variable " + unset.getFirst()
+                            + " is not set here; if HAProxy has it, set it and import again, else keep only the lines that apply");
+        } else if (name.matches("version_.*|feature")) {
+            remarks.differs(condition, "it is decided as by the newest HAProxy with all features");
+        }
+        return holds != term.startsWith("!");
+    }
+
+    private List<String> words(Line line, String text) {
+        unset.clear();
+        List<String> words = new ArrayList<>();
+        StringBuilder word = new StringBuilder();
+        boolean isInWord = false;
+        char quote = 0;
+        int at = 0;
+        while (at < text.length() && (quote != 0 || text.charAt(at) != '#')) {
+            char next = text.charAt(at++);
+            if (quote == 0 && (next == ' ' || next == '\t')) {
+                if (isInWord) {
+                    words.add(word.toString());
+                }
+                word.setLength(0);
+            } else if (next == quote || (quote == 0 && (next == '"' || next == '\''))) {
+                quote = quote == 0 ? next : 0;
+            } else if (next == '\\' && quote != '\'') {
+                at = escape(text, at, word);
+            } else if (next == '$' && (quote == '"' || (quote == 0 && isAddress(words)))) {
+                at = variable(text, at - 1, word, words);
+            } else {
+                word.append(next);
+            }
+            isInWord = quote != 0 || (next != ' ' && next != '\t');
+        }
+        if (quote != 0) {
+            throw new Refusal(line, "a quote is not closed");
+        }
+        if (isInWord) {
+            words.add(word.toString());
+        }
+        return words;
+    }
+
+    /** HAProxy expands variables in an address even without quotes. */
+    private static boolean isAddress(List<String> before) {
+        return !before.isEmpty()
+                && before.size()
+                        == switch (before.getFirst()) {
+                            case "bind", "source" -> 1;
+                            case "server" -> 2;
+                            case "server-template" -> 3;
+                            default -> 0;
+                        };
+    }
+
+    private static int escape(String text, int at, StringBuilder word) {
+        int known = at < text.length() ? " #\\'\"$rnt".indexOf(text.charAt(at)) : -1;
+        if (known >= 0) {
+            word.append(" #\\'\"$\r\n\t".charAt(known));
+            return at + 1;
+        }
+        if (at + 3 <= text.length() && text.substring(at, at + 3).matches("x\\p{XDigit}{2}")) {
+            word.append((char) HexFormat.fromHexDigits(text, at + 1, at + 3));
+            return at + 3;
+        }
+        word.append('\\');
+        return at;
+    }
+
+    private int variable(String text, int at, StringBuilder word, List<String> words) {
+        Matcher variable = VARIABLE.matcher(text).region(at, text.length());
+        if (!variable.lookingAt()) {
+            word.append('$');
+            return at + 1;
+        }
+        String name = Objects.requireNonNullElse(variable.group("bare"), variable.group("name"));
+        Optional<String> value = value(name).or(() -> Optional.ofNullable(variable.group("fallback")));
+        if (value.isEmpty()) {
+            unset.add(name);
+        }
+        String[] parts = variable.group("words") == null
+                ? new String[] {value.orElse("")}
+                : value.orElse("").strip().split("\\s+");
+        for (int i = 0; i < parts.length; i++) {
+            if (i > 0) {
+                words.add(word.toString());
+                word.setLength(0);
+            }
+            word.append(parts[i]);
+        }
+        return variable.end();
+    }
+
+    /** A time in milliseconds, which is also the unit of a bare number. */
+    static long millis(Directive origin, String time) {
+        String unit = Patterns.without(time, "^[0-9]{1,12}");
+        int known = List.of("us", "", "ms", "s", "m", "h", "d").indexOf(unit);
+        if (known < 0 || unit.equals(time)) {
+            throw origin.refusal("'" + time + "' is no time; the units are us, ms, s, m, h and d");
+        }
+        long number = Long.parseLong(time.substring(0, time.length() - unit.length()));
+        return known == 0
+                ? Math.ceilDiv(number, 1000)
+                : number * new long[] {1, 1, 1000, 60_000, 3_600_000, 86_400_000}[known - 1];
+    }
+}

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import io.weir.config.importer.Difference.Effect;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.stream.Stream;
+
+/** The rules of one section of HAProxy that refuse a connection or choose its backend or server. */
+final class HaproxyRules {
+
+    /** HAProxy runs these lists one after the other, and an accept ends only its own. */
+    private final Map<String, RuleList<Boolean>> refusals = new LinkedHashMap<>();
+
+    private final RuleList<Directive> backends = new RuleList<>();
+    private final RuleList<String> servers = new RuleList<>();
+
+    /** By list, the accepts whose conditions Weir cannot decide. They matter only if a refusal follows. */
+    private final Map<String, Map<Directive, String>> undecided = new LinkedHashMap<>();
+
+    private final Remarks remarks;
+    private final HaproxyFile file;
+    private final HaproxyConditions conditions;
+    private Optional<Directive> defaultBackend = Optional.empty();
+    private OptionalLong inspectDelay = OptionalLong.empty();
+
+    HaproxyRules(Draft draft, HaproxyFile file) {
+        this.remarks = draft.remarks;
+        this.file = file;
+        this.conditions = new HaproxyConditions(draft);
+    }
+
+    void declareAcls(List<Directive> lines) {
+        remarks.each(lines.stream().filter(line -> line.keyword().equals("acl")).toList(), conditions::declare);
+    }
+
+    /** Returns whether the directive is a rule. */
+    boolean take(Directive line, boolean isHttp) {
+        switch (line.keyword()) {
+            case "acl" -> {}
+            case "default_backend" -> defaultBackend = Optional.of(file.declared(line, line.word(1)));
+            case "use_backend" -> {
+                Directive backend = file.declared(line, line.word(1));
+                backends.add(conditions.of(line, 2), backend);
+            }
+            case "use-server" -> {
+                servers.add(conditions.of(line, 2), line.word(1));
+                remarks.differs(
+                        line,
+                        Effect.SERVER_DOWN,
+                        "while this server is down, its clients are refused and not balanced; give its route a :backup if you want that");
+            }
+            case "tcp-request" -> ofTcp(line);
+            case "tcp-response" -> {
+                if (!line.word(1).equals("inspect-delay") && !line.word(2).equals("accept")) {
+                    throw new Unsupported("Weir does not read what servers answer; leave this service where it is");
+                }
+                remarks.meaningless(line);
+            }
+            case "http-request" -> ofHttp(line, line.word(1), isHttp);
+            case "block",
+                    "reqdeny",
+                    "reqideny",
+                    "reqtarpit",
+                    "reqitarpit",
+                    "reqallow",
+                    "reqiallow",
+                    "rspdeny",
+                    "rspideny" -> throw new Unsupported(Remarks.NO_HTTP);
+            default -> {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private void ofTcp(Directive line) {
+        if (line.word(1).equals("inspect-delay")) {
+            inspectDelay = OptionalLong.of(HaproxyReader.millis(line, line.word(2)));
+            return;
+        }
+        if (!Patterns.matches(line.word(1), "connection|session|content")) {
+            throw line.refusal("tcp-request is followed by connection, session, content or inspect-delay");
+        }
+        String action = line.word(2);
+        if (Patterns.matches(action, "accept|reject|silent-drop")) {
+            access(line.word(1), line, 3, !action.equals("accept"));
+        } else if (Patterns.matches(action, "track-sc.*|capture|set-var.*|set-log-level|sc-.*")) {
+            remarks.meaningless(line); // A rule that asks for what these store is named itself.
+        } else {
+            remarks.unknown(line);
+        }
+    }
+
+    private void ofHttp(Directive line, String action, boolean isHttp) {
+        if (Patterns.matches(action, "track-sc.*|capture|set-var.*|set-log-level")
+                || (!isHttp && !Patterns.matches(action, "deny|reject|tarpit|silent-drop|auth"))) {
+            remarks.meaningless(line);
+        } else if (!isHttp) {
+            throw new Unsupported(
+                    "HAProxy ignores this in mode tcp, though it is meant to keep clients out; write :allow or :deny, or remove it");
+        } else if (Patterns.matches(action, "allow|deny|reject|tarpit|silent-drop")) {
+            int condition = Math.max(line.words.indexOf("if"), line.words.indexOf("unless"));
+            access("http", line, condition < 0 ? line.words.size() : condition, !action.equals("allow"));
+        } else {
+            throw new Unsupported(Remarks.NO_HTTP);
+        }
+    }
+
+    private void access(String list, Directive line, int condition, boolean refuses) {
+        Map<Directive, String> before = undecided.computeIfAbsent(list, _ -> new LinkedHashMap<>());
+        if (refuses) {
+            before.forEach(remarks::breaks);
+            before.clear();
+        }
+        try {
+            refusals.computeIfAbsent(list, _ -> new RuleList<>()).add(conditions.of(line, condition), refuses);
+        } catch (Unsupported unsupported) {
+            if (refuses) {
+                throw unsupported;
+            }
+            before.put(line, String.valueOf(unsupported.getMessage()));
+        }
+    }
+
+    /** Called after the last directive. */
+    void finish() {
+        undecided.values().forEach(accepts -> accepts.keySet().forEach(remarks::meaningless));
+    }
+
+    boolean refuses(Connection connection) {
+        return refusals.values().stream()
+                .anyMatch(list -> list.first(connection).orElse(false));
+    }
+
+    Optional<Directive> backendOf(Connection connection) {
+        return backends.first(connection).or(() -> defaultBackend);
+    }
+
+    Optional<String> serverOf(Connection connection) {
+        return servers.first(connection);
+    }
+
+    Stream<Directive> backends() {
+        return Stream.concat(backends.results().stream(), defaultBackend.stream());
+    }
+
+    MatchKeys matchKeys() {
+        return conditions.matchKeys;
+    }
+
+    OptionalLong inspectDelay() {
+        return inspectDelay;
+    }
+}

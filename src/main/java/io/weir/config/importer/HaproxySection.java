@@ -1,0 +1,284 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import io.weir.config.importer.Difference.Effect;
+import io.weir.model.IpAddress;
+import io.weir.model.Protocol;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** A frontend, a backend or a listen section of HAProxy, with what it inherits. */
+final class HaproxySection {
+
+    private static final Set<String> MEANINGLESS = Remarks.keywords("""
+            log log-format log-format-sd log-tag log-steps error-log-format unique-id-format description id guid enabled stats backlog bind-process
+            capture declare errorfile errorfiles errorloc errorloc302 errorloc303 fullconn grace hash-type hash-balance-factor http-reuse
+            max-keep-alive-queue load-server-state-from-file server-state-file-name clitcpka-cnt clitcpka-idle clitcpka-intvl srvtcpka-cnt
+            srvtcpka-idle srvtcpka-intvl http-error""");
+    private static final Set<String> MEANINGLESS_OPTIONS = Remarks.keywords("""
+            tcplog httplog httpslog dontlognull dontlog-normal log-health-checks log-separate-errors logasap tcpka clitcpka srvtcpka abortonclose
+            contstats socket-stats splice-auto splice-request splice-response tcp-smart-accept tcp-smart-connect nolinger independent-streams
+            http-server-close httpclose forceclose http-keep-alive http-pretend-keepalive http-no-delay http-tunnel http-use-htx http-buffer-request
+            http-ignore-probes accept-invalid-http-request accept-invalid-http-response idle-close-on-response prefer-last-server persist""");
+    private static final Pattern OF_HTTP = Pattern.compile("""
+            (?x) http-(response|after-response|send-name-header) | cookie | appsession | dynamic-cookie-key | compression | (req|rsp)i?(add|del|rep|setbe)
+            | redirect | unique-id-header | monitor(-uri|-net)? | (force|ignore)-persist | use-fcgi-app | retry-on
+            | forwardfor | forwarded | originalto | checkcache | http_proxy""");
+    private static final Pattern LOCAL_SOCKET = Pattern.compile("(/|(unix|uxst|uxdg|abnsz?|fd|sockpair)@).*");
+
+    private final Draft draft;
+    private final Remarks remarks;
+    private final Directive section;
+    private final HaproxyFile file;
+    private final HaproxyRules rules;
+    private final HaproxyPool pool;
+    private final List<Listener> listeners = new ArrayList<>();
+    private final Map<String, String> options = new LinkedHashMap<>();
+    /** What is said of a frontend only if it has a listener, by keyword, since a later line replaces an earlier one. */
+    private final Map<String, Directive> ofClients = new LinkedHashMap<>();
+
+    private final Map<String, Directive> httpOptions = new LinkedHashMap<>();
+    private final Map<String, Long> timeouts = new HashMap<>();
+    private boolean isHttp;
+    private boolean isDisabled;
+
+    HaproxySection(Draft draft, Directive section, HaproxyFile file) {
+        this.draft = draft;
+        this.remarks = draft.remarks;
+        this.section = section;
+        this.file = file;
+        this.rules = new HaproxyRules(draft, file);
+        this.pool = new HaproxyPool(draft, section);
+    }
+
+    void read(List<Directive> directives) {
+        directives.stream()
+                .filter(line -> line.keyword().equals("mode"))
+                .forEach(mode -> isHttp = mode.wordOr(1, "").equals("http"));
+        if (section.words.size() > 2 && section.word(2).contains(":")) {
+            remarks.read(section, () -> bind(section, 2));
+        }
+        rules.declareAcls(directives);
+        remarks.each(directives, this::take);
+        rules.finish();
+        httpOptions.values().forEach(this::ofHttp);
+        if (!section.keyword().equals("frontend")) {
+            pool.finish(timeouts, isHttp);
+        }
+    }
+
+    private void take(Directive line) {
+        if (section.keyword().equals("frontend") && Patterns.matches(line.keyword(), "server(-template)?")) {
+            throw line.refusal("a frontend has no servers; move this line to a backend, or make the section a listen");
+        }
+        if (section.keyword().equals("backend") && Patterns.matches(line.keyword(), "bind|(use|default)_backend")) {
+            if (section.block.contains(line)) { // The defaults are for frontends too.
+                remarks.differs(line, "HAProxy ignores this in a backend too; move it to a frontend, or remove it");
+            }
+            return;
+        }
+        switch (line.keyword()) {
+            case "bind" -> bind(line, 1);
+            case "mode" -> mode(line);
+            case "option" -> option(line, line.word(1), true);
+            case "no", "default" -> {
+                if (line.word(1).equals("option")) {
+                    option(line, line.word(2), false);
+                } else if (line.word(1).equals("log")) {
+                    remarks.meaningless(line);
+                } else {
+                    remarks.unknown(line);
+                }
+            }
+            case "timeout" -> timeout(line, line.word(1), line.word(2));
+            case "clitimeout", "srvtimeout", "contimeout" -> timeout(line, line.keyword(), line.word(1));
+            case "maxconn" -> ofClients.put("maxconn", line);
+            case "disabled" -> isDisabled = true;
+            case "rate-limit" ->
+                throw new Unsupported(
+                        "Weir limits the rate of each client and of each server, not of a listener; set :rate-limits");
+            case "email-alert" ->
+                remarks.differs(
+                        line, "Weir sends no mail; let :notify run a program, or use its alerts for Prometheus");
+            default -> {
+                if (MEANINGLESS.contains(line.keyword())) {
+                    remarks.meaningless(line);
+                } else if (OF_HTTP.matcher(line.keyword()).matches()) {
+                    ofHttp(line);
+                } else if (!rules.take(line, isHttp) && !pool.take(line)) {
+                    remarks.unknown(line);
+                }
+            }
+        }
+    }
+
+    private void mode(Directive line) {
+        if (!line.word(1).matches("tcp|http|health|log|spop")) {
+            throw line.refusal("'" + line.word(1) + "' is no mode");
+        }
+        ofClients.put("mode", line);
+    }
+
+    /** In mode tcp HAProxy ignores these too. */
+    private void ofHttp(Directive line) {
+        if (isHttp && line.keyword().equals("monitor-uri")) {
+            remarks.breaks(line, "the servers would get this request; " + Remarks.USE_READY);
+        } else if (isHttp) {
+            remarks.breaks(
+                    line,
+                    Remarks.NO_HTTP
+                            + (line.words.contains("forwardfor")
+                                    ? "; :proxy-protocol or :mode :nat tells them the client"
+                                    : ""));
+        } else {
+            remarks.meaningless(line);
+        }
+    }
+
+    private void option(Directive line, String name, boolean isOn) {
+        if (OF_HTTP.matcher(name).matches()) {
+            httpOptions.compute(name, (_, _) -> isOn ? line : null);
+        } else if (MEANINGLESS_OPTIONS.contains(name)) {
+            remarks.meaningless(line);
+        } else if (!pool.option(line, name, isOn) && isOn) {
+            remarks.unknown(line);
+        }
+    }
+
+    private void timeout(Directive line, String written, String time) {
+        String name = Map.of("clitimeout", "client", "srvtimeout", "server", "contimeout", "connect")
+                .getOrDefault(written, written);
+        if (!name.matches(
+                "client(-fin|-hs)?|server(-fin)?|tunnel|connect|check|queue|tarpit|http-request|http-keep-alive")) {
+            throw line.refusal("there is no timeout '" + name + "'");
+        }
+        timeouts.put(name, HaproxyReader.millis(line, time));
+        if (!name.matches("client|server|tunnel|check")) {
+            remarks.meaningless(line);
+        }
+    }
+
+    private void bind(Directive line, int first) {
+        String device = "";
+        boolean isDual = true; // as with Linux's default, net.ipv6.bindv6only = 0
+        for (int i = first + 1; i < line.words.size(); i++) {
+            String option = line.word(i);
+            switch (option) {
+                case "interface" -> device = line.word(++i);
+                case "v6only" -> isDual = false;
+                case "v4v6", "transparent", "tfo", "defer-accept" -> {}
+                case "name",
+                        "id",
+                        "process",
+                        "thread",
+                        "shards",
+                        "backlog",
+                        "nice",
+                        "tcp-ut",
+                        "mode",
+                        "user",
+                        "group",
+                        "alpn",
+                        "proto" -> i++;
+                case "maxconn", "mss" ->
+                    remarks.differs(line, "Weir has no " + option + " " + line.word(++i) + " for a listener");
+                case "accept-proxy" ->
+                    remarks.breaks(
+                            line,
+                            "Weir passes the PROXY header on unread; let the servers expect it, and set no :proxy-protocol");
+                default -> {
+                    remarks.breaks(
+                            line,
+                            line.words.contains("ssl")
+                                    ? Remarks.NO_TLS
+                                    : "its option '" + option
+                                            + "' is unknown here, and may route or protect; remove it if it is not needed");
+                    i = line.words.size();
+                }
+            }
+        }
+        for (String place : line.word(first).split(",", -1)) {
+            int colon = place.lastIndexOf(':');
+            if (LOCAL_SOCKET.matcher(place).matches() || place.startsWith("quic")) {
+                remarks.breaks(
+                        line,
+                        "Weir listens on TCP and UDP ports, and ends no connection itself; leave this listener where it is");
+            } else if (colon < 0) {
+                throw line.refusal("'" + place + "' has no port");
+            } else {
+                String host = place.substring(0, colon).replaceFirst("^(ipv|tcp)[46]?@", "");
+                IpAddress address = host.isEmpty() && place.matches("(ipv|tcp)6@.*")
+                        ? Listener.ANY_V6
+                        : Listener.address(line, host);
+                for (IpAddress one : isDual && address.equals(Listener.ANY_V6)
+                        ? List.of(Listener.ANY_V4, address)
+                        : List.of(address)) {
+                    listeners.add(
+                            new Listener(line, one, line.ports(place.substring(colon + 1)), Protocol.TCP, device));
+                }
+            }
+        }
+    }
+
+    /** Where a connection goes that has reached this section as its backend. */
+    private Optional<Pool> poolOf(Connection connection) {
+        return isDisabled || rules.refuses(connection)
+                ? Optional.empty()
+                : Optional.of(rules.serverOf(connection).flatMap(pool::alone).orElseGet(pool::whole));
+    }
+
+    void addService() {
+        if (isDisabled || listeners.isEmpty()) {
+            remarks.differs(
+                    section,
+                    "it is left out as a listener, because it is disabled or has no bind that was carried over");
+            return;
+        }
+        Map<Directive, HaproxySection> backends = new HashMap<>();
+        rules.backends().forEach(declared -> backends.put(declared, file.backend(declared)));
+        MatchKeys matchKeys = new MatchKeys();
+        long idle = timeouts.getOrDefault("client", 0L);
+        for (HaproxySection part :
+                Stream.concat(Stream.of(this), backends.values().stream()).toList()) {
+            matchKeys.addAll(part.rules.matchKeys());
+            if (part.isHttp && !isHttp) {
+                Optional.ofNullable(part.ofClients.get("mode")).ifPresent(line -> part.remark("mode", line));
+            }
+            idle = Math.max(
+                    idle, Math.max(part.timeouts.getOrDefault("server", 0L), part.timeouts.getOrDefault("tunnel", 0L)));
+        }
+        if (idle > 0) {
+            options.put("connection-timeout-sec", Draft.seconds(idle));
+        }
+        rules.inspectDelay()
+                .ifPresent(millis -> options.put("hello-timeout-ms", String.valueOf(Math.clamp(millis, 100, 300_000))));
+        ofClients.forEach(this::remark);
+        Routing.Rules all = connection -> rules.refuses(connection)
+                ? Optional.empty()
+                : rules.backendOf(connection).map(backends::get).orElse(this).poolOf(connection);
+        draft.add(
+                section,
+                section.word(1),
+                listeners,
+                listener -> Routing.of(listener, matchKeys, all, loss -> remarks.breaks(section, loss)),
+                options,
+                matchKeys.files);
+    }
+
+    private void remark(String keyword, Directive line) {
+        if (keyword.equals("maxconn")) {
+            remarks.differs(
+                    line,
+                    "Weir limits the connections of each server, not of a listener; give the targets :max-connections if they need it");
+        } else if (isHttp) {
+            remarks.differs(line, Effect.OWN_PAGE, "Weir spreads connections, not requests, and sends no error pages");
+        }
+    }
+}

@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** Another balancer's configuration as Weir's, with all that differs. */
+public final class Import {
+
+    /** The input cannot be read, or its own program would refuse it. */
+    public static final class UnreadableException extends Exception {
+
+        private static final long serialVersionUID = 1;
+
+        private final transient List<String> problems;
+
+        UnreadableException(List<String> problems) {
+            super(problems.getFirst());
+            this.problems = problems.stream().map(Forms::printable).toList();
+        }
+
+        /** Each with its file, line and cause. */
+        public List<String> problems() {
+            return problems;
+        }
+    }
+
+    /**
+     * What the input may ask of the host on which it is read.
+     *
+     * @param environment the value of a variable
+     * @param check the errors that {@code weir check} finds in a text, by their lines; 0 stands for the whole
+     */
+    public record Host(
+            String name,
+            Function<String, Optional<String>> environment,
+            Function<String, Map<Integer, String>> check) {}
+
+    /** The comments in the new file name all lines. */
+    private static final int MAX_LINES_NAMED = 12;
+
+    private final Dialect dialect;
+    private final Draft draft;
+    private final ImportedText text;
+    private final Optional<VrrpFile> keepalived;
+
+    private Import(Dialect dialect, Draft draft, ImportedText text, Optional<VrrpFile> keepalived) {
+        this.dialect = dialect;
+        this.draft = draft;
+        this.text = text;
+        this.keepalived = keepalived;
+    }
+
+    /** @param named empty to find the dialect by the text */
+    public static Import of(Path file, Optional<Dialect> named, Host host) throws UnreadableException {
+        Draft draft = new Draft();
+        try {
+            List<String> lines = draft.files.lines(file);
+            Dialect dialect = named.or(() -> Dialect.of(lines))
+                    .orElseThrow(
+                            () -> new UnreadableException(
+                                    List.of(
+                                            file
+                                                    + ":1: this looks like no file of keepalived, HAProxy or nginx; if it is one, say which with --from")));
+            Optional<VrrpFile> keepalived = read(dialect, file, lines, host, draft);
+            if (draft.remarks.refusals().isEmpty()) {
+                if (draft.services.isEmpty() && !draft.remarks.anyBreaks()) {
+                    draft.remarks.breaks(
+                            new Directive(new Line(file, 1), List.of("the whole file")),
+                            "it has no service of TCP or UDP, so Weir would serve nothing; name the file that has them");
+                }
+                ImportedText text = new ImportedText(draft, file);
+                text.leaveOutRefused(host.check());
+                return new Import(dialect, draft, text, keepalived);
+            }
+        } catch (Refusal refusal) {
+            draft.remarks.refused(refusal);
+        } catch (IOException unreadable) {
+            throw new UnreadableException(
+                    List.of(file + " " + InputFiles.why(unreadable) + "; name the balancer's main file"));
+        }
+        throw new UnreadableException(draft.remarks.refusals());
+    }
+
+    private static Optional<VrrpFile> read(Dialect dialect, Path file, List<String> lines, Host host, Draft draft) {
+        switch (dialect) {
+            case HAPROXY ->
+                new HaproxyFile(draft, new HaproxyReader(draft, host.environment()).sections(file, lines)).read();
+            case NGINX -> new NginxFile(draft, new NginxReader(draft, file).directives(lines)).read();
+            case KEEPALIVED -> {
+                KeepalivedReader reader = new KeepalivedReader(draft, host.name());
+                List<Directive> directives = reader.directives(file, lines);
+                new KeepalivedFile(draft, directives).read();
+                return new VrrpText(draft, reader).withoutIpvs(directives);
+            }
+        }
+        return Optional.empty();
+    }
+
+    public Dialect dialect() {
+        return dialect;
+    }
+
+    /**
+     * Weir's file.
+     *
+     * @param settings further ones, with their values as EDN
+     */
+    public String configuration(Map<String, String> settings) {
+        return text.text(settings);
+    }
+
+    /** keepalived's file without its virtual servers and with the lines that Weir needs; empty if it moves no address. */
+    public Optional<String> keepalived() {
+        return keepalived.map(VrrpFile::text);
+    }
+
+    /**
+     * keepalived's file as it must be once Weir has replaced the imported program; empty if keepalived moves no address.
+     *
+     * @param hostFile keepalived's file on this host, which need not exist. It is not read if the input is keepalived's
+     */
+    public Optional<VrrpFile> vrrp(Path hostFile, Host host) throws UnreadableException {
+        if (dialect == Dialect.KEEPALIVED || !Files.exists(hostFile)) {
+            return keepalived;
+        }
+        Draft beside = new Draft();
+        try {
+            KeepalivedReader reader = new KeepalivedReader(beside, host.name());
+            List<Directive> directives = reader.directives(hostFile, beside.files.lines(hostFile));
+            Optional<VrrpFile> file = new VrrpText(beside, reader)
+                    .withoutTracking(Optional.of(dialect.program()).filter(_ -> !mayHaveSites()), directives);
+            if (beside.remarks.refusals().isEmpty()) {
+                return file;
+            }
+        } catch (Refusal refusal) {
+            beside.remarks.refused(refusal);
+        } catch (IOException unreadable) {
+            throw new UnreadableException(
+                    List.of(hostFile + " " + InputFiles.why(unreadable) + "; run the command as root"));
+        }
+        throw new UnreadableException(beside.remarks.refusals());
+    }
+
+    /** Whether the program may also serve web sites, which stay with it. */
+    public boolean mayHaveSites() {
+        return draft.mayHaveSites;
+    }
+
+    public boolean breaks() {
+        return draft.remarks.anyBreaks();
+    }
+
+    /** The remarks that change who is served. */
+    public List<Difference> differences() {
+        return draft.remarks.effects().stream()
+                .map(effect -> Difference.of(effect.getValue(), effect.getKey(), draft.services))
+                .toList();
+    }
+
+    /** A line for each remark, with all places in a file that it is about, and a last one for what has no meaning here. */
+    public List<String> remarks() {
+        List<String> lines = new ArrayList<>();
+        Remarks.grouped(draft.remarks.all()).forEach(same -> lines.add(line(same)));
+        List<String> meaningless = draft.remarks.meaningless().stream()
+                .map(Import::title)
+                .distinct()
+                .toList();
+        if (!meaningless.isEmpty()) {
+            lines.add("without meaning here: " + String.join(", ", meaningless));
+        }
+        return lines.stream().map(Forms::printable).toList();
+    }
+
+    private static String line(List<Remarks.Remark> same) {
+        Remarks.Remark first = same.getFirst();
+        List<String> numbers = Remarks.lineNumbers(same);
+        List<String> named = numbers.subList(1, Math.min(numbers.size(), MAX_LINES_NAMED));
+        String rest = numbers.size() > MAX_LINES_NAMED ? " and " + (numbers.size() - MAX_LINES_NAMED) + " more" : "";
+        return first.about().line + ": " + first.severity().word() + ": " + first.message()
+                + (named.isEmpty()
+                        ? ""
+                        : (named.size() == 1 ? " (also line " : " (also lines ") + String.join(", ", named) + rest
+                                + ")");
+    }
+
+    /** Values are left out, because some are passwords. */
+    private static String title(Directive directive) {
+        int words = directive.keyword().matches("tcp-re(quest|sponse)")
+                ? 3
+                : directive.keyword().matches("option|timeout|listen|frontend|backend") ? 2 : 1;
+        return directive.words.stream().limit(words).collect(Collectors.joining(" "));
+    }
+}

@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** The text of Weir's file, with each remark as a comment above the proxy that it is about, or at the top. */
+final class ImportedText {
+
+    private static final int WIDTH = 116;
+
+    private final Draft draft;
+    private final Path source;
+    private final Map<Draft.Service, String> proxies = new IdentityHashMap<>();
+    private final Map<Directive, Draft.Service> places = new HashMap<>();
+    private final Set<Draft.Service> leftOut = Collections.newSetFromMap(new IdentityHashMap<>());
+    /** The proxy that begins at each line of the last text. */
+    private final NavigableMap<Integer, Draft.Service> lines = new TreeMap<>();
+
+    private int lastLineOfProxies;
+
+    ImportedText(Draft draft, Path source) {
+        this.draft = draft;
+        this.source = source;
+        for (Draft.Service service : draft.services) {
+            proxies.put(service, new ProxyText(service, draft.remarks).text());
+            place(service.origin(), service);
+            service.routing().pools().forEach(pool -> place(pool.origin, service));
+        }
+    }
+
+    private void place(Directive directive, Draft.Service service) {
+        if (places.putIfAbsent(directive, service) == null) {
+            directive.block.forEach(inner -> place(inner, service));
+        }
+    }
+
+    /**
+     * Turns the proxies that Weir would refuse into comments, so that the rest can be used.
+     *
+     * @param check returns the errors of a file by their lines
+     */
+    void leaveOutRefused(Function<String, Map<Integer, String>> check) {
+        boolean hasChanged = true;
+        while (hasChanged) {
+            hasChanged = false;
+            for (Map.Entry<Integer, String> error : check.apply(text(Map.of())).entrySet()) {
+                Map.Entry<Integer, Draft.Service> proxy = lines.floorEntry(error.getKey());
+                if (proxy == null || error.getKey() > lastLineOfProxies) {
+                    draft.remarks.breaks(
+                            new Directive(new Line(source, 1), List.of("the whole file")), error.getValue());
+                } else {
+                    draft.remarks.breaks(
+                            proxy.getValue().origin(),
+                            "it is left out, because Weir would refuse it: " + error.getValue());
+                    hasChanged |= leftOut.add(proxy.getValue());
+                }
+            }
+        }
+    }
+
+    /** @param further settings besides those of the input; the values are EDN */
+    String text(Map<String, String> further) {
+        List<Remarks.Remark> general = new ArrayList<>();
+        Map<Draft.Service, List<Remarks.Remark>> remarks = new IdentityHashMap<>();
+        for (List<Remarks.Remark> same : Remarks.grouped(draft.remarks.all())) {
+            // A remark that breaks is repeated at each proxy, because each needs an edit.
+            boolean isGeneral = same.getFirst().severity() == Remarks.Severity.DIFFERS
+                    && same.stream().anyMatch(remark -> !isInSameProxy(remark, same.getFirst()));
+            for (Remarks.Remark remark : same) {
+                Draft.Service place = places.get(remark.about());
+                (isGeneral || place == null ? general : remarks.computeIfAbsent(place, _ -> new ArrayList<>()))
+                        .add(remark);
+            }
+        }
+        List<String> text = new ArrayList<>(
+                List.of(
+                        ";; Written by `weir import` from " + Forms.printable(source.toString()) + ".",
+                        ";; This host's firewall does not see the clients of these listeners: what it keeps out goes into :allow or :deny."));
+        text.addAll(comments(general, ""));
+        text.add("{:proxies");
+        int first = text.size();
+        lines.clear();
+        for (Draft.Service service : draft.services) {
+            if (text.size() > first) {
+                text.add("");
+            }
+            text.addAll(comments(remarks.getOrDefault(service, List.of()), "  "));
+            lines.put(text.size() + 1, service);
+            ("  " + proxies.get(service))
+                    .lines()
+                    .filter(line -> !line.isBlank())
+                    .forEach(line -> text.add(leftOut.contains(service) ? "  ;; " + line.substring(2) : line));
+        }
+        if (text.size() == first) {
+            text.add("  ");
+        }
+        text.set(first, " [" + text.get(first).substring(2));
+        lastLineOfProxies = text.size();
+        boolean endsInComment = !draft.services.isEmpty() && leftOut.contains(draft.services.getLast());
+        return String.join("\n", text) + (endsInComment ? "\n  ]" : "]") + settings(further) + "}\n";
+    }
+
+    /** Compares the unique names, because comparing two proxies would compare all their routes. */
+    private boolean isInSameProxy(Remarks.Remark one, Remarks.Remark other) {
+        return Optional.ofNullable(places.get(one.about()))
+                .map(Draft.Service::name)
+                .equals(Optional.ofNullable(places.get(other.about())).map(Draft.Service::name));
+    }
+
+    private String settings(Map<String, String> further) {
+        Map<String, String> settings = new LinkedHashMap<>(draft.settings);
+        if (!draft.commands.isEmpty()) {
+            settings.put(
+                    "commands",
+                    draft.commands.entrySet().stream()
+                            .map(command -> Forms.string(command.getValue()) + " " + Forms.strings(command.getKey()))
+                            .collect(Collectors.joining("\n             ", "{", "}")));
+        }
+        settings.putAll(further);
+        return settings.isEmpty()
+                ? ""
+                : settings.entrySet().stream()
+                        .map(key -> ":" + key.getKey() + " " + key.getValue())
+                        .collect(Collectors.joining("\n  ", "\n\n :settings\n {", "}"));
+    }
+
+    /** What is said of several lines stands once, with the first of them as the example. */
+    private List<String> comments(List<Remarks.Remark> remarks, String indent) {
+        List<String> comments = new ArrayList<>();
+        for (List<Remarks.Remark> same : Remarks.grouped(remarks)) {
+            Remarks.Remark first = same.getFirst();
+            Path file = first.about().line.file();
+            String numbers = String.join(", ", Remarks.lineNumbers(same));
+            String severity = first.severity() == Remarks.Severity.BREAKS ? "BREAKS" : "Differs";
+            wrap(
+                    severity + ", " + (file.equals(source) ? "" : file + " ")
+                            + (numbers.contains(",") ? "lines " : "line ") + numbers + ": " + first.message(),
+                    indent,
+                    comments);
+        }
+        return comments;
+    }
+
+    private static void wrap(String text, String indent, List<String> lines) {
+        StringBuilder line = new StringBuilder(indent + ";;");
+        for (String word : Forms.printable(text).split(" ", -1)) {
+            if (line.length() + word.length() > WIDTH) {
+                lines.add(line.toString());
+                line = new StringBuilder(indent + ";;  ");
+            }
+            // The reader of EDN limits the length of a word, also in a comment.
+            line.append(' ').append(word, 0, Math.min(word.length(), 1000));
+        }
+        lines.add(line.toString());
+    }
+}

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import io.weir.model.Prefixes;
+import io.weir.model.SavedText;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.regex.PatternSyntaxException;
+import java.util.stream.Stream;
+
+/** Reads the files of one import. Their sum is bounded, so that includes which multiply cannot hang it. */
+final class InputFiles {
+
+    static final int MAX_DEPTH = 32;
+
+    private static final int MAX_BYTES = 32 << 20;
+    private static final int MAX_FILES = 20_000;
+    /** A directive takes about a kilobyte until the import ends. The largest configuration that Weir can run needs fewer. */
+    private static final int MAX_DIRECTIVES = 250_000;
+    /** There is room for two full lists of clients. */
+    private static final int MAX_LINES = 2 * Prefixes.MAX + MAX_DIRECTIVES;
+
+    private static final int MAX_WORDS = 3_000_000;
+    /** Text that was copied from a web page has other blanks than ASCII's, and files that were joined have marks inside. */
+    private static final String ODD_BLANKS = "\u00a0\u2002\u2003\u2009\u200b\u202f\u3000\ufeff\u001a\f\u000b";
+
+    private int bytesLeft = MAX_BYTES;
+    private int filesLeft = MAX_FILES;
+    private int directivesLeft = MAX_DIRECTIVES;
+    private int linesLeft = MAX_LINES;
+    private int wordsLeft = MAX_WORDS;
+
+    /** Comments may be in any encoding, so bytes that are no UTF-8 are replaced and not refused. */
+    List<String> lines(Path file) throws IOException {
+        byte[] bytes;
+        try (InputStream stream = Files.newInputStream(file)) {
+            bytes = stream.readNBytes(bytesLeft + 1);
+        }
+        bytesLeft -= bytes.length;
+        if (bytesLeft < 0 || --filesLeft < 0) {
+            throw new Refusal(
+                    new Line(file, 1), "with all that it includes, the input has more than 32 MiB or 20,000 files");
+        }
+        String text;
+        try {
+            text = SavedText.decode(bytes);
+        } catch (SavedText.NoTextException otherEncoding) {
+            text = new String(bytes, StandardCharsets.UTF_8);
+        }
+        for (char blank : ODD_BLANKS.toCharArray()) {
+            text = text.replace(blank, ' ');
+        }
+        countLinesAndWords(file, text);
+        return text.lines().toList();
+    }
+
+    /** Enforces the limits before the text is split, because splitting multiplies its memory use. */
+    private void countLinesAndWords(Path file, String text) {
+        char before = ' ';
+        for (int i = 0; i < text.length(); i++) {
+            char next = text.charAt(i);
+            linesLeft -= next == '\r' || (next == '\n' && before != '\r') ? 1 : 0;
+            wordsLeft -= (next > ' ' && before <= ' ') || next == '{' || next == '}' ? 1 : 0;
+            before = next;
+        }
+        if (linesLeft < 0 || wordsLeft < 0) {
+            throw tooLarge(new Line(file, 1), linesLeft < 0 ? MAX_LINES : MAX_WORDS, linesLeft < 0 ? "lines" : "words");
+        }
+    }
+
+    void countDirective(Line line) {
+        if (--directivesLeft < 0) {
+            throw tooLarge(line, MAX_DIRECTIVES, "directives");
+        }
+    }
+
+    private static Refusal tooLarge(Line line, int limit, String unit) {
+        return new Refusal(
+                line,
+                String.format(
+                        Locale.ROOT,
+                        "with all that it includes, the input has more than %,d %s; split it, and import each part",
+                        limit,
+                        unit));
+    }
+
+    /** @throws Unsupported if it cannot be read; the file may be on the host that the input comes from */
+    List<String> named(Path file) {
+        try {
+            if (Files.exists(file) && !Files.isRegularFile(file)) {
+                throw new Unsupported(file + " is no plain file; name one that is");
+            }
+            return lines(file);
+        } catch (IOException unreadable) {
+            throw new Unsupported(file + " " + why(unreadable)
+                    + ", so what it says is missing; import on the host that has it, or copy it here");
+        }
+    }
+
+    static String why(IOException failure) {
+        return switch (failure) {
+            case NoSuchFileException _ -> "does not exist";
+            case AccessDeniedException _ -> "may not be read by this user";
+            default -> "cannot be read (" + failure.getMessage() + ")";
+        };
+    }
+
+    static Path beside(Path file, String name, Directive naming) {
+        try {
+            return file.resolveSibling(name);
+        } catch (InvalidPathException wrong) {
+            throw naming.refusal("'" + name + "' is no name of a file");
+        }
+    }
+
+    /** The files that a shell's pattern names, in the shell's order. A name without wildcards names itself. */
+    static List<Path> matching(Path pattern, Directive naming) {
+        List<Path> found = List.of(pattern.isAbsolute() ? Objects.requireNonNull(pattern.getRoot()) : Path.of(""));
+        for (Path part : pattern) {
+            String name = part.toString();
+            found = found.stream()
+                    .flatMap(directory -> name.matches(".*[*?\\[{].*")
+                            ? entries(directory, name, naming)
+                            : Stream.of(directory.resolve(name)))
+                    .limit(MAX_FILES)
+                    .toList();
+        }
+        return found;
+    }
+
+    private static Stream<Path> entries(Path directory, String glob, Directive naming) {
+        List<Path> entries = new ArrayList<>();
+        try (DirectoryStream<Path> stream = Files.newDirectoryStream(directory, glob)) {
+            stream.forEach(entries::add);
+        } catch (NoSuchFileException | NotDirectoryException absent) {
+            return Stream.empty();
+        } catch (IOException unreadable) {
+            throw new Unsupported(directory + " " + why(unreadable) + "; import as root");
+        } catch (PatternSyntaxException wrong) {
+            throw naming.refusal("'" + glob + "' is no pattern of file names");
+        }
+        return entries.stream()
+                .filter(entry -> glob.startsWith(".")
+                        || !String.valueOf(entry.getFileName()).startsWith("."))
+                .sorted();
+    }
+}

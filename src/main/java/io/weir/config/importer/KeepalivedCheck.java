@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The checkers of keepalived's real servers. */
+final class KeepalivedCheck {
+
+    /** What a checker takes from its real server, and that from its virtual server. */
+    static final Set<String> INHERITED =
+            Remarks.keywords("delay_loop connect_timeout retry delay_before_retry virtualhost");
+
+    private static final Set<String> MEANINGLESS = Remarks.keywords("""
+            alpha warmup log_all_failures http_protocol fast_recovery enable_sni tls_compliant fwmark user regex_stack
+            min_reply_length max_reply_length""");
+    private static final Set<String> READ = Remarks.keywords("""
+            connect_ip connect_port url path status_code regex helo_name name misc_path misc_timeout payload require_reply host type""");
+    private static final Map<String, String> TYPES = Map.of(
+            "TCP_CHECK",
+            ":tcp",
+            "HTTP_GET",
+            ":http",
+            "SSL_GET",
+            ":https",
+            "SMTP_CHECK",
+            ":smtp",
+            "DNS_CHECK",
+            ":dns",
+            "UDP_CHECK",
+            ":udp",
+            "PING_CHECK",
+            ":ping",
+            "MISC_CHECK",
+            ":command");
+
+    private final Draft draft;
+    private final Remarks remarks;
+    private final List<Directive> ofVirtualServer;
+
+    KeepalivedCheck(Draft draft, Directive virtual) {
+        this.draft = draft;
+        this.remarks = draft.remarks;
+        this.ofVirtualServer = virtual.block.stream()
+                .filter(line -> INHERITED.contains(line.keyword()))
+                .toList();
+    }
+
+    static boolean isChecker(Directive line) {
+        return TYPES.containsKey(line.keyword());
+    }
+
+    /** keepalived goes on after a value that is no number. */
+    double number(Directive line, double usual) {
+        String word = line.wordOr(1, "");
+        if (Patterns.matches(word, "[0-9]{1,9}(\\.[0-9]{1,9})?")) {
+            return Double.parseDouble(word);
+        }
+        if (!word.isEmpty()) {
+            remarks.differs(line, "this is no number, so its default holds, as in keepalived; correct it");
+        }
+        return usual;
+    }
+
+    /**
+     * The keys of a real server's check; none if it has none.
+     *
+     * @param port the real server's own, or 0
+     * @param served the port on which Weir would check it unless told otherwise, or 0
+     */
+    Map<String, String> of(Directive real, int port, int served) {
+        List<Directive> checkers = real.block.stream()
+                .filter(line -> isChecker(line) && !isSkipped(line))
+                .toList();
+        if (checkers.isEmpty()) {
+            return Map.of();
+        }
+        // The others mostly ask more than whether a connection is accepted.
+        Directive checker = checkers.stream()
+                .filter(one -> !Patterns.matches(one.keyword(), "(TCP|PING)_CHECK"))
+                .findFirst()
+                .orElse(checkers.getFirst());
+        checkers.stream().filter(other -> other != checker).forEach(this::further);
+        Map<String, Directive> lines = new HashMap<>();
+        Stream.concat(ofVirtualServer.stream(), real.block.stream().filter(line -> INHERITED.contains(line.keyword())))
+                .forEach(line -> lines.put(line.keyword(), line));
+        checker.block.forEach(line -> take(checker, line, lines));
+        Map<String, String> keys = new LinkedHashMap<>();
+        keys.put("type", TYPES.getOrDefault(checker.keyword(), ""));
+        remarks.read(checker, () -> content(checker, lines, keys));
+        int checked = (int) value(lines, "connect_port", port);
+        if (checked != 0 && checked != served && !Patterns.matches(checker.keyword(), "(MISC|PING)_CHECK")) {
+            keys.put("port", String.valueOf(checked));
+        }
+        Optional.ofNullable(lines.get("connect_ip"))
+                .filter(ip -> !ip.wordOr(1, "").equals(real.word(1)))
+                .ifPresent(ip -> remarks.breaks(
+                        ip, "Weir checks the server's own address; write a check of :type :command for another one"));
+        keys.putAll(timing(checker, lines));
+        return keys;
+    }
+
+    private void further(Directive line) {
+        remarks.differs(
+                line,
+                "a target has one check with one request, so this one is left out; write one of :type :command to ask for more");
+    }
+
+    private boolean isSkipped(Directive checker) {
+        boolean isEmpty = checker.keyword().equals("MISC_CHECK")
+                && checker.all("misc_path").findAny().isEmpty();
+        if (isEmpty) {
+            remarks.differs(checker, "it has no misc_path, so keepalived skips it too; name its program, or remove it");
+        }
+        return isEmpty;
+    }
+
+    private void take(Directive checker, Directive line, Map<String, Directive> lines) {
+        // Only the checkers of HTTP ever had the old word.
+        String keyword =
+                line.keyword().equals("nb_get_retry") && checker.keyword().endsWith("_GET") ? "retry" : line.keyword();
+        if (Patterns.matches(keyword, "url|host") && lines.containsKey(keyword)) {
+            further(line);
+        } else if (READ.contains(keyword) || INHERITED.contains(keyword)) {
+            lines.put(keyword, line);
+            line.block.forEach(inner -> take(checker, inner, lines));
+        } else if (MEANINGLESS.contains(keyword)) {
+            remarks.meaningless(line);
+        } else if (Patterns.matches(keyword, "bindto|bind_if|bind_port")) {
+            remarks.differs(
+                    line,
+                    "a check comes from the address that this host's route to the server has; let the server accept that one");
+        } else if (keyword.equals("digest")) {
+            remarks.differs(line, "only the status is checked; name a text of the page as :expect");
+        } else if (Patterns.matches(keyword, "misc_dynamic|regex_.*")) {
+            remarks.breaks(
+                    line,
+                    "a check of Weir passes by the exit code 0, or by a text that is there; change the check, or let a program call 'weir target weight'");
+        } else {
+            remarks.differs(
+                    line, "keepalived does not know this in a checker, and ignores it too; correct or remove it");
+        }
+    }
+
+    private double value(Map<String, Directive> lines, String keyword, double usual) {
+        Directive line = lines.get(keyword);
+        return line == null ? usual : number(line, usual);
+    }
+
+    private void content(Directive checker, Map<String, Directive> lines, Map<String, String> keys) {
+        BiConsumer<String, Consumer<Directive>> with =
+                (keyword, reader) -> Optional.ofNullable(lines.get(keyword)).ifPresent(reader);
+        switch (checker.keyword()) {
+            case "HTTP_GET", "SSL_GET" -> {
+                keys.put("path", "\"/\"");
+                keys.put("expected-codes", "[\"200-299\"]");
+                with.accept("path", line -> keys.put("path", Forms.string("/" + Patterns.without(line.word(1), "^/"))));
+                with.accept("status_code", line -> keys.put("expected-codes", Forms.ranges(line.from(1))));
+                with.accept("virtualhost", line -> keys.put("host", Forms.string(line.word(1))));
+                with.accept("regex", line -> keys.put("expect", Forms.regex(line.word(1))));
+            }
+            case "SMTP_CHECK" -> with.accept("helo_name", line -> keys.put("host", Forms.string(line.word(1))));
+            case "DNS_CHECK" -> {
+                with.accept(
+                        "name",
+                        line -> keys.compute(
+                                "query", (_, _) -> line.word(1).equals(".") ? null : Forms.string(line.word(1))));
+                with.accept(
+                        "type",
+                        line -> remarks.differs(
+                                line,
+                                "Weir's query has a fixed type; for this one, write a check of :type :udp with :send"));
+            }
+            case "UDP_CHECK" -> {
+                with.accept("payload", line -> keys.put("send", bytes(line)));
+                with.accept(
+                        "require_reply",
+                        line -> keys.put(
+                                "expect",
+                                String.join("", line.from(1)).matches("\\p{XDigit}+")
+                                        ? bytes(line)
+                                        : Forms.regex("(?s).")));
+            }
+            case "MISC_CHECK" -> {
+                Directive path = checker.all("misc_path").toList().getLast();
+                List<String> words = KeepalivedReader.words(path.word(1), false);
+                keys.put(
+                        "command",
+                        draft.command(
+                                path, Patterns.without(path.word(1), "\\s.*").replaceFirst(".*/", ""), words));
+            }
+            default -> {}
+        }
+    }
+
+    /** A word with an odd number of digits ends with a byte of one digit. */
+    private static String bytes(Directive line) {
+        return Forms.hex(line.from(1).stream()
+                .map(word -> word.length() % 2 == 0 ? word : word.replaceFirst(".$", "0$0"))
+                .collect(Collectors.joining()));
+    }
+
+    private Map<String, String> timing(Directive checker, Map<String, Directive> lines) {
+        boolean isScript = checker.keyword().equals("MISC_CHECK");
+        double interval = value(lines, "delay_loop", 60);
+        double timeout = isScript ? value(lines, "misc_timeout", interval) : value(lines, "connect_timeout", 5);
+        int retries =
+                (int) value(lines, "retry", isScript ? 0 : checker.keyword().equals("DNS_CHECK") ? 3 : 1);
+        if (retries > 0 && value(lines, "delay_before_retry", checker.keyword().endsWith("_GET") ? 3 : 1) < interval) {
+            remarks.differs(
+                    lines.getOrDefault("delay_before_retry", checker),
+                    "Weir repeats a failed check after the usual interval, so it gives a server up later; shorten :interval-ms if that matters");
+        }
+        return draft.timing(
+                lines.getOrDefault("connect_timeout", checker),
+                Math.round(interval * 1000),
+                Math.round(timeout * 1000),
+                1,
+                retries + 1);
+    }
+}

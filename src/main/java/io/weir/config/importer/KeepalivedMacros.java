@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** What keepalived does to a line before it reads it: conditions on the host, parameters, sequences and lists. */
+final class KeepalivedMacros {
+
+    private static final Pattern DEFINITION = Pattern.compile("\\$([A-Za-z_]\\w*)=\\s*(.*)", Pattern.DOTALL);
+    private static final Pattern PARAMETER = Pattern.compile("\\$(?:\\{(\\w+)}|(\\w+)(?=\\s|$))");
+    private static final Pattern CONDITION = Pattern.compile("@(\\^?)(\\S+)\\s*(.*)", Pattern.DOTALL);
+    private static final Pattern LOOP = Pattern.compile("~(SEQx?|LST)\\(([^)]*)\\)\\s*(.*)", Pattern.DOTALL);
+    /** Definitions that use each other can multiply without end. */
+    private static final int MAX_CHARACTERS = 16 << 20;
+
+    private final Remarks remarks;
+    private final String host;
+    private final Map<String, String> parameters = new HashMap<>();
+    private long characters;
+
+    KeepalivedMacros(Remarks remarks, String host) {
+        this.remarks = remarks;
+        this.host = host.replaceFirst("\\..*", "");
+        parameters.put("_INSTANCE", this.host);
+    }
+
+    /** Whether a line defines a parameter and goes on in the next one. */
+    static boolean isContinued(String text) {
+        return endsInBackslash(text)
+                && text.contains("=")
+                && text.stripLeading().matches("(?s)[$@].*");
+    }
+
+    /** One in a comment does not count: in Shift JIS and GBK it may be half of a character. */
+    static boolean endsInBackslash(String text) {
+        return text.stripTrailing().endsWith("\\")
+                && KeepalivedReader.words(text + " .", false).stream().anyMatch("."::equals);
+    }
+
+    /** The lines that one stands for. */
+    List<String> expand(Line line, String text) {
+        if (text.indexOf('$') < 0 && text.indexOf('@') < 0 && text.indexOf('~') < 0) {
+            return List.of(text);
+        }
+        parameters.put("_PWD", String.valueOf(line.file().toAbsolutePath().getParent()));
+        List<String> lines = new ArrayList<>();
+        expand(line, text.strip(), lines, 0);
+        return lines;
+    }
+
+    private void expand(Line line, String text, List<String> lines, int depth) {
+        spend(line, text, depth);
+        Matcher condition = CONDITION.matcher(text);
+        Matcher definition = DEFINITION.matcher(text);
+        Matcher loop = LOOP.matcher(text);
+        if (condition.matches()) {
+            remarks.differs(
+                    new Directive(line, List.of("@" + condition.group(2))),
+                    "the file was read as on the host " + host + "; import it on each host");
+            if (condition.group(2).equals(host) == condition.group(1).isEmpty()) {
+                expand(line, condition.group(3), lines, depth + 1);
+            }
+        } else if (definition.matches()) {
+            parameters.put(definition.group(1), definition.group(2));
+        } else if (loop.matches()) {
+            loop(
+                    new Directive(line, List.of("~" + loop.group(1))),
+                    loop.group(2),
+                    () -> expand(line, loop.group(3), lines, depth + 1));
+        } else {
+            String replaced = PARAMETER.matcher(text).replaceAll(use -> {
+                String value =
+                        parameters.getOrDefault(Objects.requireNonNullElse(use.group(1), use.group(2)), use.group());
+                spend(line, value, depth);
+                return Matcher.quoteReplacement(value);
+            });
+            if (replaced.equals(text)) {
+                lines.add(text);
+            } else {
+                replaced.lines().forEach(inner -> expand(line, inner.strip(), lines, depth + 1));
+            }
+        }
+    }
+
+    private void spend(Line line, String text, int depth) {
+        characters += text.length() + 16L;
+        if (depth > InputFiles.MAX_DEPTH || characters > MAX_CHARACTERS) {
+            throw new Refusal(line, "its parameters and sequences expand without end, or to more than 16 MiB");
+        }
+    }
+
+    private void loop(Directive loop, String arguments, Runnable body) {
+        // A list of several variables has each of its rows in braces.
+        boolean hasRows = arguments.strip().startsWith("{");
+        List<List<String>> rows = Stream.of(arguments.strip().split(hasRows ? "}\\s*,?" : ",", hasRows ? 0 : -1))
+                .map(row -> Stream.of(row.replace("{", "").split(",", -1))
+                        .map(String::strip)
+                        .toList())
+                .toList();
+        if (rows.size() < 2) {
+            throw loop.refusal(loop.keyword() + " needs a variable and a value");
+        }
+        if (loop.keyword().equals("~LST")) {
+            for (List<String> row : rows.subList(1, rows.size())) {
+                for (int i = 0; i < rows.getFirst().size(); i++) {
+                    parameters.put(rows.getFirst().get(i), i < row.size() ? row.get(i) : "");
+                }
+                body.run();
+            }
+            return;
+        }
+        List<Integer> numbers =
+                rows.stream().skip(1).map(row -> whole(loop, row.getFirst())).toList();
+        long last = numbers.getLast();
+        long first = numbers.size() > 1 ? numbers.getFirst() : Long.signum(last);
+        long step = numbers.size() > 2 ? numbers.get(1) : last < first ? -1 : 1;
+        for (long value = first; step < 0 ? value >= last : value <= last; value += step) {
+            parameters.put(
+                    rows.getFirst().getFirst(),
+                    Long.toString(value, loop.keyword().equals("~SEQx") ? 16 : 10));
+            body.run();
+        }
+    }
+
+    private int whole(Directive loop, String text) {
+        try {
+            return Integer.decode(parameters.getOrDefault(text.replaceAll("[${}]", ""), text));
+        } catch (NumberFormatException none) {
+            throw loop.refusal("'" + text + "' is no number");
+        }
+    }
+}

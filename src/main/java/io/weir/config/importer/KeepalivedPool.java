@@ -1,0 +1,302 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import io.weir.model.IpAddress;
+import io.weir.model.PortRange;
+import io.weir.model.Spelling;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** The real servers of one virtual server of keepalived, and how IPVS chooses among them. */
+final class KeepalivedPool {
+
+    private static final Set<String> MEANINGLESS = Remarks.keywords("""
+            nat_mask alpha omega ha_suspend warmup smtp_alert snmp_name inhibit_on_failure sorry_server_inhibit ip_family lthreshold sh-fallback
+            mh-fallback flag-1 flag-3 log_all_failures nb_get_retry""");
+
+    /** An unknown word may protect in a fork of keepalived. One that is a slip away from these is only mistyped. */
+    private static final List<String> USUAL = List.of(
+            "weight",
+            "nat_mask",
+            "delay_loop",
+            "lb_algo",
+            "lb_kind",
+            "protocol",
+            "persistence_timeout",
+            "inhibit_on_failure");
+
+    private final Draft draft;
+    private final Remarks remarks;
+    private final Directive virtual;
+    private final String name;
+    private final Map<String, Directive> groups;
+    private final Pool pool;
+    private final KeepalivedCheck check;
+    /** For each server and change of its health, the branch of a shell's {@code case}. */
+    private final Map<Directive, String> notices = new LinkedHashMap<>();
+
+    /** @param groups the blocks at the top of the file, by keyword and name */
+    KeepalivedPool(Draft draft, Directive virtual, String name, Map<String, Directive> groups) {
+        this.draft = draft;
+        this.remarks = draft.remarks;
+        this.virtual = virtual;
+        this.name = name;
+        this.groups = groups;
+        this.pool = new Pool(virtual);
+        this.check = new KeepalivedCheck(draft, virtual);
+    }
+
+    Pool read(List<Listener> listeners) {
+        pool.options.put("mode", ":nat");
+        remarks.each(
+                virtual.block.stream()
+                        .filter(line -> Patterns.matches(line.keyword(), "lb_kind|lvs_method"))
+                        .toList(),
+                line -> pool.options.putAll(method(line)));
+        remarks.each(virtual.block, line -> take(line, listeners));
+        if (pool.servers.stream().filter(server -> !server.isBackup).count() > 1) {
+            Directive scheduler = last("lb_algo|lvs_sched").orElse(virtual);
+            remarks.read(scheduler, () -> schedule(scheduler));
+        }
+        pool.servers.sort(Comparator.comparing(server -> server.isBackup));
+        last("persistence_timeout").ifPresent(this::persistence);
+        last("quorum").ifPresent(this::quorum);
+        if (!notices.isEmpty()) {
+            String script = notices.values().stream()
+                    .collect(Collectors.joining(" ", "case \"$WEIR_TARGET $WEIR_STATUS\" in ", " esac"));
+            notices.keySet()
+                    .forEach(line -> pool.options.put(
+                            "notify", draft.command(line, "notify-" + name, List.of("/bin/sh", "-c", script))));
+        }
+        return pool;
+    }
+
+    private Optional<Directive> last(String keywords) {
+        return virtual.block.stream()
+                .filter(line -> Patterns.matches(line.keyword(), keywords))
+                .reduce((_, last) -> last);
+    }
+
+    private void take(Directive line, List<Listener> listeners) {
+        switch (line.keyword()) {
+            case "real_server" -> realServer(line, listeners);
+            case "sorry_server" -> server(line, listeners).isBackup = true;
+            case "sorry_server_lvs_method" -> requireSameMethod(line);
+            case "protocol",
+                    "lb_kind",
+                    "lvs_method",
+                    "lb_algo",
+                    "lvs_sched",
+                    "persistence_timeout",
+                    "persistence_granularity",
+                    "quorum",
+                    "sh-port",
+                    "mh-port",
+                    "flag-2" -> {}
+            case "laddr_group_name" -> sources(line);
+            case "hysteresis" -> {
+                if (check.number(line, 0) > 0) {
+                    remarks.differs(line, "backups begin and end to serve at the same number of servers");
+                }
+            }
+            case "ops" ->
+                remarks.differs(
+                        line,
+                        "datagrams from one address and port keep their server until :udp-timeout-sec has passed");
+            case "quorum_up", "quorum_down" ->
+                throw new Unsupported(
+                        "Weir runs programs when a server changes, not when a quorum does; let :notify or a vrrp_script do this");
+            case "persistence_engine" ->
+                throw new Unsupported(
+                        "Weir keeps a client with its server by its address, not by what it sends; leave this service where it is");
+            default -> other(line);
+        }
+    }
+
+    private void other(Directive line) {
+        if (MEANINGLESS.contains(line.keyword())) {
+            remarks.meaningless(line);
+        } else if (!KeepalivedCheck.INHERITED.contains(line.keyword())) {
+            Spelling.mistyped(line.keyword(), USUAL)
+                    .ifPresentOrElse(
+                            meant -> remarks.differs(
+                                    line,
+                                    "keepalived does not know this word, and ignores it too; '" + meant
+                                            + "' may be meant"),
+                            () -> remarks.unknown(line));
+        }
+    }
+
+    private Map<String, String> method(Directive line) {
+        Map<String, String> keys = new LinkedHashMap<>();
+        switch (line.word(1)) {
+            case "NAT" -> keys.put("mode", ":nat");
+            case "FNAT", "FULLNAT" -> keys.put("mode", ":full-nat");
+            case "DR" -> keys.put("mode", ":dsr");
+            case "TUN" -> {
+                if (line.words.contains("gre")) {
+                    throw new Unsupported("Weir's tunnels are IPIP and GUE; let the servers unpack one of those");
+                }
+                keys.put("mode", ":dsr");
+                keys.put("encapsulation", line.words.contains("gue") ? ":gue" : ":ipip");
+                if (line.words.contains("port")) {
+                    keys.put("gue-port", String.valueOf(line.port(line.word(line.words.indexOf("port") + 1))));
+                }
+            }
+            default ->
+                remarks.differs(
+                        line,
+                        "keepalived knows NAT, DR and TUN in capitals, and uses NAT here, as Weir then does; for direct routing write :mode :dsr");
+        }
+        return keys;
+    }
+
+    private void requireSameMethod(Directive line) {
+        if (!pool.options.entrySet().containsAll(method(line).entrySet())) {
+            throw new Unsupported(
+                    "all servers of a proxy are reached in one way; give this one the method of its virtual_server");
+        }
+    }
+
+    /** The source addresses of the full NAT that DPVS and others have added to keepalived. */
+    private void sources(Directive line) {
+        Directive group = groups.get("local_address_group " + line.word(1));
+        List<IpAddress> addresses = group == null
+                ? List.of()
+                : group.block.stream()
+                        .flatMap(entry -> KeepalivedFile.addresses(entry, entry.keyword()).stream())
+                        .toList();
+        if (addresses.isEmpty() || addresses.size() > 16) {
+            remarks.differs(
+                    line,
+                    "its group is not in the file or has more than 16 addresses, so Weir chooses the source address; list up to 16 as :source-addresses");
+        } else {
+            pool.options.put("source-addresses", Forms.strings(addresses));
+        }
+    }
+
+    private Server server(Directive line, List<Listener> listeners) {
+        Server server = new Server(line);
+        server.host = line.address(line.word(1)).toString();
+        server.port = line.wordOr(2, "0").equals("0") ? 0 : line.port(line.word(2));
+        int written = server.port;
+        if (pool.options.containsValue(":dsr")) {
+            if (written != 0
+                    && listeners.stream().anyMatch(listener -> !listener.ports().equals(PortRange.of(written)))) {
+                remarks.differs(
+                        line,
+                        "direct routing keeps the port that the client asked for, in IPVS as in Weir; this one is only checked");
+            }
+            server.port = 0;
+        }
+        PortRange ports = listeners.getFirst().ports();
+        int served = server.port == 0
+                        && listeners.stream().allMatch(one -> one.ports().equals(ports))
+                        && ports.isOnePort()
+                ? ports.first()
+                : server.port;
+        server.check = check.of(line, written, served);
+        pool.servers.add(server);
+        return server;
+    }
+
+    private void realServer(Directive real, List<Listener> listeners) {
+        Server server = server(real, listeners);
+        remarks.each(real.block, line -> {
+            switch (line.keyword()) {
+                case "weight" -> server.weight = (int) check.number(line, 1);
+                case "uthreshold" -> server.maxConnections = (int) check.number(line, 0);
+                case "lb_kind", "lvs_method" -> requireSameMethod(line);
+                case "notify_up", "notify_down" -> {
+                    String script = KeepalivedReader.words(line.word(1), false).stream()
+                            .map(Forms::quoted)
+                            .collect(Collectors.joining(" "));
+                    String status = line.keyword().equals("notify_up") ? "healthy" : "unhealthy";
+                    notices.put(
+                            line,
+                            Forms.quoted(server.endpoint(server.port) + (server.port == 0 ? ":" : ""))
+                                    + (server.port == 0 ? "*" : "") + "' " + status + "') exec " + script + ";;");
+                }
+                default -> {
+                    if (!KeepalivedCheck.isChecker(line)) {
+                        other(line);
+                    }
+                }
+            }
+        });
+    }
+
+    private void schedule(Directive line) {
+        String scheduler = line == virtual ? "wlc" : line.word(1);
+        if (Patterns.matches(scheduler, "rr|lc")) { // These look only at whether a weight is 0.
+            pool.servers.forEach(server -> server.weight = Math.min(server.weight, 1));
+        }
+        switch (scheduler) {
+            case "rr", "wrr" -> pool.options.put("algorithm", ":round-robin");
+            case "lc", "wlc" -> pool.options.put("algorithm", ":least-connections");
+            case "sh", "mh" -> {
+                if (last("sh-port|mh-port|flag-2").isEmpty()) {
+                    pool.options.put("session-persistence", "true");
+                }
+            }
+            case "fo" -> {
+                pool.servers.sort(Comparator.comparing((Server server) -> server.isBackup)
+                        .thenComparingInt(server -> -server.weight));
+                pool.chain();
+            }
+            case "sed", "nq", "twos", "ovf", "lblc", "lblcr", "dh" -> {
+                pool.options.put("algorithm", ":least-connections");
+                remarks.differs(line, "Weir takes the server with the fewest connections for its weight");
+            }
+            default -> {
+                pool.options.put("algorithm", ":least-connections");
+                remarks.differs(line, "this is no scheduler of IPVS, so wlc holds, as in keepalived; correct it");
+            }
+        }
+    }
+
+    private void persistence(Directive line) {
+        long seconds = (long) check.number(line, 360);
+        if (seconds == 0) {
+            return;
+        }
+        Map<String, String> keys = new LinkedHashMap<>();
+        keys.put("timeout-sec", Draft.seconds(seconds * 1000));
+        last("persistence_granularity")
+                .ifPresent(mask -> remarks.read(mask, () -> {
+                    if (mask.word(1).contains(".")) {
+                        keys.put("prefix-v4", String.valueOf(MatchKeys.maskLength(mask, mask.word(1))));
+                    } else {
+                        keys.put("prefix-v6", String.valueOf(mask.number(1)));
+                    }
+                }));
+        if (pool.servers.stream().anyMatch(server -> server.host.contains(":"))) {
+            keys.putIfAbsent("prefix-v6", "128");
+        }
+        pool.options.put("session-persistence", Forms.map(keys));
+    }
+
+    /** A quorum is a sum of weights, and matters only to the sorry server. */
+    private void quorum(Directive line) {
+        int lightest = virtual.all("real_server")
+                .mapToInt(real -> real.all("weight")
+                        .findFirst()
+                        .map(weight -> (int) check.number(weight, 1))
+                        .orElse(1))
+                .filter(weight -> weight > 0)
+                .min()
+                .orElse(1);
+        int servers = Math.ceilDiv((int) check.number(line, 1), lightest);
+        if (servers > 1 && last("sorry_server").isPresent()) {
+            pool.options.put("min-targets", String.valueOf(Math.min(servers, 1024)));
+            remarks.differs(line, "Weir counts servers, not weights, and those that are left serve beside the backup");
+        } else {
+            remarks.meaningless(line);
+        }
+    }
+}

@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Splits keepalived's files into directives, and keeps their lines, from which {@link VrrpText} makes the file that stays. */
+final class KeepalivedReader {
+
+    /** Where a directive begins and ends in {@link #text}. */
+    record Span(int first, int last) {}
+
+    /** These begin a directive also in the middle of a line, as in {@code url { path / status_code 200 }}. */
+    private static final Set<String> INLINE = Remarks.keywords("""
+            weight path status_code digest connect_port connect_timeout retry nb_get_retry delay_before_retry delay_loop lb_algo lb_kind lvs_sched
+            lvs_method protocol persistence_timeout real_server url TCP_CHECK HTTP_GET SSL_GET""");
+
+    /** All lines as they are written, with those of included files in the place of each include. */
+    final List<String> text = new ArrayList<>();
+
+    final Map<Directive, Span> spans = new HashMap<>();
+
+    private final Draft draft;
+    private final KeepalivedMacros macros;
+    private final List<Directive> top = new ArrayList<>();
+    private final Deque<Directive> open = new ArrayDeque<>();
+
+    KeepalivedReader(Draft draft, String host) {
+        this.draft = draft;
+        this.macros = new KeepalivedMacros(draft.remarks, host);
+    }
+
+    List<Directive> directives(Path file, List<String> lines) {
+        read(file, lines, 0);
+        if (!open.isEmpty()) {
+            throw open.getFirst()
+                    .refusal("the file ends before the '}' of this "
+                            + open.getFirst().keyword());
+        }
+        return top;
+    }
+
+    private void read(Path file, List<String> lines, int depth) {
+        for (int i = 0; i < lines.size(); i++) {
+            Line line = new Line(file, i + 1);
+            StringBuilder whole = new StringBuilder(lines.get(i));
+            text.add(lines.get(i));
+            boolean isContinued = KeepalivedMacros.isContinued(lines.get(i));
+            while (isContinued && i + 1 < lines.size()) {
+                whole.setLength(whole.lastIndexOf("\\"));
+                whole.append('\n').append(lines.get(++i));
+                text.add(lines.get(i));
+                isContinued = KeepalivedMacros.endsInBackslash(lines.get(i));
+            }
+            for (String expanded : macros.expand(line, whole.toString())) {
+                List<String> words = words(expanded, true);
+                if (!words.isEmpty() && Patterns.matches(words.getFirst(), "include[rmwba]?")) {
+                    include(new Directive(line, words(expanded, false)), depth);
+                } else {
+                    take(line, words);
+                }
+            }
+        }
+    }
+
+    private void include(Directive include, int depth) {
+        if (depth == InputFiles.MAX_DEPTH) {
+            throw include.refusal("includes are nested too deeply; does a file include itself?");
+        }
+        int at = text.size() - 1;
+        Map<Path, List<String>> files = new LinkedHashMap<>();
+        draft.remarks.read(include, () -> {
+            InputFiles.matching(InputFiles.beside(include.line.file(), include.word(1), include), include)
+                    .forEach(file -> files.put(file, draft.files.named(file)));
+            if (files.isEmpty()) {
+                draft.remarks.differs(include, Remarks.NO_MATCH);
+            }
+        });
+        if (!files.isEmpty()) {
+            text.set(at, "# The lines of: " + text.get(at).strip());
+        }
+        files.forEach((file, lines) -> read(file, lines, depth + 1));
+    }
+
+    private List<Directive> siblings() {
+        return open.isEmpty() ? top : open.getFirst().block;
+    }
+
+    private void take(Line line, List<String> tokens) {
+        List<String> words = new ArrayList<>();
+        for (String token : tokens) {
+            // A first value, such as a path, may begin with two slashes.
+            if (token.equals("//") || (token.startsWith("//") && words.size() != 1)) {
+                slashComment(line, words, tokens.getLast());
+                return;
+            }
+            boolean isBrace = token.equals("{") || token.equals("}");
+            if (isBrace || (words.size() > 1 && INLINE.contains(words.getFirst()) && INLINE.contains(token))) {
+                add(line, words);
+            }
+            if (isBrace) {
+                brace(new Directive(line, List.of(token)));
+            } else {
+                words.add(token);
+            }
+        }
+        add(line, words);
+    }
+
+    /** keepalived skips a line with an unknown keyword, and surplus values. But a brace behind them still opens the block. */
+    private void slashComment(Line line, List<String> before, String lastToken) {
+        draft.remarks.differs(
+                new Directive(line, List.of("//")),
+                "this is skipped as a comment, which keepalived does not know and only logs; begin comments with #");
+        boolean opensBlock = !before.isEmpty() && lastToken.equals("{");
+        add(line, before);
+        if (opensBlock) {
+            brace(new Directive(line, List.of(lastToken)));
+        }
+    }
+
+    private void add(Line line, List<String> words) {
+        if (!words.isEmpty()) {
+            draft.files.countDirective(line);
+            Directive directive = new Directive(line, words);
+            siblings().add(directive);
+            spans.put(directive, new Span(text.size() - 1, text.size() - 1));
+            words.clear();
+        }
+    }
+
+    private void brace(Directive brace) {
+        if (brace.keyword().equals("{")) {
+            if (siblings().isEmpty() || open.size() == InputFiles.MAX_DEPTH) {
+                throw brace.refusal("this '{' has no keyword before it, or is nested too deeply");
+            }
+            open.push(siblings().getLast());
+        } else if (open.isEmpty()) {
+            draft.remarks.differs(
+                    brace, "it closes nothing, and keepalived ignores it; look whether a block above ends too early");
+        } else {
+            spans.computeIfPresent(open.pop(), (_, span) -> new Span(span.first(), text.size() - 1));
+        }
+    }
+
+    /** Splits a line, or a script with its arguments. A comment begins with # or ! anywhere outside quotes. */
+    static List<String> words(String line, boolean splitsBraces) {
+        List<String> words = new ArrayList<>();
+        StringBuilder word = new StringBuilder();
+        char quote = 0;
+        for (int i = 0; i < line.length() && (quote != 0 || "#!".indexOf(line.charAt(i)) < 0); i++) {
+            char next = line.charAt(i);
+            boolean isBrace = splitsBraces && (next == '{' || next == '}');
+            if (next == quote || (quote == 0 && (next == '"' || next == '\''))) {
+                quote = quote == 0 ? next : 0;
+            } else if (next == '\\' && quote != 0 && i + 1 < line.length() && line.charAt(i + 1) == quote) {
+                word.append(line.charAt(++i));
+            } else if (quote == 0 && (Character.isWhitespace(next) || isBrace)) {
+                words.add(word.toString());
+                words.add(isBrace ? String.valueOf(next) : "");
+                word.setLength(0);
+            } else {
+                word.append(next);
+            }
+        }
+        words.add(word.toString());
+        words.removeIf(String::isEmpty);
+        return words;
+    }
+}

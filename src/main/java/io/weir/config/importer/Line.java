@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import java.nio.file.Path;
+
+/** A line of an input file, counted from 1. */
+record Line(Path file, int number) {
+
+    @Override
+    public String toString() {
+        return file + ":" + number;
+    }
+}

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import io.weir.model.SniRoute;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Server names of TLS that a rule asks for.
+ *
+ * @param itself whether the domain itself is among them
+ * @param below whether all names that end in a dot and the domain are
+ */
+record NamePattern(String domain, boolean itself, boolean below) {
+
+    static final String ONE_LABEL =
+            "a wildcard of Weir stands for one label: give names with more of them a route of their own";
+
+    static final String TAKEN_AS_END =
+            "it is taken as the end of the name; give names that go on after it a route of their own";
+
+    private static final Pattern PLAIN_REGEX = Pattern.compile(
+            "(?<start>\\^)?(?<any>\\(?\\.[*+]\\)?)?(?<dot>\\\\\\.)?(?<domain>[\\w-]{1,63}(?:\\\\?\\.[\\w-]{1,63}){1,20})\\$?");
+
+    static NamePattern exact(String name) {
+        return new NamePattern(normalised(name), true, false);
+    }
+
+    /** A leading dot leaves the domain itself out. */
+    static NamePattern suffix(String end) {
+        return new NamePattern(normalised(Patterns.without(end, "^\\.")), !end.startsWith("."), true);
+    }
+
+    /** Most regular expressions in such rules only spell a name or its end. */
+    static NamePattern regex(String expression, Consumer<String> difference) {
+        Matcher parts = PLAIN_REGEX.matcher(expression);
+        if (!parts.matches()) {
+            throw new Unsupported(
+                    "Weir routes by whole names and by *.domain, not by regular expressions; list the names");
+        }
+        if (!expression.endsWith("$")) {
+            difference.accept(TAKEN_AS_END);
+        }
+        String name =
+                (parts.group("dot") == null ? "" : ".") + parts.group("domain").replace("\\", "");
+        return parts.group("start") != null && parts.group("any") == null ? exact(name) : suffix(name);
+    }
+
+    private static String normalised(String name) {
+        try {
+            if (!name.contains("*")) {
+                return SniRoute.normalised(name);
+            }
+        } catch (IllegalArgumentException none) {
+            // The advice is the same as for a star.
+        }
+        throw new Unsupported("'" + name
+                + "' is no name that a client sends; write whole names, or the end of names in the program's way");
+    }
+
+    /** The domain, {@code *.domain}, or both. */
+    List<String> keys() {
+        return !below ? List.of(domain) : itself ? List.of(domain, "*." + domain) : List.of("*." + domain);
+    }
+
+    boolean matches(String name) {
+        int rest = name.length() - domain.length();
+        return name.endsWith(domain) && (rest == 0 ? itself : below && name.charAt(rest - 1) == '.');
+    }
+}

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import io.weir.config.importer.Difference.Effect;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** The top of nginx's file and its {@code stream} block, whose body may also stand alone. */
+final class NginxFile {
+
+    private static final Pattern OF_THE_PROCESS = Pattern.compile(
+            "user|worker_.*|pid|error_log|events|load_module|daemon|master_process|env|pcre_jit|lock_file|thread_pool|timer_resolution|working_directory|ssl_engine");
+    /** What a server needs to show nginx's own figures. */
+    private static final Pattern OF_A_STATUS_PAGE = Pattern.compile(
+            "listen|server_name|location|stub_status|vhost_traffic_status.*|check_status|access_log|error_log|allow|deny"
+                    + "|auth_basic.*|satisfy|ssl_.*|default_type|server_tokens|log_not_found|keepalive_timeout|add_header");
+
+    private final Draft draft;
+    private final Remarks remarks;
+    private final List<Directive> top;
+
+    NginxFile(Draft draft, List<Directive> top) {
+        this.draft = draft;
+        this.remarks = draft.remarks;
+        this.top = top;
+    }
+
+    void read() {
+        boolean isBody = top.stream().noneMatch(directive -> directive.keyword().equals("stream"));
+        List<Directive> stream = new ArrayList<>();
+        for (Directive directive : top) {
+            if (directive.keyword().equals("stream")) {
+                stream.addAll(directive.block);
+            } else if (directive.keyword().equals("http")) {
+                http(directive);
+            } else if (directive.keyword().equals("mail")
+                    || directive.all("location").findAny().isPresent()) {
+                remarks.breaks(directive, "Weir reads neither HTTP nor mail; keep nginx running for this block");
+            } else if (OF_THE_PROCESS.matcher(directive.keyword()).matches()) {
+                remarks.meaningless(directive);
+            } else if (isBody) {
+                stream.add(directive);
+            } else {
+                remarks.unknown(directive);
+            }
+        }
+        stream(stream);
+    }
+
+    private void http(Directive http) {
+        http.all("server").filter(NginxFile::isStatusPage).forEach(page -> remarks.affects(page, Effect.OWN_PAGE));
+        if (http.all("server").anyMatch(server -> !isStatusPage(server))) {
+            remarks.breaks(
+                    http,
+                    "Weir does not read HTTP, so these sites are not carried over; keep nginx running for this block");
+        } else if (http.all("include")
+                .anyMatch(include -> !include.wordOr(1, "").endsWith("mime.types"))) {
+            draft.mayHaveSites = true;
+            remarks.differs(
+                    http, "the files that it includes were not read; if they have sites, keep nginx running for them");
+        } else {
+            remarks.meaningless(http);
+        }
+    }
+
+    private static boolean isStatusPage(Directive server) {
+        List<Directive> all = Stream.concat(
+                        server.block.stream(), server.block.stream().flatMap(inner -> inner.block.stream()))
+                .toList();
+        return all.stream().anyMatch(inner -> inner.keyword().contains("_status"))
+                && all.stream()
+                        .allMatch(inner ->
+                                OF_A_STATUS_PAGE.matcher(inner.keyword()).matches()
+                                        || (inner.keyword().equals("return")
+                                                && inner.wordOr(1, "").startsWith("4")));
+    }
+
+    private void stream(List<Directive> body) {
+        NginxUpstreams upstreams = new NginxUpstreams(draft);
+        Map<String, Directive> variables = new HashMap<>();
+        List<Directive> servers = new ArrayList<>();
+        List<Directive> inherited = new ArrayList<>();
+        remarks.each(body, directive -> {
+            switch (directive.keyword()) {
+                case "upstream" -> upstreams.declare(directive);
+                case "map", "geo", "split_clients" ->
+                    variables.put(directive.words.getLast().replace("$", ""), directive);
+                case "server" -> servers.add(directive);
+                default -> inherited.add(directive);
+            }
+        });
+        List<NginxServer> read = new ArrayList<>();
+        Map<Object, List<NginxServer>> sharers = new HashMap<>();
+        remarks.each(servers, block -> {
+            NginxServer server = new NginxServer(draft, block, upstreams, variables);
+            server.read(inherited);
+            read.add(server);
+            server.sockets().forEach((socket, listener) -> {
+                List<NginxServer> all = sharers.computeIfAbsent(socket, _ -> new ArrayList<>());
+                all.add(listener.origin().words.contains("default_server") ? 0 : all.size(), server);
+            });
+        });
+        read.forEach(server -> server.addService(sharers));
+        upstreams
+                .unused()
+                .forEach(upstream ->
+                        remarks.differs(upstream, "it is left out, because nothing that was carried over leads to it"));
+    }
+}

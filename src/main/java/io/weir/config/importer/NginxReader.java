@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/** Splits nginx's files into directives, with those of included files in the place of each {@code include}. */
+final class NginxReader {
+
+    private final Draft draft;
+    /** Relative includes begin at the main file, however deep they stand. */
+    private final Path main;
+
+    NginxReader(Draft draft, Path main) {
+        this.draft = draft;
+        this.main = main;
+    }
+
+    List<Directive> directives(List<String> lines) {
+        List<Directive> directives = new ArrayList<>();
+        new Text(main, lines).block(directives, 0, Optional.empty());
+        return directives;
+    }
+
+    private void include(Directive include, List<Directive> into, int depth, Optional<Directive> owner) {
+        List<Path> files = InputFiles.matching(InputFiles.beside(main, include.word(1), include), include);
+        if (files.isEmpty()
+                && owner.filter(block -> block.keyword().matches("server|geo|map"))
+                        .isPresent()) {
+            draft.remarks.breaks(
+                    include,
+                    "no file on this host matches, and such files may keep clients out; import on the host that has them, or remove this line");
+        } else if (files.isEmpty() && !include.word(1).contains("modules")) {
+            draft.remarks.differs(include, Remarks.NO_MATCH);
+        }
+        files.forEach(file -> new Text(file, draft.files.named(file)).block(into, depth + 1, Optional.empty()));
+    }
+
+    private final class Text {
+
+        private final Path file;
+        private final String text;
+        private int at;
+        private int line = 1;
+        /** Nothing in an http block is carried over, so its files need not be here. */
+        private boolean isInHttp;
+
+        Text(Path file, List<String> lines) {
+            this.file = file;
+            this.text = String.join("\n", lines);
+        }
+
+        /** @param owner the directive whose closing brace ends the block; empty if the end of the file does */
+        void block(List<Directive> into, int depth, Optional<Directive> owner) {
+            if (depth > InputFiles.MAX_DEPTH) {
+                throw refusal("blocks and includes are nested too deeply; does a file include itself?");
+            }
+            while (skipBlanks() && text.charAt(at) != '}') {
+                Directive directive = directive();
+                if (next() == '{') {
+                    body(directive, depth);
+                } else if (directive.keyword().equals("include") && !isInHttp) {
+                    draft.remarks.read(directive, () -> include(directive, into, depth, owner));
+                    continue;
+                }
+                into.add(directive);
+            }
+            if (at == text.length() && owner.isPresent()) {
+                throw owner.get()
+                        .refusal("the file ends before the '}' of this "
+                                + owner.get().keyword());
+            }
+            if (at < text.length() && owner.isEmpty()) {
+                throw refusal("this '}' closes nothing");
+            }
+            at = Math.min(at + 1, text.length());
+        }
+
+        private void body(Directive directive, int depth) {
+            if (directive.keyword().endsWith("_by_lua_block")) {
+                for (int open = 1; open > 0 && at < text.length(); ) {
+                    char next = next();
+                    open += next == '{' ? 1 : next == '}' ? -1 : 0;
+                }
+                return;
+            }
+            boolean wasInHttp = isInHttp;
+            isInHttp |= directive.keyword().equals("http");
+            block(directive.block, depth + 1, Optional.of(directive));
+            isInHttp = wasInHttp;
+        }
+
+        /** Reads up to the semicolon or the opening brace. */
+        private Directive directive() {
+            Line start = new Line(file, line);
+            draft.files.countDirective(start);
+            List<String> words = new ArrayList<>();
+            while (skipBlanks() && ";{}".indexOf(text.charAt(at)) < 0) {
+                words.add(word());
+            }
+            if (words.isEmpty()) {
+                throw refusal("this '" + text.charAt(at) + "' has no directive before it");
+            }
+            if (at == text.length() || text.charAt(at) == '}') {
+                throw new Refusal(start, "'" + words.getFirst() + "' does not end with a ';'");
+            }
+            return new Directive(start, words);
+        }
+
+        private String word() {
+            Line start = new Line(file, line);
+            char quote = text.charAt(at) == '"' || text.charAt(at) == '\'' ? next() : 0;
+            StringBuilder word = new StringBuilder();
+            while (at < text.length() && (quote != 0 ? text.charAt(at) != quote : !endsWord())) {
+                char next = next();
+                int escape = next == '\\' && at < text.length() ? "\"'\\trn".indexOf(text.charAt(at)) : -1;
+                word.append(escape < 0 ? next : "\"'\\\t\r\n".charAt(escape));
+                at += escape < 0 ? 0 : 1;
+            }
+            if (quote != 0 && at++ == text.length()) {
+                throw new Refusal(start, "a quote is not closed");
+            }
+            return word.toString();
+        }
+
+        /** The brace of a variable such as <code>${name}</code> opens no block. */
+        private boolean endsWord() {
+            char next = text.charAt(at);
+            return Character.isWhitespace(next) || next == ';' || (next == '{' && text.charAt(at - 1) != '$');
+        }
+
+        /** Returns whether anything follows. */
+        private boolean skipBlanks() {
+            boolean isComment = false;
+            while (at < text.length()
+                    && (isComment || text.charAt(at) == '#' || Character.isWhitespace(text.charAt(at)))) {
+                char next = next();
+                isComment = next != '\n' && (isComment || next == '#');
+            }
+            return at < text.length();
+        }
+
+        private char next() {
+            line += text.charAt(at) == '\n' ? 1 : 0;
+            return text.charAt(at++);
+        }
+
+        private Refusal refusal(String cause) {
+            return new Refusal(new Line(file, line), cause);
+        }
+    }
+
+    /** A time such as {@code 1h30m} in milliseconds. A bare number is seconds. */
+    static long millis(Directive origin, String time) {
+        if (!time.matches("([0-9]{1,9}(ms|[smhdwMy]) ?){0,7}[0-9]{1,9}(ms|[smhdwMy])?")) {
+            throw origin.refusal("'" + time + "' is no time; the units are ms, s, m, h, d, w, M and y");
+        }
+        Map<String, Long> seconds =
+                Map.of("m", 60L, "h", 3600L, "d", 86_400L, "w", 604_800L, "M", 2_592_000L, "y", 31_536_000L);
+        return Pattern.compile("([0-9]+)([a-zM]*)")
+                .matcher(time)
+                .results()
+                .mapToLong(part -> part.group(2).equals("ms")
+                        ? Long.parseLong(part.group(1))
+                        : 1000
+                                * Math.min(
+                                        Integer.MAX_VALUE,
+                                        Long.parseLong(part.group(1)) * seconds.getOrDefault(part.group(2), 1L)))
+                .sum();
+    }
+}

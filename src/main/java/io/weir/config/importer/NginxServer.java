@@ -1,0 +1,331 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import io.weir.model.Cidr;
+import io.weir.model.IpAddress;
+import io.weir.model.Protocol;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+
+/** A {@code server} block of nginx's stream module, with what it inherits. */
+final class NginxServer {
+
+    private static final Pattern MEANINGLESS = Pattern.compile("""
+            (?x) access_log | error_log | log_format | open_log_file_cache | resolver_timeout | tcp_nodelay | preread_buffer_size | status_zone | (variables|map|server_names)_hash_.* | limit_conn_(zone|log_level|dry_run) | ssl_(?!preread).* | proxy_ssl_.* | set_real_ip_from
+            | proxy_(buffer_size|connect_timeout|next_upstream_timeout|socket_keepalive|half_close|protocol_timeout|session_drop)""");
+    private static final Set<String> SWITCHES =
+            Remarks.keywords("proxy_protocol proxy_next_upstream proxy_ssl ssl_preread");
+
+    private final Draft draft;
+    private final Remarks remarks;
+    private final Directive server;
+    private final NginxUpstreams upstreams;
+    private final NginxVariables variables;
+    private final List<Listener> listeners = new ArrayList<>();
+    private final Map<String, String> options = new LinkedHashMap<>();
+    /** The last directive of each keyword that has one value. */
+    private final Map<String, Directive> values = new HashMap<>();
+    /** The number of the first allow or deny that names each prefix. */
+    private final Map<Cidr, Integer> firstRule = new HashMap<>();
+
+    private final List<Boolean> allows = new ArrayList<>();
+
+    private Routing.Rules rules = _ -> Optional.empty();
+    private boolean isRead;
+
+    NginxServer(Draft draft, Directive server, NginxUpstreams upstreams, Map<String, Directive> definitions) {
+        this.draft = draft;
+        this.remarks = draft.remarks;
+        this.server = server;
+        this.upstreams = upstreams;
+        this.variables = new NginxVariables(remarks, definitions);
+    }
+
+    void read(List<Directive> inherited) {
+        boolean hasOwnRules = server.block.stream().anyMatch(NginxServer::isRule);
+        remarks.each(
+                inherited.stream()
+                        .filter(directive -> !hasOwnRules || !isRule(directive))
+                        .toList(),
+                this::take);
+        remarks.each(server.block, this::take);
+        if (server.all("listen").findAny().isEmpty()) {
+            throw server.refusal("this server has no listen");
+        }
+        if (isOn("proxy_ssl", false)) {
+            remarks.breaks(values.getOrDefault("proxy_ssl", server), Remarks.NO_TLS);
+        }
+        Directive pass = values.get("proxy_pass");
+        if (pass == null) {
+            throw new Unsupported("it is left out, because it has no proxy_pass; leave this service where it is");
+        }
+        remarks.read(pass, () -> pass(pass));
+    }
+
+    private static boolean isRule(Directive directive) {
+        return Patterns.matches(directive.keyword(), "allow|deny");
+    }
+
+    private void take(Directive directive) {
+        String keyword = directive.keyword();
+        if (!Patterns.matches(
+                        keyword,
+                        "listen|set|server_name|health_check|.*log.*|ssl_.*|proxy_(ssl_.*|bind)|resolver|limit_conn.*|match|.*_by_lua.*|js_.*")
+                && directive.words.size() > 2
+                && !Patterns.matches(directive.word(1), "[0-9]+[a-z]+")) {
+            throw directive.refusal("'" + keyword + "' has too many values; is a ';' missing?");
+        }
+        switch (keyword) {
+            case "listen" -> listen(directive);
+            case "allow", "deny" -> rule(directive);
+            case "set" -> variables.set(directive);
+            case "server_name" -> directive.word(1);
+            case "proxy_pass",
+                    "proxy_timeout",
+                    "proxy_next_upstream_tries",
+                    "proxy_bind",
+                    "preread_timeout",
+                    "health_check" -> values.put(keyword, directive);
+            case "resolver" ->
+                remarks.differs(
+                        directive,
+                        "Weir asks the servers of /etc/resolv.conf every 30 s; name these there if they differ");
+            case "proxy_responses", "proxy_requests" ->
+                remarks.differs(
+                        directive,
+                        "datagrams from one address and port keep their server until :udp-timeout-sec has passed");
+            case "limit_conn" ->
+                throw new Unsupported(
+                        "Weir limits the rate of a client's new connections, not their number; set :rate-limits");
+            case "proxy_download_rate", "proxy_upload_rate" -> {
+                if (!directive.word(1).equals("0")) {
+                    throw new Unsupported("Weir does not limit bandwidth; do that on the servers");
+                }
+            }
+            default -> {
+                if (SWITCHES.contains(keyword)) {
+                    if (!Patterns.matches(directive.word(1), "(?i)on|off")) {
+                        throw directive.refusal("'" + keyword + "' is on or off");
+                    }
+                    values.put(keyword, directive);
+                } else if (MEANINGLESS.matcher(keyword).matches()) {
+                    remarks.meaningless(directive);
+                } else {
+                    remarks.unknown(directive);
+                }
+            }
+        }
+    }
+
+    private boolean isOn(String keyword, boolean usually) {
+        return value(keyword)
+                .map(directive -> directive.word(1).equalsIgnoreCase("on"))
+                .orElse(usually);
+    }
+
+    private Optional<Directive> value(String keyword) {
+        return Optional.ofNullable(values.get(keyword));
+    }
+
+    private void listen(Directive listen) {
+        String place = listen.word(1);
+        if (place.startsWith("unix:")) {
+            throw new Unsupported(
+                    "Weir listens on TCP and UDP ports, not on local sockets; leave this listener where it is");
+        }
+        for (String option : listen.from(2)) {
+            if (option.equals("ssl")) {
+                remarks.breaks(listen, Remarks.NO_TLS);
+            } else if (option.equals("proxy_protocol")) {
+                remarks.breaks(
+                        listen,
+                        "Weir passes the PROXY header on unread; let the servers expect it, and set no :proxy-protocol");
+            } else if (!Patterns.matches(
+                    option,
+                    "udp|reuseport|bind|deferred|default_server|(backlog|rcvbuf|sndbuf|fastopen|ipv6only|so_keepalive)=.*")) {
+                throw listen.refusal("'" + option + "' is no option of listen; is a ';' missing?");
+            }
+        }
+        int colon = place.lastIndexOf(':');
+        IpAddress address = Listener.address(listen, place.substring(0, Math.max(colon, 0)));
+        boolean isDual = address.equals(Listener.ANY_V6) && listen.words.contains("ipv6only=off");
+        for (IpAddress one : isDual ? List.of(Listener.ANY_V4, address) : List.of(address)) {
+            listeners.add(new Listener(
+                    listen,
+                    one,
+                    listen.ports(place.substring(colon + 1)),
+                    listen.words.contains("udp") ? Protocol.UDP : Protocol.TCP,
+                    ""));
+        }
+    }
+
+    private void rule(Directive rule) {
+        List<Cidr> prefixes = switch (rule.word(1)) {
+            case "all" -> List.of(new Cidr(Listener.ANY_V4, 0), new Cidr(Listener.ANY_V6, 0));
+            case "unix:" -> List.of();
+            default -> List.of(MatchKeys.prefix(rule, rule.word(1)));
+        };
+        prefixes.forEach(prefix -> firstRule.putIfAbsent(prefix, allows.size()));
+        allows.add(rule.keyword().equals("allow"));
+        variables.matchKeys.prefixes.addAll(prefixes);
+    }
+
+    /** The first rule that names the client decides. */
+    private boolean isAllowed(Connection connection) {
+        return firstRule.isEmpty()
+                || IntStream.rangeClosed(0, connection.clients().prefixLength())
+                        .mapToObj(length ->
+                                firstRule.get(new Cidr(connection.clients().address(), length)))
+                        .filter(Objects::nonNull)
+                        .min(Comparator.naturalOrder())
+                        .map(allows::get)
+                        .orElse(true);
+    }
+
+    private void pass(Directive pass) {
+        Function<Connection, String> destination = variables.template(pass, pass.word(1), isOn("ssl_preread", false));
+        boolean isUdp = listeners.stream().allMatch(listener -> listener.protocol() == Protocol.UDP);
+        NginxUpstreams.Use use = new NginxUpstreams.Use(
+                isUdp,
+                !isOn("proxy_next_upstream", true)
+                        ? 1
+                        : value("proxy_next_upstream_tries")
+                                .map(tries -> tries.number(1))
+                                .orElse(0),
+                value("health_check"));
+        options();
+        rules = connection ->
+                isAllowed(connection) ? upstreams.pool(pass, destination.apply(connection), use) : Optional.empty();
+        isRead = true;
+    }
+
+    /** The addresses and ports on which it listens, each with the directive that names them. */
+    Map<Object, Listener> sockets() {
+        Map<Object, Listener> sockets = new LinkedHashMap<>();
+        listeners.forEach(one -> sockets.put(List.of(one.address(), one.ports(), one.protocol()), one));
+        return sockets;
+    }
+
+    /**
+     * Adds its proxies. Since nginx 1.25.5 servers may share a socket, and its default server passes connections on by their server name.
+     *
+     * @param sharers the servers of each socket, the default one first
+     */
+    void addService(Map<Object, List<NginxServer>> sharers) {
+        if (!isRead) {
+            return;
+        }
+        Map<Listener, List<NginxServer>> own = new LinkedHashMap<>();
+        sockets().forEach((socket, listener) -> {
+            List<NginxServer> all = sharers.getOrDefault(socket, List.of(this));
+            if (all.getFirst() == this) {
+                own.put(listener, all);
+            }
+        });
+        if (own.size() == listeners.size() && own.values().stream().allMatch(all -> all.size() == 1)) {
+            server.all("server_name").forEach(remarks::meaningless);
+        }
+        Directive pass = value("proxy_pass").orElseThrow();
+        String name = upstreams.has(pass.word(1)) || listeners.isEmpty()
+                ? pass.word(1)
+                : "port-" + listeners.getFirst().ports();
+        draft.add(
+                server,
+                name,
+                List.copyOf(own.keySet()),
+                listener -> routing(listener, Objects.requireNonNull(own.get(listener)), pass),
+                options,
+                Map.of());
+    }
+
+    private Routing routing(Listener listener, List<NginxServer> all, Directive pass) {
+        Consumer<String> loss = text -> remarks.breaks(pass, text);
+        if (all.size() == 1) {
+            return Routing.of(listener, variables.matchKeys, rules, loss);
+        }
+        MatchKeys keys = new MatchKeys();
+        List<Map.Entry<NamePattern, NginxServer>> byName = new ArrayList<>();
+        for (NginxServer other : all) {
+            keys.addAll(other.variables.matchKeys);
+            if (other != this && other.server.all("server_name").findAny().isEmpty()) {
+                remarks.breaks(
+                        other.server,
+                        "no client gets to it, because another server has its port; give it a server_name, or remove it");
+            } else if (other != this && !isOn("ssl_preread", false)) {
+                remarks.breaks(
+                        other.server,
+                        "no client gets to it, because the default server of its port lacks 'ssl_preread on'; add that");
+            } else {
+                other.names().forEach(pattern -> byName.add(Map.entry(pattern, other)));
+            }
+            if (!other.options.equals(options)) {
+                remarks.breaks(
+                        other.server,
+                        "it becomes a route, which has the timeouts, source and PROXY protocol of its port's default server; make them the same");
+            }
+        }
+        byName.forEach(named -> keys.add(named.getKey()));
+        // An exact name wins, and then the longest wildcard.
+        byName.sort(Comparator.comparingInt(
+                named -> named.getKey().below() ? -named.getKey().domain().length() : Integer.MIN_VALUE));
+        RuleList<NginxServer> servers = new RuleList<>();
+        byName.forEach(named -> servers.add(Condition.of(named.getKey()), named.getValue()));
+        // nginx applies the default server's access rules before it reads the hello.
+        return Routing.of(
+                listener,
+                keys,
+                connection -> servers.first(connection)
+                        .orElse(this)
+                        .rules
+                        .poolOf(connection)
+                        .filter(_ -> isAllowed(connection)),
+                loss);
+    }
+
+    private List<NamePattern> names() {
+        List<NamePattern> names = new ArrayList<>();
+        server.all("server_name")
+                .forEach(line -> line.from(1).stream()
+                        .filter(text -> !text.matches("_?"))
+                        .forEach(text -> remarks.read(line, () -> names.add(variables.pattern(line, text, true)))));
+        return names;
+    }
+
+    private void options() {
+        value("proxy_bind")
+                .filter(bind -> !bind.word(1).equals("off"))
+                .ifPresent(bind -> remarks.read(bind, () -> {
+                    if (bind.word(1).startsWith("$remote_addr")) {
+                        options.put("mode", ":nat");
+                    } else if (bind.word(1).contains("$")) {
+                        throw new Unsupported("the source address is computed; write it as :source-addresses");
+                    } else {
+                        options.put(
+                                "source-addresses",
+                                Forms.strings(List.of(bind.address(bind.word(1).replaceFirst("^([0-9.]+):.*", "$1")))));
+                    }
+                }));
+        if (isOn("proxy_protocol", false)) {
+            options.put("proxy-protocol", ":v1");
+        }
+        value("preread_timeout")
+                .ifPresent(timeout -> options.put(
+                        "hello-timeout-ms",
+                        String.valueOf(Math.clamp(NginxReader.millis(timeout, timeout.word(1)), 100, 300_000))));
+        value("proxy_timeout")
+                .ifPresent(timeout -> listeners.forEach(listener -> options.put(
+                        listener.protocol() == Protocol.UDP ? "udp-timeout-sec" : "connection-timeout-sec",
+                        Draft.seconds(NginxReader.millis(timeout, String.join(" ", timeout.from(1)))))));
+    }
+}

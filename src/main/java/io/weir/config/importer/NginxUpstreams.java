@@ -1,0 +1,239 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import io.weir.config.importer.Difference.Effect;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** The {@code upstream} blocks of nginx, and the single servers that {@code proxy_pass} names. */
+final class NginxUpstreams {
+
+    /**
+     * What a server block adds to its pool.
+     *
+     * @param tries on how many servers a connection is tried; 0 for all
+     */
+    record Use(boolean isUdp, int tries, Optional<Directive> healthCheck) {}
+
+    private final Draft draft;
+    private final Remarks remarks;
+    private final Map<String, Directive> declared = new LinkedHashMap<>();
+    private final Set<Directive> used = new HashSet<>();
+    private final Map<List<Object>, Pool> pools = new HashMap<>();
+
+    NginxUpstreams(Draft draft) {
+        this.draft = draft;
+        this.remarks = draft.remarks;
+    }
+
+    void declare(Directive upstream) {
+        if (declared.putIfAbsent(upstream.word(1), upstream) != null) {
+            throw upstream.refusal("there is another upstream '" + upstream.word(1) + "' above");
+        }
+    }
+
+    boolean has(String name) {
+        return declared.containsKey(name);
+    }
+
+    Stream<Directive> unused() {
+        return declared.values().stream().filter(upstream -> !used.contains(upstream));
+    }
+
+    /** Empty if nginx would close the connection. */
+    Optional<Pool> pool(Directive pass, String destination, Use use) {
+        if (destination.isEmpty() || (pass.word(1).contains("$") && !has(destination) && !destination.contains(":"))) {
+            return Optional.empty();
+        }
+        return Optional.of(pools.computeIfAbsent(List.of(destination, use), _ -> {
+            Directive upstream = declared.get(destination);
+            Pool pool = new Pool(Objects.requireNonNullElse(upstream, pass));
+            pool.options.put("mode", ":full-nat");
+            if (upstream == null) {
+                remarks.read(pass, () -> pool.servers.add(server(pass, destination)));
+                // nginx looks up a computed name for each connection, and not when it starts.
+                pool.servers.forEach(server ->
+                        server.isOptional = server.isNamed() && pass.word(1).contains("$"));
+            } else {
+                used.add(upstream);
+                read(upstream, pool, use);
+            }
+            return pool;
+        }));
+    }
+
+    private static Server server(Directive origin, String place) {
+        if (place.startsWith("unix:")) {
+            throw new Unsupported("Weir sends to IP addresses, not to local sockets; let the server listen on a port");
+        }
+        if (Patterns.matches(place, "https?://.*")) {
+            throw new Unsupported(Remarks.NO_HTTP);
+        }
+        if (place.contains("$")) {
+            throw origin.refusal("nginx expands no variable in '" + place
+                    + "'; if this file is a template, import what envsubst makes of it");
+        }
+        int colon = place.lastIndexOf(':');
+        if (colon < 0) {
+            throw origin.refusal("'" + place + "' has no port, and there is no upstream of that name");
+        }
+        Server server = new Server(origin);
+        server.setHost(place.substring(0, colon));
+        server.port = origin.port(place.substring(colon + 1));
+        return server;
+    }
+
+    private void read(Directive upstream, Pool pool, Use use) {
+        if (upstream.all("server").findAny().isEmpty()
+                && upstream.block.stream().noneMatch(inner -> Patterns.matches(inner.keyword(), "state|.*_by_lua.*"))) {
+            remarks.refused(upstream.refusal("this upstream has no server"));
+        }
+        pool.options.put("algorithm", ":round-robin");
+        Set<String> breakers = new LinkedHashSet<>();
+        remarks.each(upstream.block, directive -> {
+            switch (directive.keyword()) {
+                case "server" -> pool.servers.add(member(directive, breakers));
+                case "least_conn" -> pool.options.put("algorithm", ":least-connections");
+                case "least_time" -> {
+                    pool.options.put("algorithm", ":least-connections");
+                    remarks.differs(directive, "Weir counts connections, and does not measure the servers' times");
+                }
+                case "random" ->
+                    pool.options.put("algorithm", directive.words.size() > 1 ? ":least-connections" : ":maglev");
+                case "hash" -> hash(directive, pool);
+                case "zone", "resolver_timeout" -> remarks.meaningless(directive);
+                case "check" -> {}
+                default -> remarks.unknown(directive);
+            }
+        });
+        upstream.all("check")
+                .findFirst()
+                .or(use::healthCheck)
+                .ifPresent(check -> remarks.read(check, () -> check(check, pool, use)));
+        if (pool.servers.size() > 1) {
+            failover(pool, use, breakers);
+        } else if (pool.servers.stream().noneMatch(Server::isNamed)) {
+            pool.options.keySet().retainAll(Set.of("mode"));
+        }
+    }
+
+    private static void hash(Directive hash, Pool pool) {
+        String key = hash.word(1).replaceAll("[{}]", "");
+        if (key.contains("$remote_port")) {
+            pool.options.put("algorithm", ":maglev");
+        } else if (Patterns.matches(key, "\\$(binary_)?remote_addr")) {
+            pool.options.remove("algorithm");
+            pool.options.put("session-persistence", "true");
+        } else {
+            throw new Unsupported(
+                    "Weir hashes only the client's address; set :session-persistence true if that will do");
+        }
+    }
+
+    /** @param breakers gets the circuit breaker that stands for this server's max_fails and fail_timeout */
+    private Server member(Directive line, Set<String> breakers) {
+        Server server = server(line, line.word(1));
+        int maxFails = 1;
+        long failTimeout = 10_000;
+        for (String parameter : line.from(2)) {
+            String value = parameter.substring(parameter.indexOf('=') + 1);
+            switch (parameter.replaceFirst("=.*", "=")) {
+                case "weight=" -> server.weight = line.number(value);
+                case "max_conns=" -> server.maxConnections = line.number(value);
+                case "max_fails=" -> maxFails = line.number(value);
+                case "fail_timeout=" -> failTimeout = NginxReader.millis(line, value);
+                case "slow_start=" -> draft.slowStart(line, NginxReader.millis(line, value));
+                case "backup" -> server.isBackup = true;
+                case "resolve" -> server.isOptional = server.isNamed();
+                case "down" -> {}
+                default -> throw line.refusal("'" + parameter + "' is no parameter of a server; is a ';' missing?");
+            }
+        }
+        if (line.words.contains("down")) {
+            server.weight = 0;
+        }
+        long window = Math.clamp(failTimeout, 1000, 3_600_000);
+        breakers.add(
+                maxFails == 0 || failTimeout == 0
+                        ? ""
+                        : "{:enabled true :error-threshold %d :min-requests 1 :error-rate-threshold 0.01\n%s:window-size-ms %d :reset-timeout-ms %d}"
+                                .formatted(
+                                        Math.min(maxFails, 1_000_000),
+                                        " ".repeat("   :circuit-breaker {".length()),
+                                        window,
+                                        window));
+        return server;
+    }
+
+    /** nginx learns of a dead server from its clients' connections, and takes those to the next one. */
+    private void failover(Pool pool, Use use, Set<String> breakers) {
+        int retries = Math.min((use.tries() == 0 ? pool.servers.size() : use.tries()) - 1, Pool.MAX_RETRIES);
+        boolean hasBackups = pool.servers.stream().anyMatch(server -> server.isBackup);
+        if (use.isUdp()) {
+            remarks.differs(
+                    pool.origin,
+                    Effect.SERVER_DOWN,
+                    "datagrams leave a dead server only when a check fails; give the proxy a :health-check of :type :dns, :udp or :ping");
+        } else {
+            if (retries > 0) {
+                pool.options.put("retries", String.valueOf(retries));
+            }
+            breakers.stream()
+                    .findFirst()
+                    .filter(breaker -> !breaker.isEmpty())
+                    .ifPresent(breaker -> pool.options.put("circuit-breaker", breaker));
+            if (breakers.size() > 1) {
+                remarks.differs(pool.origin, "all servers have the max_fails and fail_timeout of the first");
+            }
+        }
+        if (hasBackups) {
+            pool.options.put("use-backups", ":all");
+        }
+        if (hasBackups && pool.servers.getFirst().check.isEmpty()) {
+            remarks.differs(
+                    pool.origin,
+                    "a backup serves once the others are known to have failed, so Weir checks them each second");
+            setCheck(pool, Map.of("type", use.isUdp() ? ":udp" : ":tcp"), draft.timing(pool.origin, 1000, 1000, 1, 1));
+        }
+    }
+
+    /** Reads the health_check of nginx Plus, and the check of the module that Tengine made known, whose times are milliseconds. */
+    private void check(Directive check, Pool pool, Use use) {
+        boolean isPlus = check.keyword().equals("health_check");
+        Map<String, String> given = new HashMap<>();
+        check.from(1).forEach(word -> given.put(Patterns.without(word, "=.*"), word.substring(word.indexOf('=') + 1)));
+        String type = given.getOrDefault("type", use.isUdp() ? "udp" : "tcp");
+        if (given.containsKey("match") || !Patterns.matches(type, "tcp|udp")) {
+            remarks.breaks(
+                    check, "only the connection is checked; write what is sent and expected into the :health-check");
+        }
+        Map<String, String> keys = new LinkedHashMap<>(Map.of("type", type.equals("udp") ? ":udp" : ":tcp"));
+        Optional.ofNullable(given.get("port")).ifPresent(port -> keys.put("port", String.valueOf(check.port(port))));
+        long interval = isPlus
+                ? NginxReader.millis(check, given.getOrDefault("interval", "5"))
+                : check.number(given.getOrDefault("interval", "30000"));
+        setCheck(
+                pool,
+                keys,
+                draft.timing(
+                        check,
+                        interval,
+                        isPlus ? Math.min(interval, 5000) : check.number(given.getOrDefault("timeout", "1000")),
+                        check.number(isPlus ? given.getOrDefault("passes", "1") : given.getOrDefault("rise", "2")),
+                        check.number(isPlus ? given.getOrDefault("fails", "1") : given.getOrDefault("fall", "5"))));
+    }
+
+    private static void setCheck(Pool pool, Map<String, String> keys, Map<String, String> timing) {
+        Map<String, String> check = new LinkedHashMap<>(keys);
+        check.putAll(timing);
+        pool.servers.forEach(server -> server.check = check);
+    }
+}

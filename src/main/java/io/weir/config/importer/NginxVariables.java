@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import io.weir.config.importer.Difference.Effect;
+import io.weir.model.Cidr;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** The variables by which one server of nginx chooses its upstream, as functions of a connection. */
+final class NginxVariables {
+
+    private static final Pattern VARIABLE = Pattern.compile("\\$(?:\\{(\\w+)}|(\\w+))");
+    private static final String SERVER_NAME = "ssl_preread_server_name";
+
+    final MatchKeys matchKeys = new MatchKeys();
+
+    private final Remarks remarks;
+    private final Map<String, Directive> definitions;
+    private final Map<String, Directive> assigned = new HashMap<>();
+    private final Map<String, Function<Connection, String>> understood = new HashMap<>();
+    private final Set<String> underWay = new HashSet<>();
+    private boolean readsHello;
+
+    /** @param definitions the blocks that define a variable, by its name */
+    NginxVariables(Remarks remarks, Map<String, Directive> definitions) {
+        this.remarks = remarks;
+        this.definitions = definitions;
+    }
+
+    void set(Directive set) {
+        assigned.put(set.word(1).replace("$", ""), set);
+    }
+
+    /** @param withHello whether ssl_preread is on; otherwise every server name is empty */
+    Function<Connection, String> template(Directive origin, String text, boolean withHello) {
+        readsHello = withHello;
+        return template(origin, text);
+    }
+
+    private Function<Connection, String> template(Directive origin, String text) {
+        List<Function<Connection, String>> parts = new ArrayList<>();
+        Matcher variable = VARIABLE.matcher(text);
+        int at = 0;
+        while (variable.find()) {
+            String before = text.substring(at, variable.start());
+            parts.add(_ -> before);
+            parts.add(variable(origin, Objects.requireNonNullElse(variable.group(1), variable.group(2))));
+            at = variable.end();
+        }
+        String rest = text.substring(at);
+        return parts.isEmpty()
+                ? _ -> rest
+                : connection -> {
+                    StringBuilder value = new StringBuilder();
+                    parts.forEach(part -> value.append(part.apply(connection)));
+                    return value.append(rest).toString();
+                };
+    }
+
+    private Function<Connection, String> variable(Directive origin, String name) {
+        Directive definition = assigned.getOrDefault(name, definitions.get(name));
+        if (definition == null) {
+            return switch (name) {
+                case "server_port" -> connection -> String.valueOf(connection.port());
+                case "server_addr" -> connection -> connection.vip().toString();
+                case "protocol" ->
+                    connection -> connection.listener().protocol().name();
+                default ->
+                    throw new Unsupported(
+                            "Weir chooses among fixed servers by the client's address, the listener and the server name of TLS, and cannot use $"
+                                    + name + " in this way; list the routes");
+            };
+        }
+        if (!understood.containsKey(name)) {
+            if (!underWay.add(name) || underWay.size() > 8) {
+                throw origin.refusal("$" + name + " is defined by itself, or by too long a chain of variables");
+            }
+            try {
+                understood.put(
+                        name,
+                        switch (definition.keyword()) {
+                            case "set" -> template(definition, definition.word(2));
+                            case "geo" -> geo(definition);
+                            case "map" -> map(definition);
+                            default ->
+                                throw new Unsupported("$" + name
+                                        + " splits the clients; write its servers into one upstream with weights");
+                        });
+            } finally {
+                underWay.remove(name);
+            }
+        }
+        return Objects.requireNonNull(understood.get(name));
+    }
+
+    private Function<Connection, String> geo(Directive geo) {
+        if (geo.words.size() > 2 && !geo.word(1).equals("$remote_addr")) {
+            throw new Unsupported(
+                    "geo asks for " + geo.word(1) + ", and Weir knows only the client's address; list the routes");
+        }
+        Map<Cidr, String> values = new HashMap<>();
+        remarks.each(geo.block, entry -> {
+            if (entry.keyword().equals("default")) {
+                Stream.of(Listener.ANY_V4, Listener.ANY_V6)
+                        .forEach(all -> values.putIfAbsent(new Cidr(all, 0), entry.word(1)));
+            } else if (Patterns.matches(entry.keyword(), "ranges|delete|.*-.*")) {
+                throw new Unsupported("Weir takes prefixes of clients, not ranges; write them so");
+            } else {
+                Cidr prefix = MatchKeys.prefix(entry, entry.keyword());
+                values.put(prefix, entry.word(1));
+                matchKeys.prefixes.add(prefix);
+            }
+        });
+        return connection -> connection.within(values.keySet()).map(values::get).orElse("");
+    }
+
+    private Function<Connection, String> map(Directive map) {
+        map.word(2);
+        boolean isByName = map.word(1).equals("$" + SERVER_NAME);
+        boolean isByClient = map.word(1).equals("$remote_addr");
+        Function<Connection, String> key = isByName
+                ? connection -> readsHello ? connection.name() : ""
+                : isByClient ? connection -> connection.clients().toString() : template(map, map.word(1));
+        boolean hasWildcards = map.all("hostnames").findAny().isPresent();
+        Map<String, Function<Connection, String>> exact = new HashMap<>();
+        // The longest wildcard wins, and after those the first regular expression.
+        RuleList<Function<Connection, String>> patterns = new RuleList<>();
+        List<Directive> entries = map.block.stream()
+                .filter(entry -> !Patterns.matches(entry.keyword(), "hostnames|volatile"))
+                .sorted(Comparator.comparingInt(entry -> Patterns.matches(entry.keyword(), "\\*?\\..*")
+                        ? -entry.keyword().length()
+                        : 0))
+                .toList();
+        remarks.each(entries, entry -> {
+            String text = entry.keyword();
+            Function<Connection, String> value = template(entry, entry.word(1));
+            if (text.equals("default") || text.isEmpty() || (!isByName && !isByClient && !text.startsWith("~"))) {
+                exact.put(text.toLowerCase(Locale.ROOT), value);
+            } else if (isByName) {
+                NamePattern pattern = pattern(entry, text, hasWildcards);
+                matchKeys.add(pattern);
+                if (pattern.below()) {
+                    patterns.add(Condition.of(pattern), value);
+                } else {
+                    exact.putIfAbsent(pattern.domain(), value);
+                }
+            } else if (text.startsWith("~")) {
+                throw new Unsupported(
+                        "Weir matches no regular expressions; list the values, or for clients write a geo block");
+            } else {
+                Cidr client = Cidr.of(entry.address(text));
+                matchKeys.prefixes.add(client);
+                exact.put(client.toString(), value);
+            }
+        });
+        return connection -> {
+            String value = key.apply(connection).toLowerCase(Locale.ROOT);
+            return Optional.ofNullable(exact.get(value))
+                    .or(() -> patterns.first(connection).filter(_ -> !value.isEmpty()))
+                    .orElse(exact.getOrDefault("default", _ -> ""))
+                    .apply(connection);
+        };
+    }
+
+    NamePattern pattern(Directive entry, String text, boolean hasWildcards) {
+        NamePattern pattern = text.startsWith("~")
+                ? NamePattern.regex(
+                        text.replaceFirst("^~\\*?", ""), why -> remarks.differs(entry, Effect.LONGER_NAMES, why))
+                : hasWildcards && Patterns.matches(text, "\\*?\\..*")
+                        ? NamePattern.suffix(text.substring(1))
+                        : NamePattern.exact(text);
+        if (pattern.below()) {
+            remarks.differs(entry, Effect.LONGER_NAMES, NamePattern.ONE_LABEL);
+        }
+        return pattern;
+    }
+}

@@ -1,0 +1,392 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import io.weir.config.importer.Difference.Effect;
+import io.weir.model.Cidr;
+import io.weir.model.IpAddress;
+import io.weir.model.PortRange;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The text of one proxy, as a person would write it: what is the default, or the same for all targets, is not repeated. */
+final class ProxyText {
+
+    private static final List<String> ORDER = List.of(
+            "mode",
+            "encapsulation",
+            "gue-port",
+            "source-addresses",
+            "proxy-protocol",
+            "algorithm",
+            "session-persistence");
+    /** The keys on which the servers depend. Others only change how the load is spread. */
+    private static final Set<String> VITAL = Set.of("mode", "source-addresses", "proxy-protocol", "on-unhealthy");
+
+    private static final List<String> TIMING =
+            List.of("interval-ms", "timeout-ms", "healthy-threshold", "unhealthy-threshold");
+    private static final int WIDTH = 100;
+    private static final String INDENT = "\n   ";
+
+    private final Draft.Service service;
+    private final Routing routing;
+    private final List<Pool> pools;
+    private final Remarks remarks;
+    private final List<PortRange> ports;
+    private final Map<String, String> commonCheck;
+    private final boolean isChecked;
+
+    ProxyText(Draft.Service service, Remarks remarks) {
+        this.service = service;
+        this.routing = service.routing();
+        this.pools = routing.pools();
+        this.remarks = remarks;
+        this.ports =
+                service.listeners().stream().map(Listener::ports).distinct().toList();
+        List<Map<String, String>> checks = pools.stream()
+                .flatMap(pool -> pool.servers.stream())
+                .map(server -> server.check)
+                .filter(check -> !check.isEmpty())
+                .distinct()
+                .toList();
+        this.isChecked = !checks.isEmpty();
+        this.commonCheck = isChecked ? common(checks) : Map.of();
+    }
+
+    /**
+     * The keys that all checks share, which the proxy can then hold. A target's check that names its type inherits no dialogue from the proxy,
+     * and the timeout is only valid beside its interval, so such keys move only together.
+     */
+    private static Map<String, String> common(List<Map<String, String>> checks) {
+        Map<String, String> common = new LinkedHashMap<>(checks.getFirst());
+        checks.forEach(check -> common.entrySet().retainAll(check.entrySet()));
+        if (!common.containsKey("type")
+                || checks.stream()
+                        .anyMatch(check -> Stream.of("command", "send", "expect", "steps")
+                                .anyMatch(key -> check.containsKey(key) && !common.containsKey(key)))) {
+            common.keySet().retainAll(TIMING);
+        }
+        if (!common.keySet().containsAll(TIMING.subList(0, 2))) {
+            common.keySet().removeAll(Set.copyOf(TIMING.subList(0, 2)));
+        }
+        return common;
+    }
+
+    String text() {
+        Map<String, String> keys = new LinkedHashMap<>();
+        keys.put("name", Forms.string(service.name()));
+        Map<String, String> options = options();
+        String mode = options.getOrDefault("mode", "");
+        if (servesLocalClients(mode)) {
+            keys.put("local-clients", "true");
+        }
+        keys.put("listen", listen());
+        keys.putAll(options);
+        if (mode.equals(":full-nat")) {
+            remarkServersOnThisHost();
+        }
+        clients("allow", routing.allow(), keys);
+        clients("deny", denied(), keys);
+        if (routing.needsHello()) {
+            keys.put("when-no-name", ":reject");
+        }
+        if (routing.byName().isEmpty()) {
+            keys.remove("hello-timeout-ms");
+        }
+        // The other programs refuse clients while no server is up, whereas Weir's default is to try the failed ones.
+        if (isChecked
+                || routing.defaultPool().isEmpty()
+                || Stream.of(routing.bySource(), routing.byName())
+                        .anyMatch(routes -> routes.containsValue(Optional.<Pool>empty()))) {
+            keys.put("when-no-target", ":reject");
+        }
+        if (isChecked) {
+            keys.put("health-check", check(commonCheck));
+        }
+        routes("sni-routes", "sni-hostname", routing.byName(), keys);
+        routes("source-routes", "source", routing.bySource(), keys);
+        keys.put("default-target", targets(routing.defaultPool(), INDENT + " ".repeat(":default-target [".length())));
+        return keys.entrySet().stream()
+                .map(key -> ":" + key.getKey() + (key.getValue().startsWith("\n") ? "" : " ") + key.getValue())
+                .collect(Collectors.joining(INDENT, "{", "}"));
+    }
+
+    /** A socket serves the programs of its own host, and so does IPVS in NAT. A listener on lo needs no key for that. */
+    private boolean servesLocalClients(String mode) {
+        Listener first = service.listeners().getFirst();
+        if (first.address().isLoopback() || first.device().equals("lo") || mode.equals(":dsr")) {
+            return false;
+        }
+        if (first.address().isUnspecified() && !first.device().isEmpty()) {
+            remarks.differs(
+                    first.origin(),
+                    Effect.LOCAL_CLIENTS,
+                    "programs on this host are not served; :local-clients true serves them, but also at 127.0.0.1");
+            return false;
+        }
+        return true;
+    }
+
+    private void remarkServersOnThisHost() {
+        Set<IpAddress> own = service.listeners().stream().map(Listener::address).collect(Collectors.toSet());
+        pools.stream()
+                .flatMap(pool -> pool.servers.stream())
+                .filter(server -> !server.isNamed())
+                .filter(server ->
+                        IpAddress.parse(server.host).isLoopback() || own.contains(IpAddress.parse(server.host)))
+                .forEach(
+                        server -> remarks.differs(
+                                server.origin,
+                                Effect.CLIENT_ADDRESS,
+                                "a server on this host sees the client's address, and no longer one of this host; change its access rules and trusted proxies if they rely on that"));
+    }
+
+    private String listen() {
+        Map<String, String> keys = new LinkedHashMap<>();
+        Listener first = service.listeners().getFirst();
+        List<IpAddress> addresses =
+                service.listeners().stream().map(Listener::address).distinct().toList();
+        String device = first.address().isLoopback() ? "lo" : first.device();
+        if (!device.isEmpty()) {
+            keys.put("interfaces", Forms.strings(List.of(device)));
+        }
+        if (first.address().isUnspecified()) {
+            keys.put("address", ":local");
+        } else if (addresses.size() == 1) {
+            keys.put("address", Forms.string(first.address().toString()));
+        } else {
+            keys.put("addresses", Forms.strings(addresses));
+        }
+        keys.put(
+                ports.size() == 1 ? "port" : "ports",
+                ports.size() == 1 ? Forms.range(first.ports().toString()) : Forms.ranges(ports));
+        keys.put(
+                "protocols",
+                service.listeners().stream()
+                        .map(Listener::protocol)
+                        .distinct()
+                        .sorted()
+                        .map(protocol -> ":" + protocol.name().toLowerCase(Locale.ROOT))
+                        .collect(Collectors.joining(" ", "[", "]")));
+        return Forms.map(keys);
+    }
+
+    /** Weir's {@code :local} has both families. A client of the family that the original never saw would get past the denied ones. */
+    private List<Cidr> denied() {
+        List<Cidr> denied = routing.deny();
+        Listener first = service.listeners().getFirst();
+        boolean isV4 = first.address().equals(Listener.ANY_V4);
+        Cidr others = new Cidr(isV4 ? Listener.ANY_V6 : Listener.ANY_V4, 0);
+        IpAddress.Family family = others.address().family();
+        if (denied.contains(others)
+                || !first.address().isUnspecified()
+                || !service.listeners().stream().allMatch(one -> one.address().equals(first.address()))
+                || pools.stream().flatMap(pool -> pool.servers.stream()).noneMatch(server -> server.mayServe(family))) {
+            return denied;
+        }
+        String text = "Weir also takes this port on the host's " + (isV4 ? "IPv6" : "IPv4")
+                + " addresses, for servers that have one; name the :address, or add " + others + " to :deny";
+        if (denied.isEmpty()) {
+            remarks.differs(first.origin(), Effect.clientsOf(family), text);
+        } else if (service.files().containsValue(Set.copyOf(denied))) {
+            remarks.breaks(first.origin(), text);
+        } else {
+            return Stream.concat(denied.stream(), Stream.of(others)).toList();
+        }
+        return denied;
+    }
+
+    /** Weir has most keys once for a proxy, where the other programs have them for each pool. */
+    private Map<String, String> options() {
+        Pool leading = routing.defaultPool()
+                .filter(pool -> pool.servers.size() > 1)
+                .orElseGet(() -> Collections.max(pools, Comparator.comparingInt(pool -> pool.servers.size())));
+        Map<String, String> options = new LinkedHashMap<>();
+        ORDER.stream().filter(leading.options::containsKey).forEach(key -> options.put(key, leading.options.get(key)));
+        options.putAll(leading.options);
+        options.putAll(service.options());
+        for (Pool pool : pools) {
+            Stream.concat(pool.options.keySet().stream(), leading.options.keySet().stream())
+                    .filter(key -> !Objects.equals(pool.options.get(key), leading.options.get(key)))
+                    .forEach(key -> conflict(pool, key, leading));
+        }
+        if (!routing.byName().isEmpty() && isStored(leading)) {
+            remarks.differs(
+                    leading.origin,
+                    "with routes by server name a client's server is computed, not stored, so some clients move when servers change");
+        }
+        // Computed persistence on a proxy applies only to its default group, because each route has its own key.
+        if (!isStored(leading) || !routing.byName().isEmpty()) {
+            options.compute(
+                    "session-persistence",
+                    (_, _) -> routing.defaultPool().filter(this::isComputed).isPresent() ? "true" : null);
+        }
+        return options;
+    }
+
+    private void conflict(Pool pool, String key, Pool leading) {
+        String text = "one proxy has one :" + key + ", and takes that of line " + leading.origin.line.number();
+        boolean isPersistence = key.equals("session-persistence");
+        if (VITAL.contains(key)) {
+            remarks.breaks(pool.origin, text + "; make them alike, or give these servers a listener of their own");
+        } else if (pool.servers.size() > 1 && (!isPersistence || isStored(pool) || isStored(leading))) {
+            remarks.differs(pool.origin, text);
+        }
+    }
+
+    private static boolean isStored(Pool pool) {
+        return pool.options.getOrDefault("session-persistence", "").startsWith("{");
+    }
+
+    private boolean isComputed(Pool pool) {
+        return pool.options.containsKey("session-persistence");
+    }
+
+    /** A list that is one file's stays in that file, because something may keep it up to date. */
+    private void clients(String key, List<Cidr> prefixes, Map<String, String> keys) {
+        if (prefixes.isEmpty()) {
+            return;
+        }
+        Optional<Path> file = service.files().entrySet().stream()
+                .filter(list -> list.getValue().equals(Set.copyOf(prefixes)))
+                .map(Map.Entry::getKey)
+                .findFirst();
+        List<String> texts =
+                prefixes.stream().map(prefix -> Forms.string(text(prefix))).toList();
+        keys.put(
+                key,
+                file.map(path -> "{:file " + Forms.string(path.toAbsolutePath().toString()) + "}")
+                        .orElseGet(() -> vector(texts, INDENT + " ".repeat(key.length() + 3))));
+    }
+
+    private static String text(Object match) {
+        return match instanceof Cidr prefix && prefix.equals(Cidr.of(prefix.address()))
+                ? prefix.address().toString()
+                : match.toString();
+    }
+
+    private void routes(String key, String matchKey, Map<?, Optional<Pool>> routes, Map<String, String> keys) {
+        List<String> texts = new ArrayList<>();
+        routes.forEach((match, pool) -> texts.add("{:" + matchKey + " " + Forms.string(text(match))
+                + (pool.filter(this::isComputed).isPresent() ? " :session-persistence true" : "")
+                + INDENT + "  :targets " + targets(pool, INDENT + " ".repeat("  :targets [".length())) + "}"));
+        if (!texts.isEmpty()) {
+            keys.put(key, INDENT + "[" + String.join(INDENT + " ", texts) + "]");
+        }
+    }
+
+    private static String check(Map<String, String> keys) {
+        String text = Forms.map(keys);
+        int timing = text.lastIndexOf(" :interval-ms ");
+        return text.length() < WIDTH || timing < 0
+                ? text
+                : text.substring(0, timing)
+                        + INDENT
+                        + " ".repeat(":health-check".length() + 1)
+                        + text.substring(timing);
+    }
+
+    private static String vector(List<String> items, String lineBreak) {
+        boolean fits = lineBreak.length()
+                        + items.stream().mapToInt(item -> item.length() + 1).sum()
+                < WIDTH;
+        return "["
+                + String.join(fits && items.stream().noneMatch(item -> item.startsWith("{")) ? " " : lineBreak, items)
+                + "]";
+    }
+
+    private String targets(Optional<Pool> pool, String lineBreak) {
+        if (pool.isEmpty()) {
+            // A group cannot be empty.
+            Map<String, String> keys = address(pools.getFirst().servers.getFirst());
+            keys.put("weight", "0");
+            return "; These clients are refused, because the target has no weight."
+                    + lineBreak.substring(0, lineBreak.length() - 1) + "[" + Forms.map(keys) + "]";
+        }
+        Map<String, Server> servers = new LinkedHashMap<>();
+        Map<Server, Integer> weights = new HashMap<>();
+        for (Server server : pool.get().servers) {
+            Server first = servers.computeIfAbsent(server.endpoint(port(server)), _ -> server);
+            if (first != server) {
+                remarks.differs(
+                        server.origin,
+                        "line " + first.origin.line.number()
+                                + " has this server too; they are one target with the options of the first");
+            }
+            weights.merge(first, first.isBackup == server.isBackup ? server.weight : 0, Integer::sum);
+        }
+        boolean isWeighted =
+                weights.containsValue(0) || Set.copyOf(weights.values()).size() > 1;
+        Map<String, Integer> names = new HashMap<>();
+        return vector(
+                servers.values().stream()
+                        .map(server -> target(server, isWeighted ? weights.getOrDefault(server, 0) : -1, names))
+                        .toList(),
+                lineBreak);
+    }
+
+    private int port(Server server) {
+        if (server.port == 0 && ports.size() == 1 && ports.getFirst().isOnePort()) {
+            return ports.getFirst().first() + server.portOffset;
+        }
+        if (server.portOffset != 0) {
+            remarks.breaks(server.origin, "Weir cannot shift a range of ports; let the server listen on the same ones");
+        }
+        return server.port;
+    }
+
+    private Map<String, String> address(Server server) {
+        Map<String, String> keys = new LinkedHashMap<>();
+        keys.put(server.isNamed() ? "host" : "ip", Forms.string(server.host));
+        if (port(server) != 0) {
+            keys.put("port", String.valueOf(port(server)));
+        }
+        if (server.isOptional) {
+            keys.put("optional", "true");
+        }
+        if (isChecked) {
+            Map<String, String> own =
+                    new LinkedHashMap<>(server.check.isEmpty() ? Map.of("type", ":none") : server.check);
+            own.entrySet().removeAll(commonCheck.entrySet());
+            if (port(server) == 0 && !server.check.isEmpty() && !server.check.containsKey("port")) {
+                own.put("port", String.valueOf(ports.getFirst().first()));
+            }
+            if (!own.isEmpty()) {
+                keys.put("health-check", Forms.map(own));
+            }
+        }
+        return keys;
+    }
+
+    /** @param weight negative if all are equal */
+    private String target(Server server, int weight, Map<String, Integer> names) {
+        Map<String, String> keys = new LinkedHashMap<>();
+        if (!server.name.isEmpty()) {
+            keys.put("name", Forms.string(Forms.unique(server.name, names)));
+        }
+        keys.putAll(address(server));
+        if (weight >= 0) {
+            keys.put("weight", String.valueOf(Math.min(weight, 65_535)));
+        }
+        if (server.isBackup) {
+            keys.put("backup", "true");
+        }
+        if (server.maxConnections > 0) {
+            keys.put("max-connections", String.valueOf(Math.min(server.maxConnections, 16_777_216)));
+        }
+        return Set.of("ip", "host", "port").containsAll(keys.keySet())
+                ? Forms.string(server.endpoint(port(server)))
+                : Forms.map(keys);
+    }
+}

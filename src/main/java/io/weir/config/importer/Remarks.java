@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import io.weir.config.importer.Difference.Effect;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/** What has become of each directive that is not carried over as it is. */
+final class Remarks {
+
+    enum Severity {
+        DIFFERS,
+        BREAKS;
+
+        String word() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    record Remark(Directive about, Severity severity, String text) {
+
+        String message() {
+            return about.excerpt() + ": " + text;
+        }
+    }
+
+    static final String NO_MATCH = "no file on this host matches; import on the host that has them, if there are any";
+    static final String NO_HTTP = "Weir does not read HTTP; do this on the servers, or leave this service where it is";
+    static final String USE_READY =
+            "let its monitors ask for /ready of Weir's :admin-api, which needs a :bind that they can reach";
+    static final String NO_TLS =
+            "Weir neither ends nor begins TLS; let the servers do that, or leave this service where it is";
+
+    private final Set<Remark> remarks = new LinkedHashSet<>();
+    private final Set<String> refusals = new LinkedHashSet<>();
+    private final Set<Directive> meaningless = new LinkedHashSet<>();
+    private final Set<Map.Entry<Directive, Effect>> effects = new LinkedHashSet<>();
+
+    void differs(Directive about, String text) {
+        remarks.add(new Remark(about, Severity.DIFFERS, text));
+    }
+
+    /** For a remark that changes who is served. */
+    void differs(Directive about, Effect effect, String text) {
+        differs(about, text);
+        affects(about, effect);
+    }
+
+    /** Records the effect of a directive that is reported in another way. */
+    void affects(Directive about, Effect effect) {
+        effects.add(Map.entry(about, effect));
+    }
+
+    Set<Map.Entry<Directive, Effect>> effects() {
+        return effects;
+    }
+
+    void breaks(Directive about, String text) {
+        affects(about, Effect.ANYTHING);
+        remarks.add(new Remark(about, Severity.BREAKS, text));
+    }
+
+    void unknown(Directive about) {
+        breaks(
+                about,
+                "this is unknown here, and may route or protect; look up what it does, and remove it if that is not needed");
+    }
+
+    void meaningless(Directive directive) {
+        meaningless.add(directive);
+    }
+
+    void refused(Refusal refusal) {
+        refusals.add(refusal.line() + ": " + refusal.getMessage());
+    }
+
+    /** Reads each directive, and goes on after one that is wrong, so that all faults of a file are named at once. */
+    void each(List<Directive> directives, Consumer<Directive> reader) {
+        directives.forEach(directive -> read(directive, () -> reader.accept(directive)));
+    }
+
+    void read(Directive directive, Runnable reader) {
+        try {
+            reader.run();
+        } catch (Refusal refusal) {
+            refused(refusal);
+        } catch (Unsupported unsupported) {
+            breaks(directive, String.valueOf(unsupported.getMessage()));
+        }
+    }
+
+    /** In the order of the input. */
+    List<Remark> all() {
+        return remarks.stream()
+                .sorted(Comparator.comparing(
+                                (Remark remark) -> remark.about().line.file())
+                        .thenComparingInt(remark -> remark.about().line.number()))
+                .toList();
+    }
+
+    /** The remarks that say the same about lines of one file, in the order of each one's first line. */
+    static Collection<List<Remark>> grouped(List<Remark> remarks) {
+        Map<List<Object>, List<Remark>> alike = new LinkedHashMap<>();
+        remarks.forEach(remark -> alike.computeIfAbsent(
+                        List.of(remark.severity(), remark.about().line.file(), remark.text()), _ -> new ArrayList<>())
+                .add(remark));
+        return alike.values();
+    }
+
+    static List<String> lineNumbers(List<Remark> remarks) {
+        return remarks.stream()
+                .map(remark -> String.valueOf(remark.about().line.number()))
+                .distinct()
+                .toList();
+    }
+
+    List<String> refusals() {
+        return List.copyOf(refusals);
+    }
+
+    Set<Directive> meaningless() {
+        return meaningless;
+    }
+
+    boolean anyBreaks() {
+        return remarks.stream().anyMatch(remark -> remark.severity() == Severity.BREAKS);
+    }
+
+    /** A set of keywords, written with blanks between them. */
+    static Set<String> keywords(String text) {
+        return Set.copyOf(List.of(text.strip().split("\\s+")));
+    }
+}

@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import io.weir.model.Cidr;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Where the connections of a listener go, in Weir's terms. An empty pool refuses them.
+ *
+ * <p>The programs try their rules in order, while in Weir the most specific prefix or name wins. So rules are not translated one by one:
+ * they are run for one connection of each kind that they tell apart, and the results are written down.
+ *
+ * @param needsHello whether connections without a TLS hello are refused
+ */
+record Routing(
+        Optional<Pool> defaultPool,
+        Map<Cidr, Optional<Pool>> bySource,
+        Map<String, Optional<Pool>> byName,
+        List<Cidr> allow,
+        List<Cidr> deny,
+        boolean needsHello) {
+
+    private static final long MAX_KINDS = 1_000_000;
+
+    /** The rules of a service. */
+    interface Rules {
+        Optional<Pool> poolOf(Connection connection);
+    }
+
+    static Routing to(Pool pool) {
+        return new Routing(Optional.of(pool), Map.of(), Map.of(), List.of(), List.of(), false);
+    }
+
+    /** @param loss is told what Weir cannot do in the same way */
+    static Routing of(Listener listener, MatchKeys matchKeys, Rules rules, Consumer<String> loss) {
+        if ((long) matchKeys.prefixes.size() * matchKeys.names.size() > MAX_KINDS) {
+            throw new Unsupported("it has too many prefixes and server names together; split the service");
+        }
+        return new Trial(listener, matchKeys, rules, loss).routing();
+    }
+
+    /** The default pool comes first. */
+    List<Pool> pools() {
+        return Stream.of(Stream.of(defaultPool), bySource.values().stream(), byName.values().stream())
+                .flatMap(pools -> pools)
+                .flatMap(Optional::stream)
+                .distinct()
+                .toList();
+    }
+
+    private static final class Trial {
+
+        private final Listener listener;
+        private final Rules rules;
+        private final Consumer<String> loss;
+        private final List<String> names;
+        /** Each comes after those that contain it. */
+        private final Set<Cidr> clients = new LinkedHashSet<>();
+
+        private final Set<Cidr> served = new LinkedHashSet<>();
+
+        Trial(Listener listener, MatchKeys matchKeys, Rules rules, Consumer<String> loss) {
+            this.listener = listener;
+            this.rules = rules;
+            this.loss = loss;
+            this.names = List.copyOf(matchKeys.names);
+            // A listener of Weir on all addresses has both families, so the rules must hold for both.
+            Stream.concat(
+                            Stream.of(new Cidr(Listener.ANY_V4, 0), new Cidr(Listener.ANY_V6, 0)),
+                            matchKeys.prefixes.stream().sorted(Comparator.comparingInt(Cidr::prefixLength)))
+                    .filter(prefix -> listener.address().isUnspecified()
+                            || prefix.address().family() == listener.address().family())
+                    .forEach(clients::add);
+            clients.stream()
+                    .filter(prefix -> Stream.concat(
+                                    Stream.of(Connection.OTHER_NAME, Connection.NO_HELLO), names.stream())
+                            .anyMatch(name -> pool(prefix, name).isPresent()))
+                    .forEach(served::add);
+        }
+
+        private Optional<Pool> pool(Cidr prefix, String name) {
+            return rules.poolOf(new Connection(listener, prefix, name)).filter(pool -> !pool.servers.isEmpty());
+        }
+
+        private static Optional<Cidr> parent(Cidr prefix, Set<Cidr> among) {
+            return MatchKeys.enclosing(prefix, prefix.prefixLength() - 1, among);
+        }
+
+        Routing routing() {
+            Optional<Pool> defaultPool =
+                    served.stream().findFirst().flatMap(prefix -> pool(prefix, Connection.OTHER_NAME));
+            Map<Cidr, Optional<Pool>> bySource = new LinkedHashMap<>();
+            for (Cidr prefix : served) {
+                Optional<Pool> pool = pool(prefix, Connection.OTHER_NAME);
+                if (!pool.equals(
+                        parent(prefix, bySource.keySet()).map(bySource::get).orElse(defaultPool))) {
+                    bySource.put(prefix, pool);
+                }
+            }
+            Map<String, Optional<Pool>> byName = byName();
+            // With an :allow all others are denied, so without one only the refused clients are listed.
+            boolean hasAllow = served.stream()
+                    .anyMatch(prefix -> parent(prefix, clients)
+                            .filter(outer -> !served.contains(outer))
+                            .isPresent());
+            Map<Boolean, List<Cidr>> lists = clients.stream()
+                    .filter(prefix -> served.contains(prefix)
+                            != parent(prefix, clients).map(served::contains).orElse(!hasAllow))
+                    .collect(Collectors.partitioningBy(served::contains));
+            return new Routing(
+                    defaultPool,
+                    bySource,
+                    byName,
+                    lists.getOrDefault(true, List.of()),
+                    lists.getOrDefault(false, List.of()),
+                    needsHello(!byName.isEmpty()));
+        }
+
+        private Map<String, Optional<Pool>> byName() {
+            Set<String> known = Set.copyOf(names);
+            Map<String, Optional<Pool>> byName = new LinkedHashMap<>();
+            for (String name : names) {
+                String wildcard = "*" + Patterns.without(name, "^[^.*]*");
+                String otherwise = known.contains(wildcard) ? wildcard : Connection.OTHER_NAME;
+                if (served.stream().anyMatch(prefix -> !pool(prefix, name).equals(pool(prefix, otherwise)))) {
+                    List<Optional<Pool>> pools = served.stream()
+                            .map(prefix -> pool(prefix, name))
+                            .distinct()
+                            .toList();
+                    if (pools.size() > 1) {
+                        loss.accept(
+                                "the way of " + name
+                                        + " depends on the client too, but in Weir a name has one route for all; give it an address of its own");
+                    }
+                    byName.put(name, pools.contains(Optional.<Pool>empty()) ? Optional.empty() : pools.getFirst());
+                    if (name.startsWith("*.")
+                            && served.stream()
+                                    .anyMatch(prefix -> pool(prefix, name).isEmpty()
+                                            && pool(prefix, Connection.OTHER_NAME)
+                                                    .isPresent())) {
+                        loss.accept("names with more labels than " + name
+                                + " would not be refused; route the names that are allowed, and refuse all others");
+                    }
+                }
+            }
+            return byName;
+        }
+
+        private boolean needsHello(boolean readsHello) {
+            if (served.stream()
+                    .allMatch(
+                            prefix -> pool(prefix, Connection.NO_HELLO).equals(pool(prefix, Connection.OTHER_NAME)))) {
+                return false;
+            }
+            if (readsHello
+                    && served.stream()
+                            .allMatch(
+                                    prefix -> pool(prefix, Connection.NO_HELLO).isEmpty())) {
+                return true;
+            }
+            loss.accept(
+                    "connections without a server name are treated in their own way, but Weir sends them where unknown names go; give them a port of their own");
+            return false;
+        }
+    }
+}

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import io.weir.model.IpAddress;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+/** A target, as far as it has been read. */
+final class Server {
+
+    private static final Pattern HOST = Pattern.compile("[A-Za-z0-9_.-]{1,253}");
+
+    final Directive origin;
+    String name = "";
+    /** An address or a DNS name. */
+    String host = "";
+    /** 0 for the port that the client asked for, plus the offset. */
+    int port;
+
+    int portOffset;
+    int weight = 1;
+    boolean isBackup;
+    /** Whether the original program starts even if this server's name does not resolve. */
+    boolean isOptional;
+
+    int maxConnections;
+    /** The keys of its health check; none if it is not checked. */
+    Map<String, String> check = Map.of();
+
+    Server(Directive origin) {
+        this.origin = origin;
+    }
+
+    /** Takes an address, with or without brackets, or a name. */
+    void setHost(String text) {
+        if (text.contains(":") || isNumeric(text)) {
+            host = origin.address(text).toString();
+        } else if (HOST.matcher(text).matches()) {
+            host = text.equalsIgnoreCase("localhost") ? "127.0.0.1" : text.toLowerCase(Locale.ROOT);
+        } else {
+            throw origin.refusal("'" + text + "' is neither an address nor a host name");
+        }
+    }
+
+    boolean isNamed() {
+        return !host.contains(":") && !isNumeric(host);
+    }
+
+    private static boolean isNumeric(String text) {
+        return Patterns.matches(text, "[0-9.]+");
+    }
+
+    boolean mayServe(IpAddress.Family clients) {
+        return isNamed() || host.contains(":") == (clients == IpAddress.Family.V6);
+    }
+
+    String endpoint(int atPort) {
+        return (host.contains(":") ? "[" + host + "]" : host) + (atPort == 0 ? "" : ":" + atPort);
+    }
+
+    /** The same server as the only one of a pool. */
+    Server alone() {
+        Server copy = new Server(origin);
+        copy.name = name;
+        copy.host = host;
+        copy.port = port;
+        copy.portOffset = portOffset;
+        copy.maxConnections = maxConnections;
+        copy.isOptional = isOptional;
+        copy.check = check;
+        return copy;
+    }
+}

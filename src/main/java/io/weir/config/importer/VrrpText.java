@@ -1,0 +1,261 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import io.weir.model.IpAddress;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** keepalived's file without what Weir replaces, and with the readiness tracking and notifications that Weir needs. */
+final class VrrpText {
+
+    private static final String FIFO = "/run/weir/vrrp";
+    private static final String SCRIPT = """
+            # A host whose Weir cannot forward gives the VIPs up.
+            vrrp_script weir_ready {
+                script "/usr/bin/bash /usr/bin/weir-ready"
+                user root
+                interval 1
+                timeout 30
+                fall 3
+                rise 2
+            }
+            """;
+
+    private static final String VIPS_SCRIPT = """
+            # Moves the VIPs that only Weir's configuration has, with those that are named here. It never fails.
+            vrrp_script weir_vips {
+                script %s
+                user root
+                interval 1
+                timeout 30
+            }
+
+            """;
+
+    private final Draft draft;
+    private final KeepalivedReader reader;
+    /** What is put before each line, by its index. */
+    private final Map<Integer, String> insertions = new HashMap<>();
+
+    private final BitSet removed = new BitSet();
+
+    VrrpText(Draft draft, KeepalivedReader reader) {
+        this.draft = draft;
+        this.reader = reader;
+    }
+
+    /** Adapts the file when it is the imported one. Empty if it has no VRRP instance, so that keepalived is no longer needed. */
+    Optional<VrrpFile> withoutIpvs(List<Directive> top) {
+        if (instances(top).isEmpty()) {
+            return Optional.empty();
+        }
+        removeIpvs(top);
+        String text = withWeir(top);
+        return Optional.of(file(text, top, new ArrayList<>()));
+    }
+
+    /**
+     * Adapts the file when another program's file is imported. Empty if this file has no VRRP instance.
+     *
+     * @param stopped the program that Weir replaces; empty if it keeps running
+     */
+    Optional<VrrpFile> withoutTracking(Optional<String> stopped, List<Directive> top) {
+        if (instances(top).isEmpty()) {
+            return Optional.empty();
+        }
+        List<Directive> obsolete =
+                stopped.map(program -> VrrpTracking.of(program, top)).orElse(List.of());
+        obsolete.forEach(this::remove);
+        Set<String> names =
+                obsolete.stream().map(script -> script.wordOr(1, "")).collect(Collectors.toSet());
+        top.stream()
+                .flatMap(owner -> Stream.concat(owner.all("track_script"), owner.all("track_process")))
+                .forEach(block -> untrack(block, names));
+        String text = withWeir(top);
+        List<String> notes = new ArrayList<>();
+        obsolete.forEach(script -> notes.add(script.line + ": " + script.excerpt() + ": replaced by weir_ready"));
+        VrrpTracking.others(obsolete, top)
+                .forEach(script -> notes.add(script.line + ": " + script.excerpt()
+                        + ": it stays; remove it if it fails without the old program, or this host gets no VIP"));
+        draft.remarks.all().forEach(remark -> notes.add(remark.about().line + ": " + remark.message()));
+        return Optional.of(file(text, top, notes));
+    }
+
+    private VrrpFile file(String text, List<Directive> top, List<String> notes) {
+        VrrpTracking.failoverPause(instances(top)).ifPresent(notes::add);
+        return new VrrpFile(
+                text,
+                Optional.ofNullable(draft.settings.get("vrrp-notify-fifo")),
+                instances(top).stream().flatMap(VrrpText::addresses).toList(),
+                notes.stream().map(Forms::printable).toList());
+    }
+
+    private static List<Directive> instances(List<Directive> top) {
+        return top.stream()
+                .filter(directive -> directive.keyword().equals("vrrp_instance"))
+                .toList();
+    }
+
+    /** Rewrites a block without these names, because its entries may share their lines with its braces. */
+    private void untrack(Directive block, Set<String> names) {
+        if (block.block.stream().noneMatch(entry -> names.contains(entry.keyword()))) {
+            return;
+        }
+        remove(block);
+        String kept = block.block.stream()
+                .filter(entry -> !names.contains(entry.keyword()))
+                .map(entry -> "        " + String.join(" ", entry.words) + "\n")
+                .collect(Collectors.joining());
+        if (!kept.isEmpty()) {
+            insertions.merge(span(block).first(), "    " + block.keyword() + " {\n" + kept + "    }\n", String::concat);
+        }
+    }
+
+    private String withWeir(List<Directive> top) {
+        globals(top);
+        List<Directive> instances = instances(top);
+        Map<Directive, String> tracked = new HashMap<>();
+        if (!hasScript(top, "weir_ready")) {
+            insertions.merge(span(instances.getFirst()).first(), SCRIPT + "\n", String::concat);
+            instances.forEach(instance -> tracked.put(instance, "        weir_ready\n"));
+        }
+        if (!hasScript(top, "weir_vips") && draft.settings.containsKey("vrrp-notify-fifo")) {
+            moveNewVips(instances).ifPresent(first -> tracked.merge(first, "        weir_vips\n", String::concat));
+        }
+        tracked.forEach((instance, names) -> instance.all("track_script")
+                .filter(block -> !removed.get(span(block).first()))
+                .findFirst()
+                .ifPresentOrElse(
+                        block -> append(block, names),
+                        () -> append(instance, "    track_script {\n" + names + "    }\n")));
+        StringBuilder text = new StringBuilder();
+        for (int i = 0; i < reader.text.size(); i++) {
+            text.append(insertions.getOrDefault(i, ""));
+            if (!removed.get(i)) {
+                text.append(reader.text.get(i).stripTrailing()).append('\n');
+            }
+        }
+        return text.toString().replaceAll("\n{3,}", "\n\n").strip() + "\n";
+    }
+
+    private static boolean hasScript(List<Directive> top, String name) {
+        return top.stream().anyMatch(directive -> directive.words.equals(List.of("vrrp_script", name)));
+    }
+
+    /**
+     * Adds the script that moves the addresses which only Weir's configuration has. They follow the first address of the file. A state
+     * can have only one notify script, so where the file has one already, new addresses move with the next run, within a second.
+     *
+     * @return the instance that must track the script; empty if the file has no address
+     */
+    private Optional<Directive> moveNewVips(List<Directive> instances) {
+        String command = instances.stream()
+                .flatMap(VrrpText::addresses)
+                .distinct()
+                .map(IpAddress::toString) // as "ip address" prints them, which weir-vips compares
+                .collect(Collectors.joining(" ", "\"/usr/bin/bash /usr/lib/weir/weir-vips ", "\""));
+        Optional<Directive> first = instances.stream()
+                .filter(instance -> addresses(instance).findAny().isPresent())
+                .findFirst();
+        first.ifPresent(instance -> {
+            insertions.merge(span(instances.getFirst()).first(), VIPS_SCRIPT.formatted(command), String::concat);
+            Stream.of("notify_master", "notify_backup", "notify_fault", "notify_stop")
+                    .filter(keyword -> instance.all(keyword).findAny().isEmpty())
+                    .forEach(keyword -> append(instance, "    " + keyword + " " + command + " root\n"));
+        });
+        return first;
+    }
+
+    private static Stream<IpAddress> addresses(Directive instance) {
+        return Stream.concat(instance.all("virtual_ipaddress"), instance.all("virtual_ipaddress_excluded"))
+                .flatMap(block -> block.block.stream())
+                .flatMap(line -> {
+                    try {
+                        return Stream.of(line.address(line.keyword().replaceFirst("/.*", "")));
+                    } catch (Refusal ignoredByKeepalived) {
+                        return Stream.empty();
+                    }
+                });
+    }
+
+    /** If something breaks, the virtual servers that were not carried over stay, with all that they may need. */
+    private void removeIpvs(List<Directive> top) {
+        Set<Directive> carried =
+                draft.services.stream().map(Draft.Service::origin).collect(Collectors.toSet());
+        carried.forEach(this::remove);
+        if (draft.remarks.anyBreaks()
+                && top.stream()
+                        .anyMatch(block -> block.keyword().equals("virtual_server") && !carried.contains(block))) {
+            return;
+        }
+        top.stream().filter(KeepalivedFile::isOfIpvs).forEach(this::remove);
+        top.stream()
+                .flatMap(directive -> directive.block.stream())
+                .filter(line -> line.keyword().matches("lvs_(sync_daemon|flush|timeouts|notify_fifo).*"))
+                .forEach(this::remove);
+    }
+
+    private void globals(List<Directive> top) {
+        List<Directive> globals = top.stream()
+                .filter(directive -> directive.keyword().equals("global_defs"))
+                .toList();
+        Map<String, Directive> present = new HashMap<>();
+        globals.forEach(block -> block.block.forEach(line -> present.put(line.keyword(), line)));
+        Directive fifo = present.get("vrrp_notify_fifo");
+        if (fifo == null || fifo.wordOr(1, "").equals(FIFO)) {
+            draft.settings.put("vrrp-notify-fifo", Forms.string(FIFO));
+        } else {
+            draft.remarks.differs(
+                    fifo,
+                    "another program reads this FIFO, so Weir does not know which node has the VIPs; see :vrrp-notify-fifo");
+        }
+        String lines = (fifo == null ? "    vrrp_notify_fifo " + FIFO + "\n" : "")
+                + (present.containsKey("vrrp_garp_master_refresh") ? "" : "    vrrp_garp_master_refresh 2\n")
+                + (hasScripts(top)
+                                || present.containsKey("enable_script_security")
+                                || present.containsKey("script_user")
+                        ? ""
+                        : "    enable_script_security\n    script_user root\n");
+        if (globals.isEmpty()) {
+            insertions.put(0, "global_defs {\n" + lines + "}\n\n");
+        } else if (!lines.isEmpty()) {
+            append(globals.getFirst(), lines);
+        }
+    }
+
+    /** keepalived wants its script security for Weir's script, but that could switch off those that the file has already. */
+    private static boolean hasScripts(List<Directive> top) {
+        return top.stream()
+                .filter(block -> !KeepalivedFile.isOfIpvs(block))
+                .flatMap(block -> block.block.stream())
+                .anyMatch(line -> line.keyword().matches("notify(_.*)?|(.*_)?script")
+                        && !line.keyword().equals("track_script"));
+    }
+
+    private KeepalivedReader.Span span(Directive directive) {
+        return Objects.requireNonNull(reader.spans.get(directive));
+    }
+
+    private void remove(Directive directive) {
+        removed.set(span(directive).first(), span(directive).last() + 1);
+    }
+
+    private void append(Directive block, String lines) {
+        if (KeepalivedReader.words(reader.text.get(span(block).last()), true).equals(List.of("}"))) {
+            insertions.merge(span(block).last(), lines, String::concat);
+        } else {
+            draft.remarks.differs(
+                    block,
+                    "its closing brace has no line of its own; add to keepalived's new file by hand: "
+                            + lines.strip().replaceAll("\\s+", " "));
+        }
+    }
+}

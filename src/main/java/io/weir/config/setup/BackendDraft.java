@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.setup;
+
+import io.weir.model.Destination;
+import io.weir.model.DirectReturn;
+import io.weir.model.IpAddress;
+import io.weir.model.IpAddress.Family;
+import io.weir.model.Proxy;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * What a Linux server needs to be a target in direct server return: the VIP as an address of its own, for which it answers no neighbour,
+ * and perhaps the end of a tunnel.
+ *
+ * @param tunnels the families in which tunnels lead to the servers
+ */
+public record BackendDraft(
+        String proxy, List<IpAddress> vips, DirectReturn directReturn, List<Family> tunnels, TunnelPath path) {
+
+    /** Empty for a proxy in another mode. A host name is taken to have an address of the VIP's family. */
+    public static Optional<BackendDraft> of(Proxy proxy, TunnelPath path) {
+        List<Family> tunnels = proxy.groups()
+                .flatMap(group -> group.targets().stream())
+                .flatMap(target -> target.destination() instanceof Destination.Fixed fixed
+                        ? Stream.of(fixed.endpoint().address())
+                        : proxy.listen().addresses().stream())
+                .map(IpAddress::family)
+                .filter(_ -> proxy.hasTunnel())
+                .distinct()
+                .sorted()
+                .toList();
+        return proxy.directReturn()
+                .map(directReturn ->
+                        new BackendDraft(proxy.name(), proxy.listen().addresses(), directReturn, tunnels, path));
+    }
+
+    /** Why a proxy has none. */
+    public static String notDsrMessage(String proxy) {
+        return proxy + " is not in :mode :dsr, so its servers need neither the VIP nor a tunnel";
+    }
+
+    /** An error message if no address of the nodes is known for a tunnel, because its rules would then drop all packets. */
+    public Optional<String> missingSendersError() {
+        return tunnels.stream()
+                .filter(outer -> path.senders(outer).isEmpty())
+                .findFirst()
+                .map(outer -> "no IPv" + (outer == Family.V4 ? 4 : 6)
+                        + " address is known from which the nodes send to the tunnel of " + proxy
+                        + ": name their network with weir backend --from");
+    }
+
+    /**
+     * The rules come before the tunnel, so that it is never open to all. The sysctls come before the address, so that the server
+     * never answers ARP for it. Neighbour discovery needs none: IPv6 answers only for the addresses of the interface that is asked.
+     */
+    public List<String> commands() {
+        List<String> rules = tunnels.isEmpty() ? List.of() : TunnelRules.commands(this);
+        return Stream.concat(rules.stream(), vips.stream().flatMap(vip -> commands(vip).stream()))
+                .distinct()
+                .toList();
+    }
+
+    private List<String> commands(IpAddress vip) {
+        boolean isV4 = vip.family() == Family.V4;
+        List<String> commands = new ArrayList<>();
+        if (isV4) {
+            commands.addAll(List.of(setting("all/arp_ignore", 1), setting("all/arp_announce", 2)));
+        }
+        tunnels.forEach(outer -> commands.addAll(tunnel(vip, outer)));
+        if (!isV4 || tunnels.isEmpty()) {
+            commands.add(address(vip, isV4 ? "lo" : "lo nodad preferred_lft 0"));
+        }
+        return commands;
+    }
+
+    /** Each module makes a device that takes packets from any address. */
+    private List<String> tunnel(IpAddress vip, Family outer) {
+        boolean isV4 = vip.family() == Family.V4;
+        record Device(String module, String name) {}
+        boolean outerIsV4 = outer == Family.V4;
+        Device device = !outerIsV4
+                ? new Device("ip6_tunnel", "ip6tnl0")
+                : isV4 ? new Device("ipip", "tunl0") : new Device("sit", "sit0");
+        List<String> commands = new ArrayList<>(List.of("modprobe " + device.module()));
+        if (!outerIsV4 && isV4) {
+            commands.add("ip -6 tunnel change ip6tnl0 mode any");
+        }
+        commands.add("ip link set " + device.name() + " up");
+        if (directReturn.guePort() != 0) {
+            String port = "port " + directReturn.guePort() + " gue" + (outerIsV4 ? "" : " -6");
+            commands.add("modprobe " + (outerIsV4 ? "fou" : "fou6"));
+            commands.add("ip fou show | grep -qx \"" + port + " *\" || ip fou add " + port);
+        }
+        if (isV4) { // the higher of this and the setting for all interfaces counts, and 2 needs an address here
+            commands.addAll(List.of(setting(device.name() + "/rp_filter", 2), address(vip, device.name())));
+        }
+        return commands;
+    }
+
+    private static String address(IpAddress vip, String device) {
+        return "ip address replace " + vip + "/" + vip.family().bits() + " dev " + device;
+    }
+
+    /** A small server may lack the command sysctl. */
+    private static String setting(String name, int value) {
+        return "echo " + value + " >/proc/sys/net/ipv4/conf/" + name;
+    }
+
+    public String unitName() {
+        return "weir-backend-" + proxy + ".service";
+    }
+
+    /** A systemd unit that runs the commands at each boot, before any server starts, and again when nftables.service restarts. */
+    public String unit() {
+        return """
+                [Unit]
+                Description=The VIP %s of the proxy %s
+                After=systemd-sysctl.service nftables.service
+                PartOf=nftables.service
+                Before=network.target
+
+                [Service]
+                Type=oneshot
+                RemainAfterExit=yes
+                %s
+                [Install]
+                WantedBy=multi-user.target
+                """.formatted(
+                        vips.stream().map(IpAddress::toString).collect(Collectors.joining(", ")),
+                        proxy,
+                        commands().stream()
+                                .map(command -> "ExecStart=sh -c '" + command + "'\n")
+                                .collect(Collectors.joining()));
+    }
+}

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.setup;
+
+import io.weir.model.Bgp;
+import io.weir.model.IpAddress;
+import io.weir.model.IpAddress.Family;
+import java.util.Arrays;
+import java.util.List;
+
+/** The text of {@code bird.conf} for a wish with routers. It names no VIP: BIRD learns those from the node. */
+final class BirdDraft {
+
+    private BirdDraft() {}
+
+    /** @param own an address of this host that no other one has */
+    static String of(Wish.Peering peering, IpAddress own) {
+        byte[] bytes = own.bytes();
+        StringBuilder text = new StringBuilder("""
+                # BIRD for Weir, written by `weir setup`.
+                router id %s;
+                log syslog all;
+
+                protocol device {}
+
+                # A router that takes part in BFD gives a dead host up after 0.4 s, and any other after the hold time.
+                protocol bfd {
+                    interface "*" { interval 100 ms; multiplier 4; };
+                }
+
+                template bgp routers {
+                    local as %d;
+                    direct;
+                    bfd on;
+                    hold time 9;
+                    # Routers must not keep the routes of a host that is gone.
+                    graceful restart off;
+                    # BIRD's own waits keep a node out for one to five minutes after an error.
+                    connect delay time 1;
+                    connect retry time 2;
+                    error wait time 1, 4;
+                }
+                """.formatted(
+                        IpAddress.ofBytes(Arrays.copyOfRange(bytes, bytes.length - 4, bytes.length)), peering.as()));
+        peering.routers().stream()
+                .map(IpAddress::family)
+                .distinct()
+                .sorted()
+                .forEach(family -> text.append("""
+
+                # Weir keeps a route in this table for each VIP that is to be announced.
+                protocol kernel vips_%s {
+                    kernel table %d;
+                    learn;
+                    scan time 5;
+                    %1$s { import all; export none; };
+                }
+                """.formatted(channel(family), Bgp.DEFAULT.routeTable())));
+        List<IpAddress> routers = peering.routers();
+        routers.forEach(router -> text.append("""
+
+                protocol bgp router%d from routers {
+                    neighbor %s %s;
+                    %s { import none; export where source = RTS_INHERIT; next hop self; };
+                }
+                """.formatted(
+                        routers.indexOf(router) + 1,
+                        router,
+                        peering.routerAs().map(as -> "as " + as).orElse("external"),
+                        channel(router.family()))));
+        return text.toString();
+    }
+
+    private static String channel(Family family) {
+        return family == Family.V4 ? "ipv4" : "ipv6";
+    }
+}

@@ -1,0 +1,165 @@
+package io.weir.config.setup;
+
+import io.weir.model.IpAddress;
+import io.weir.model.IpAddress.Family;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The text of {@code keepalived.conf} for a wish with a peer. What is the same on all hosts comes from the example of the manual, up
+ * to its VRRP instances.
+ */
+final class KeepalivedDraft {
+
+    private static final String EXAMPLE = "/io/weir/config/setup/keepalived-lb-1.conf";
+
+    private static final String FOLLOWER = """
+            # Moves the addresses that revisions add, with those that are named here. It never fails.
+            vrrp_script weir_vips {
+                script %s
+                interval 1
+                timeout 30
+            }
+
+            """;
+
+    private KeepalivedDraft() {}
+
+    static String of(Wish wish, Placement place, Network network, boolean isShared) {
+        String hostName = word(network.hostName());
+        IpAddress peer = wish.peer().orElseThrow();
+        IpAddress own = place.own().orElseThrow();
+        // Both hosts may start together: then one of them must be first.
+        int priority = own.compareTo(peer) < 0 ? 254 : 253;
+        Map<IpAddress, Place> vips = new LinkedHashMap<>();
+        place.clients()
+                .forEach((vip, name) ->
+                        vips.put(vip, new Place(name, vip.family().bits())));
+        place.sources()
+                .forEach((source, beside) -> vips.put(
+                        source,
+                        new Place(beside.interfaceName(), source.family().bits())));
+        Map<IpAddress, Place> gateways = new LinkedHashMap<>();
+        place.gateways()
+                .forEach((gateway, beside) -> gateways.put(
+                        gateway,
+                        new Place(beside.interfaceName(), beside.network().prefixLength())));
+        int clients = number(wish.vips().getFirst());
+
+        Optional<Unicast> unicast = network.addresses().stream()
+                .filter(held -> wish.unicast() && held.address().equals(own))
+                .findFirst()
+                .map(held -> new Unicast(held.interfaceName(), own, peer));
+        String example = example();
+        String head = "# keepalived on " + hostName + ", written by `weir setup`.\n\n"
+                + example.substring(example.indexOf("global_defs"), example.indexOf("vrrp_instance "))
+                        .replace("router_id lb-1", "router_id " + hostName);
+        String command = Stream.concat(vips.keySet().stream(), gateways.keySet().stream())
+                .map(IpAddress::toString)
+                .collect(Collectors.joining(" ", "\"/usr/bin/bash /usr/lib/weir/weir-vips ", "\""));
+        // keepalived takes no group of one instance, so without gateways the instance tracks weir_ready itself.
+        String tracked = (gateways.isEmpty() ? "        weir_ready\n" : "") + (isShared ? "        weir_vips\n" : "");
+        String plain = instance("clients", clients, priority, vips, unicast);
+        String first = (isShared ? FOLLOWER.formatted(command) : "") + plain.substring(0, plain.lastIndexOf('}'))
+                + Stream.of("master", "backup", "fault", "stop")
+                        .filter(_ -> isShared)
+                        .map(state -> "    notify_" + state + " " + command + "\n")
+                        .collect(Collectors.joining())
+                + (tracked.isEmpty() ? "" : "    track_script {\n" + tracked + "    }\n") + "}\n";
+        if (gateways.isEmpty()) {
+
+            return head.substring(0, head.lastIndexOf("\n\n", head.indexOf("vrrp_sync_group")) + 2) + first;
+        }
+        int backends = number(gateways.keySet().iterator().next());
+        return head
+                + first
+                + "\n# The backends' default gateway: answers must come back through the node that has the connection.\n"
+                + instance(
+                        "backends", backends == clients ? backends % 255 + 1 : backends, priority, gateways, unicast);
+    }
+
+    /** Where an address is to be. */
+    private record Place(String interfaceName, int prefixLength) {}
+
+    /** The way of the adverts of all instances, because the peer is known by one address only. */
+    private record Unicast(String interfaceName, IpAddress own, IpAddress peer) {
+
+        String lines() {
+            return "    unicast_src_ip " + own + "\n    unicast_peer {\n        " + peer + "\n    }\n";
+        }
+    }
+
+    /** keepalived ends words at blanks, and takes the rest of a line after # or ! for a comment. */
+    private static String word(String hostName) {
+        String word = hostName.replaceAll("[^A-Za-z0-9._-]+", "-");
+        return word.isEmpty() ? "weir" : word;
+    }
+
+    /** A number that both hosts find, and that other pairs in the same network seldom have. */
+    private static int number(IpAddress address) {
+        int last = address.bytes()[address.bytes().length - 1] & 0xff;
+        return last == 0 ? 1 : last;
+    }
+
+    /** An instance speaks one family; the addresses of the other one move with it. */
+    private static String instance(
+            String name, int number, int priority, Map<IpAddress, Place> addresses, Optional<Unicast> unicast) {
+        Family family = unicast.map(way -> way.peer().family())
+                .or(() -> addresses.keySet().stream().map(IpAddress::family).min(Family::compareTo))
+                .orElseThrow();
+        String home = addresses.entrySet().stream()
+                .filter(address -> address.getKey().family() == family)
+                .findFirst()
+                .orElseThrow()
+                .getValue()
+                .interfaceName();
+        String others = list(addresses, address -> address.family() != family);
+        return """
+                vrrp_instance %s {
+                    state BACKUP
+                    nopreempt
+                    interface %s
+                    virtual_router_id %d
+                    priority %d
+                    advert_int 0.05
+                %s    virtual_ipaddress {
+                %s
+                    }
+                %s}
+                """.formatted(
+                        name,
+                        unicast.map(Unicast::interfaceName).orElse(home),
+                        number,
+                        priority,
+                        unicast.map(Unicast::lines).orElse(""),
+                        list(addresses, address -> address.family() == family),
+                        others.isEmpty() ? "" : "    virtual_ipaddress_excluded {\n" + others + "\n    }\n");
+    }
+
+    private static String list(Map<IpAddress, Place> addresses, Predicate<IpAddress> wanted) {
+        return addresses.entrySet().stream()
+                .filter(address -> wanted.test(address.getKey()))
+                .map(address -> "        " + address.getKey() + "/"
+                        + address.getValue().prefixLength() + " dev "
+                        + address.getValue().interfaceName())
+                .collect(Collectors.joining("\n"));
+    }
+
+    private static String example() {
+        try (InputStream example =
+                Objects.requireNonNull(KeepalivedDraft.class.getResourceAsStream(EXAMPLE), EXAMPLE)) {
+            return new String(example.readAllBytes(), StandardCharsets.UTF_8);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

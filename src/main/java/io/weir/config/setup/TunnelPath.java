@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.setup;
+
+import io.weir.model.Cidr;
+import io.weir.model.Destination;
+import io.weir.model.IpAddress;
+import io.weir.model.Proxy;
+import io.weir.model.Settings;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.DatagramSocket;
+import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * The path of a tunnel from the nodes to the servers.
+ *
+ * @param senders the addresses that the nodes may send from
+ * @param mtu the size of the largest outer packet
+ */
+public record TunnelPath(List<Cidr> senders, int mtu) {
+
+    /** A larger MTU of this host's link does not prove that the links behind it have one too. */
+    private static final int ETHERNET_MTU = 1500;
+
+    /**
+     * The path as seen from this host. Other nodes are assumed to be seeds, or in the networks of this host's interfaces towards the
+     * targets. If the route to a target is not known, as for a host name, the networks of all interfaces are used.
+     */
+    public static TunnelPath fromThisHost(Proxy proxy, Settings settings) {
+        List<Cidr> senders = new ArrayList<>();
+        int mtu = ETHERNET_MTU;
+        try {
+            for (NetworkInterface link : linksToTargets(proxy)) {
+                mtu = Math.min(mtu, link.getMTU());
+                link.getInterfaceAddresses().stream()
+                        .map(own -> new Cidr(IpAddress.of(own.getAddress()), own.getNetworkPrefixLength()))
+                        .forEach(senders::add);
+            }
+        } catch (SocketException failed) {
+            throw new UncheckedIOException("cannot read this host's interfaces", failed);
+        }
+        proxy.sourceAddresses(settings).forEach(source -> senders.add(Cidr.of(source)));
+        settings.control()
+                .cluster()
+                .seeds()
+                .forEach(seed -> literal(seed.host()).ifPresent(senders::add));
+        senders.removeIf(sender -> sender.address().isLinkLocal()
+                || sender.address().isLoopback()
+                || proxy.listen().addresses().stream().map(Cidr::of).anyMatch(sender::equals));
+        return new TunnelPath(List.copyOf(senders), mtu);
+    }
+
+    private static List<NetworkInterface> linksToTargets(Proxy proxy) throws SocketException {
+        List<NetworkInterface> links = new ArrayList<>();
+        for (Optional<IpAddress> source : proxy.groups()
+                .flatMap(group -> group.targets().stream())
+                .map(target -> sourceTowards(target.destination()))
+                .distinct()
+                .toList()) {
+            if (source.isEmpty()) {
+                return NetworkInterface.networkInterfaces().toList();
+            }
+            Stream.ofNullable(NetworkInterface.getByInetAddress(source.get().toInetAddress()))
+                    .forEach(links::add);
+        }
+        return links;
+    }
+
+    /** Connecting a datagram socket looks the route up and sends nothing. */
+    private static Optional<IpAddress> sourceTowards(Destination target) {
+        if (!(target instanceof Destination.Fixed fixed)) {
+            return Optional.empty();
+        }
+        try (DatagramSocket socket = new DatagramSocket()) {
+            socket.connect(new InetSocketAddress(fixed.endpoint().address().toInetAddress(), 1));
+            return Optional.of(IpAddress.of(socket.getLocalAddress()));
+        } catch (IOException noRoute) {
+            return Optional.empty();
+        }
+    }
+
+    private static Optional<Cidr> literal(String host) {
+        try {
+            return Optional.of(Cidr.of(IpAddress.parse(host)));
+        } catch (IllegalArgumentException hostName) {
+            return Optional.empty();
+        }
+    }
+
+    /** The senders of one family, without the networks that a wider one includes. */
+    List<Cidr> senders(IpAddress.Family family) {
+        return senders.stream()
+                .filter(sender -> sender.address().family() == family)
+                .filter(sender -> senders.stream()
+                        .noneMatch(wider ->
+                                wider.prefixLength() < sender.prefixLength() && wider.contains(sender.address())))
+                .distinct()
+                .toList();
+    }
+}

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.setup;
+
+import io.weir.model.Cidr;
+import io.weir.model.IpAddress;
+import io.weir.model.IpAddress.Family;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/**
+ * The nftables rules of a server at the end of a tunnel. A tunnel device unpacks packets from any sender, whatever their inner addresses
+ * (CVE-2020-10136), so only the nodes may reach it. The server also offers an MSS that leaves room for the outer header, because many
+ * clients never get the ICMP error for a packet that is too big.
+ *
+ * <p>All proxies of a server share its tunnel devices, and therefore one table. Each proxy has its own chains there, which a second run replaces.
+ */
+final class TunnelRules {
+
+    private static final String TABLE = "inet weir_backend";
+    private static final int IPV4_IN_IP = 4;
+    private static final int IPV6_IN_IP = 41;
+    private static final int UDP_HEADER = 8;
+    private static final int TCP_HEADER = 20;
+
+    private TunnelRules() {}
+
+    /** The commands have no single quote, dollar sign or backslash, because the systemd unit quotes them. */
+    static List<String> commands(BackendDraft draft) {
+        String own = "from_" + draft.proxy();
+        List<String> commands = new ArrayList<>(List.of(
+                "command -v nft >/dev/null || { echo \"the tunnel needs nft: install nftables\" >&2; exit 1; }",
+                "nft \"add table " + TABLE + "; add chain " + TABLE + " senders\"",
+                chain(
+                        own,
+                        "",
+                        draft.tunnels().stream()
+                                .map(outer -> accept(outer, draft.path()))
+                                .toList()),
+                "nft list chain %s senders | grep -qx \"[[:space:]]*jump %s\" || nft add rule %1$s senders jump %s"
+                        .formatted(TABLE, own.replace(".", "[.]"), own)));
+        int guePort = draft.directReturn().guePort();
+        for (Family outer : draft.tunnels()) {
+            for (Family inner : Family.values()) {
+                // An IPv6 tunnel device accepts both inner families. Over IPv4 each family has its own device,
+                // and the one that this proxy does not use may serve another purpose.
+                if (outer == Family.V6 || draft.vips().stream().anyMatch(vip -> vip.family() == inner)) {
+                    int protocol = inner == Family.V4 ? IPV4_IN_IP : IPV6_IN_IP;
+                    commands.add(onlyFromSenders(outer, "protocol_" + protocol, "meta l4proto " + protocol));
+                }
+            }
+            if (guePort != 0) {
+                commands.add(onlyFromSenders(outer, "gue_" + guePort, "udp dport " + guePort));
+            }
+        }
+        commands.add(chain(
+                "mss_" + draft.proxy(),
+                hook("output"),
+                draft.vips().stream().map(vip -> clamp(vip, draft)).toList()));
+        return commands;
+    }
+
+    private static String accept(Family outer, TunnelPath path) {
+        return path.senders(outer).stream()
+                .map(Cidr::toString)
+                .collect(Collectors.joining(", ", header(outer) + " saddr { ", " } accept"));
+    }
+
+    private static String onlyFromSenders(Family outer, String name, String match) {
+        String family = outer == Family.V4 ? "ipv4" : "ipv6";
+        String tunnel = "meta nfproto " + family + " " + match;
+        return chain(family + "_" + name, hook("input"), List.of(tunnel + " jump senders", tunnel + " counter drop"));
+    }
+
+    /** The kernel never raises an MSS by this rule. */
+    private static String clamp(IpAddress vip, BackendDraft draft) {
+        int outerHeaders = headerBytes(draft.tunnels().contains(Family.V6) ? Family.V6 : Family.V4)
+                + (draft.directReturn().guePort() == 0 ? 0 : UDP_HEADER);
+        int mss = draft.path().mtu() - outerHeaders - headerBytes(vip.family()) - TCP_HEADER;
+        return header(vip.family()) + " saddr " + vip + " tcp flags syn tcp option maxseg size set " + mss;
+    }
+
+    /** Creates or replaces a chain in one transaction. */
+    private static String chain(String name, String hook, List<String> rules) {
+        String chain = TABLE + " " + name;
+        return rules.stream()
+                .map(rule -> "; add rule " + chain + " " + rule)
+                .collect(Collectors.joining("", "nft \"add chain " + chain + hook + "; flush chain " + chain, "\""));
+    }
+
+    private static String hook(String name) {
+        return " { type filter hook " + name + " priority 0; }";
+    }
+
+    private static String header(Family family) {
+        return family == Family.V4 ? "ip" : "ip6";
+    }
+
+    private static int headerBytes(Family family) {
+        return family == Family.V4 ? 20 : 40;
+    }
+}

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.flow.persistence;
+
+import io.weir.model.Cidr;
+import io.weir.model.Endpoint;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * The server that a client is kept with. It has ages and no timestamps, because the clocks of hosts differ.
+ *
+ * @param server with the port of the client's latest connection; empty if an operator has cleared the entry, which peers must learn too
+ * @param age of that connection, or of the clearing
+ * @param left until it expires
+ */
+public record PersistenceEntry(Key key, Optional<Endpoint> server, Duration age, Duration left) {
+
+    /** @param group see {@link io.weir.model.StoredPersistence#groupNumber} */
+    public record Key(int group, Cidr client) {}
+
+    /** The younger entry wins. It takes the later expiry of the two if both name the same host, or if it is a cleared entry. */
+    public PersistenceEntry merged(PersistenceEntry other) {
+        PersistenceEntry younger = other.age.compareTo(age) < 0 ? other : this;
+        boolean outlives =
+                younger.server.isEmpty() || server.map(Endpoint::address).equals(other.server.map(Endpoint::address));
+        return outlives
+                ? new PersistenceEntry(
+                        key, younger.server, younger.age, left.compareTo(other.left) < 0 ? other.left : left)
+                : younger;
+    }
+}

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.flow.persistence;
+
+import io.weir.model.Cidr;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Gatherers;
+
+/**
+ * The format in which nodes tell each other their entries. A frame is a byte for its version, which no frame about flows begins with,
+ * and then entries:
+ *
+ * <pre>
+ * group (4)  client's address  prefix length (1)  server's address  [port (2)]  age (4)  time left (4)
+ * </pre>
+ *
+ * An address is its length (1) and its bytes. A cleared entry has a server of length 0, and no port. Times are unsigned milliseconds.
+ */
+public final class PersistenceFrames {
+    private static final byte VERSION = (byte) 0x81;
+    private static final int ENTRIES = 1024;
+    private static final int MAX_ENTRY_BYTES = 49;
+
+    private PersistenceFrames() {}
+
+    /** Whether a frame on a link for flows is one of these, of whichever version. */
+    public static boolean isOne(byte[] frame) {
+        return frame.length > 0 && frame[0] < 0;
+    }
+
+    static List<byte[]> write(List<PersistenceEntry> entries) {
+        return entries.stream()
+                .gather(Gatherers.windowFixed(ENTRIES))
+                .map(PersistenceFrames::frame)
+                .toList();
+    }
+
+    private static byte[] frame(List<PersistenceEntry> entries) {
+        ByteBuffer out =
+                ByteBuffer.allocate(1 + entries.size() * MAX_ENTRY_BYTES).put(VERSION);
+        for (PersistenceEntry entry : entries) {
+            byte[] client = entry.key().client().address().bytes();
+            byte[] server = entry.server().map(known -> known.address().bytes()).orElse(new byte[0]);
+            out.putInt(entry.key().group())
+                    .put((byte) client.length)
+                    .put(client)
+                    .put((byte) entry.key().client().prefixLength());
+            out.put((byte) server.length).put(server);
+            entry.server().ifPresent(known -> out.putShort((short) known.port()));
+            out.putInt((int) entry.age().toMillis()).putInt((int) entry.left().toMillis());
+        }
+        return Arrays.copyOf(out.array(), out.position());
+    }
+
+    /**
+     * @return nothing for a frame of a later version
+     * @throws IllegalArgumentException if it is malformed
+     */
+    static List<PersistenceEntry> read(byte[] frame) {
+        List<PersistenceEntry> entries = new ArrayList<>();
+        ByteBuffer in = ByteBuffer.wrap(frame);
+        try {
+            boolean isKnown = in.get() == VERSION;
+            while (isKnown && in.hasRemaining()) {
+                PersistenceEntry.Key key = new PersistenceEntry.Key(
+                        in.getInt(), new Cidr(IpAddress.ofBytes(address(in)), in.get() & 0xff));
+                byte[] server = address(in);
+                entries.add(new PersistenceEntry(
+                        key,
+                        server.length == 0
+                                ? Optional.empty()
+                                : Optional.of(new Endpoint(IpAddress.ofBytes(server), Optional.empty(), in.getChar())),
+                        Duration.ofMillis(Integer.toUnsignedLong(in.getInt())),
+                        Duration.ofMillis(Integer.toUnsignedLong(in.getInt()))));
+            }
+        } catch (BufferUnderflowException cut) {
+            throw new IllegalArgumentException("a frame of stored clients ends within an entry", cut);
+        }
+        return entries;
+    }
+
+    private static byte[] address(ByteBuffer in) {
+        byte[] bytes = new byte[in.get() & 0xff];
+        in.get(bytes);
+        return bytes;
+    }
+}

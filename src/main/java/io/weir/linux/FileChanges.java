@@ -1,0 +1,188 @@
+package io.weir.linux;
+
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_INT_UNALIGNED;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Reports changes of directory entries (inotify(7)): an entry was created, removed or replaced, or a file was written
+ * and closed. Unlike {@code java.nio}'s watch service, it does not report a file that is still being written. One
+ * thread waits for changes; any thread may close.
+ */
+public final class FileChanges implements AutoCloseable {
+
+    private static final int IN_CLOEXEC = 0x80000;
+    private static final int MODIFY = 0x2;
+    private static final int CLOSE_WRITE = 0x8;
+    private static final int MOVED_FROM = 0x40;
+    private static final int MOVED_TO = 0x80;
+    private static final int CREATE = 0x100;
+    private static final int DELETE = 0x200;
+    private static final int DELETE_SELF = 0x400;
+    private static final int MOVE_SELF = 0x800;
+    private static final int OVERFLOW = 0x4000;
+    private static final int WATCH_REMOVED = 0x8000;
+    private static final int ONLY_DIRECTORIES = 0x1000000;
+    private static final int MASK =
+            CLOSE_WRITE | MOVED_FROM | MOVED_TO | CREATE | DELETE | DELETE_SELF | MOVE_SELF | ONLY_DIRECTORIES;
+
+    private static final int RENAMED = MOVED_FROM | MOVED_TO | CREATE | DELETE;
+
+    /** The number that stands for no watch. */
+    private static final int NONE = -1;
+
+    /** Bytes of struct inotify_event before the name. */
+    private static final int HEADER = 16;
+
+    private static final int BUFFER = 16 << 10;
+
+    private static final NativeFunction INIT = NativeFunction.libc("inotify_init1", JAVA_INT, JAVA_INT);
+    private static final NativeFunction ADD =
+            NativeFunction.libc("inotify_add_watch", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
+    private static final NativeFunction REMOVE = NativeFunction.libc("inotify_rm_watch", JAVA_INT, JAVA_INT, JAVA_INT);
+    private static final NativeFunction READ = NativeFunction.libc("read", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG);
+
+    private final Descriptor queue;
+    private final InterruptiblePoll poll;
+    private final Map<Integer, Path> directories = new HashMap<>();
+    private int file = NONE;
+    private boolean writing;
+
+    /** An entry of a directory. An empty name stands for the directory itself. */
+    public record DirectoryEntry(Path directory, String name) {}
+
+    public FileChanges() {
+        this.queue = new Descriptor((int) INIT.checkErrno("watching files", IN_CLOEXEC));
+        this.poll = new InterruptiblePoll(queue);
+    }
+
+    /**
+     * Watches these directories and no others. A directory that does not exist is left out, so the caller must also
+     * watch its parent. Call it on the thread that waits.
+     *
+     * @param written a file; while a process writes to it, no changes are reported
+     */
+    public void watch(Set<Path> wanted, Path written) {
+        Map<Integer, Path> watched = new HashMap<>();
+        for (Path directory : wanted) {
+            int watch = add(directory, MASK);
+            if (watch >= 0) {
+                watched.put(watch, directory);
+            }
+        }
+        directories.keySet().stream()
+                .filter(watch -> !watched.containsKey(watch))
+                .forEach(this::remove);
+        directories.clear();
+        directories.putAll(watched);
+        int last = file;
+        file = add(written, MODIFY | CLOSE_WRITE);
+        if (last != file) {
+            writing = false;
+            remove(last);
+        }
+    }
+
+    /** @return the number of the watch; negative if the path does not exist */
+    private int add(Path path, int mask) {
+        try (Arena arena = Arena.ofConfined()) {
+            return (int) ADD.callErrno(queue.number(), arena.allocateFrom(path.toString()), mask);
+        }
+    }
+
+    private void remove(int watch) {
+        if (watch >= 0) {
+            REMOVE.callErrno(queue.number(), watch); // fails if the deletion of the path has ended the watch
+        }
+    }
+
+    /**
+     * Waits for changes. All changes that have arrived are reported together, and none while the watched file is
+     * written to.
+     *
+     * @param again whether to return after the present writing, even without a further change
+     * @return the changed entries; empty once closed
+     */
+    public Optional<Set<DirectoryEntry>> await(boolean again) {
+        Set<DirectoryEntry> entries = new HashSet<>();
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment buffer = arena.allocate(BUFFER, 8);
+            while ((entries.isEmpty() && !again) || writing || poll.hasInput()) {
+                if (!poll.awaitInput()) {
+                    return Optional.empty();
+                }
+                long bytes = READ.callErrno(queue.number(), buffer, buffer.byteSize());
+                if (bytes > 0) {
+                    addEntries(buffer.asSlice(0, bytes), entries);
+                }
+            }
+        }
+        return Optional.of(entries);
+    }
+
+    /** Whether more changes have arrived. Then the content that was just read may be incomplete. */
+    public boolean hasMore() {
+        return poll.hasInput();
+    }
+
+    private void addEntries(MemorySegment events, Set<DirectoryEntry> entries) {
+        for (long at = 0; at + HEADER <= events.byteSize(); ) {
+            int watch = events.get(JAVA_INT_UNALIGNED, at);
+            int mask = events.get(JAVA_INT_UNALIGNED, at + 4);
+            int length = events.get(JAVA_INT_UNALIGNED, at + 12);
+            String name = length == 0 ? "" : events.asSlice(at + HEADER, length).getString(0);
+            if ((mask & OVERFLOW) != 0) { // anything may have changed
+                directories.values().forEach(directory -> entries.add(new DirectoryEntry(directory, "")));
+            } else if (watch == file) {
+                writing = (mask & MODIFY) != 0;
+            } else {
+                addEntry(watch, mask, name, entries);
+            }
+            at += HEADER + length;
+        }
+    }
+
+    private void addEntry(int watch, int mask, String name, Set<DirectoryEntry> entries) {
+        Optional.ofNullable(directories.get(watch))
+                .map(directory -> new DirectoryEntry(directory, name))
+                .filter(found -> (mask & CREATE) == 0 || !isBeingWritten(found))
+                .ifPresent(entries::add);
+        if ((mask & RENAMED) != 0) {
+            writing = false; // the file that was written to may have lost its name
+        }
+        if ((mask & WATCH_REMOVED) != 0) {
+            directories.remove(watch);
+        }
+    }
+
+    /**
+     * A regular file that was just created is reported when its writer closes it. Links and directories are complete
+     * when they appear.
+     */
+    private static boolean isBeingWritten(DirectoryEntry entry) {
+        return Files.isRegularFile(entry.directory().resolve(entry.name()), LinkOption.NOFOLLOW_LINKS);
+    }
+
+    /** Ends the wait. */
+    @Override
+    public void close() {
+        poll.end();
+    }
+
+    /** The waiting thread calls this after its last wait. */
+    public void release() {
+        poll.release();
+    }
+}

@@ -1,0 +1,86 @@
+package io.weir.linux;
+
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * A failed operation of the kernel or libbpf. The message has the operation, the errno, advice, and the output of
+ * libbpf and the verifier.
+ */
+public final class KernelException extends RuntimeException {
+
+    private static final long serialVersionUID = 1L;
+
+    /** The verifier writes the reason at the end of its output, before the statistics. */
+    private static final int LINES_IN_MESSAGE = 24;
+
+    private static final Pattern FAILED_PROGRAM = Pattern.compile("prog '(\\w+)': BPF program load failed");
+
+    private final int errno;
+    private final String log;
+
+    /**
+     * @param operation the operation, as in "attach weir_xdp to eth0"
+     * @param errno positive or negative, 0 if there is none
+     */
+    public KernelException(String operation, int errno) {
+        this(operation, errno, "");
+    }
+
+    /** @param log the output of libbpf and the verifier, of any length */
+    public KernelException(String operation, int errno, String log) {
+        super(message(operation, errno, log));
+        this.errno = Math.abs(errno);
+        this.log = log;
+    }
+
+    /** Positive, or 0. */
+    public int errno() {
+        return errno;
+    }
+
+    /** The name in errno.h. */
+    public String errorName() {
+        return Errno.of(errno).name();
+    }
+
+    public Errno.Category category() {
+        return Errno.of(errno).category();
+    }
+
+    /** The complete output of libbpf and the verifier; may be empty. */
+    public String log() {
+        return log;
+    }
+
+    /** The program that the kernel did not load, if that was the failure. */
+    public Optional<String> program() {
+        return FAILED_PROGRAM.matcher(log).results().findFirst().map(found -> found.group(1));
+    }
+
+    private static String advice(Errno error, String log) {
+        if (log.contains("Failed to bump RLIMIT_MEMLOCK")) {
+            return "CAP_BPF is missing: " + PermissionAdvice.MISSING;
+        }
+        return error.number() == Errno.EPERM ? PermissionAdvice.advice() : error.advice();
+    }
+
+    private static String message(String operation, int errno, String log) {
+        StringBuilder text = new StringBuilder(operation).append(" failed");
+        if (errno != 0) {
+            Errno known = Errno.of(errno);
+            String advice = advice(known, log);
+            text.append(": ").append(known.name());
+            if (!advice.isEmpty()) {
+                text.append(" (").append(advice).append(')');
+            }
+        }
+        String[] lines = log.strip().split("\n");
+        for (int i = Math.max(0, lines.length - LINES_IN_MESSAGE); i < lines.length; i++) {
+            if (!lines[i].isBlank()) {
+                text.append("\n  ").append(lines[i].stripTrailing());
+            }
+        }
+        return text.toString();
+    }
+}

@@ -1,0 +1,113 @@
+package io.weir.linux;
+
+import java.lang.foreign.Arena;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.SymbolLookup;
+import java.lang.foreign.ValueLayout;
+import java.lang.invoke.MethodHandle;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.MethodType;
+
+/** Loads libbpf and captures its log, so that exceptions can include it and nothing is printed. */
+@SuppressWarnings("restricted") // this package exists for native access
+public final class Libbpf {
+
+    private static final String LIBRARY = "libbpf.so.1";
+
+    public static final SymbolLookup SYMBOLS = find();
+
+    /** Buffer for one message. libbpf logs line by line, and rarely a complete verifier log. */
+    private static final int LINE_BYTES = 1 << 20;
+
+    private static final int LEVEL_INFO = 1;
+
+    private static final ThreadLocal<StringBuilder> MESSAGES = new ThreadLocal<>();
+    private static final NativeFunction FORMAT = NativeFunction.libc(
+            "vsnprintf",
+            ValueLayout.JAVA_INT,
+            ValueLayout.ADDRESS,
+            ValueLayout.JAVA_LONG,
+            ValueLayout.ADDRESS,
+            ValueLayout.ADDRESS);
+
+    static {
+        catchLog();
+    }
+
+    private Libbpf() {}
+
+    private static SymbolLookup find() {
+        try {
+            return SymbolLookup.libraryLookup(LIBRARY, Arena.global());
+        } catch (IllegalArgumentException missing) {
+            throw new KernelException(
+                    "loading " + LIBRARY + " (install the package libbpf1)", 0, String.valueOf(missing.getMessage()));
+        }
+    }
+
+    private static void catchLog() {
+        try {
+            MethodHandle print = MethodHandles.lookup()
+                    .findStatic(
+                            Libbpf.class,
+                            "print",
+                            MethodType.methodType(int.class, int.class, MemorySegment.class, MemorySegment.class));
+            // A va_list goes as a pointer on x86-64 (an array) and on arm64 (a structure above 16 bytes).
+            MemorySegment callback = Linker.nativeLinker()
+                    .upcallStub(
+                            print,
+                            FunctionDescriptor.of(
+                                    ValueLayout.JAVA_INT,
+                                    ValueLayout.JAVA_INT,
+                                    ValueLayout.ADDRESS,
+                                    ValueLayout.ADDRESS),
+                            Arena.global());
+            NativeFunction.libbpfPointer("libbpf_set_print", ValueLayout.ADDRESS)
+                    .run(callback);
+        } catch (Throwable t) {
+            throw NativeFunction.failed("libbpf_set_print", t);
+        }
+    }
+
+    /** libbpf calls this for each message. An exception here would end the process. */
+    private static int print(int level, MemorySegment format, MemorySegment arguments) {
+        StringBuilder messages = MESSAGES.get();
+        if (messages == null || level > LEVEL_INFO) {
+            return 0;
+        }
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment line = arena.allocate(LINE_BYTES);
+            int length = FORMAT.call(line, (long) LINE_BYTES, format, arguments);
+            if (length > 0) {
+                messages.append(line.getString(0));
+            }
+            return length;
+        } catch (Throwable t) {
+            return 0;
+        }
+    }
+
+    /** The messages that libbpf logs on this thread between start and stop. */
+    public static final class Log {
+
+        private final StringBuilder outer = MESSAGES.get();
+        private final StringBuilder messages = new StringBuilder();
+
+        public static Log start() {
+            Log log = new Log();
+            MESSAGES.set(log.messages);
+            return log;
+        }
+
+        public String stop() {
+            if (outer == null) {
+                MESSAGES.remove();
+            } else {
+                MESSAGES.set(outer);
+            }
+            return messages.toString();
+        }
+    }
+}

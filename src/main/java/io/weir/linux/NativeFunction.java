@@ -1,0 +1,204 @@
+package io.weir.linux;
+
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import java.lang.foreign.AddressLayout;
+import java.lang.foreign.Arena;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.MemoryLayout;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.StructLayout;
+import java.lang.foreign.SymbolLookup;
+import java.lang.foreign.ValueLayout;
+import java.lang.invoke.MethodHandle;
+import java.util.List;
+
+/**
+ * A function of a C library. A call takes about a microsecond, because the arguments are boxed. This is enough for
+ * rare calls. The few frequent calls use {@link #hot} and {@code invokeExact}.
+ *
+ * <p>Java generates a dozen classes for each signature that it links, and forty signatures would be a fifth of a start. So
+ * all functions are called by one. On 64-bit Linux each integer or pointer is passed in a word of its own, variadic or
+ * not, and a function ignores the words after its last argument.
+ */
+@SuppressWarnings("restricted") // this package exists for native access
+public final class NativeFunction {
+
+    private static final Linker LINKER = Linker.nativeLinker();
+    private static final StructLayout STATE = Linker.Option.captureStateLayout();
+    private static final long ERRNO = STATE.byteOffset(MemoryLayout.PathElement.groupElement("errno"));
+
+    private static final int WORDS = 7;
+
+    /** The words are declared as pointers, so that Java keeps the memory of those that are pointers open during the call. */
+    private static final MethodHandle CALL = LINKER.downcallHandle(
+            FunctionDescriptor.of(JAVA_LONG, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS),
+            Linker.Option.captureCallState("errno"),
+            Linker.Option.firstVariadicArg(WORDS));
+
+    private final String name;
+    private final MemorySegment address;
+    private final MemoryLayout result;
+    private final List<MemoryLayout> parameters;
+
+    public NativeFunction(SymbolLookup symbols, String name, MemoryLayout result, MemoryLayout... parameters) {
+        if (parameters.length > WORDS || !List.of(JAVA_INT, JAVA_LONG, ADDRESS).contains(result)) {
+            throw new IllegalArgumentException(
+                    name + " must take at most " + WORDS + " arguments, and return an int, a long or a pointer");
+        }
+        this.name = name;
+        this.address = address(symbols, name);
+        this.result = result;
+        this.parameters = List.of(parameters);
+    }
+
+    /** A libbpf function that returns an int: 0 or more, or -errno. */
+    public static NativeFunction libbpfInt(String name, MemoryLayout... arguments) {
+        return new NativeFunction(Libbpf.SYMBOLS, name, JAVA_INT, arguments);
+    }
+
+    /** A libbpf function that returns a pointer, or returns NULL and sets errno. */
+    public static NativeFunction libbpfPointer(String name, MemoryLayout... arguments) {
+        return new NativeFunction(Libbpf.SYMBOLS, name, ADDRESS, arguments);
+    }
+
+    /** A libbpf function without a result, for {@link #run}. */
+    public static NativeFunction libbpfVoid(String name, MemoryLayout... arguments) {
+        return libbpfInt(name, arguments);
+    }
+
+    /** A libc function without a result, for {@link #run}. */
+    public static NativeFunction libcVoid(String name, MemoryLayout... arguments) {
+        return libc(name, JAVA_INT, arguments);
+    }
+
+    /** A libc function that returns -1 and sets errno when it fails. */
+    public static NativeFunction libc(String name, MemoryLayout result, MemoryLayout... arguments) {
+        return new NativeFunction(LINKER.defaultLookup(), name, result, arguments);
+    }
+
+    /** The method handle of a libbpf function that returns an int, for {@code invokeExact}. */
+    public static MethodHandle hot(String name, MemoryLayout... arguments) {
+        return LINKER.downcallHandle(address(Libbpf.SYMBOLS, name), FunctionDescriptor.of(JAVA_INT, arguments));
+    }
+
+    /**
+     * Calls a libbpf function.
+     *
+     * @return 0 or more, or -errno
+     */
+    public int call(Object... arguments) {
+        return (int) invoke(arguments);
+    }
+
+    /** Calls a function without a result. */
+    public void run(Object... arguments) {
+        invoke(arguments);
+    }
+
+    /** Calls a libbpf function and throws a {@link KernelException} if it fails. */
+    public int check(String operation, Object... arguments) {
+        Libbpf.Log log = Libbpf.Log.start();
+        int result = call(arguments);
+        String messages = log.stop();
+        if (result < 0) {
+            throw new KernelException(operation, result, messages);
+        }
+        return result;
+    }
+
+    /** Calls a function that captures errno, and throws a {@link KernelException} if the result is NULL or negative. */
+    public Object checkErrno(String operation, Object... arguments) {
+        Libbpf.Log log = Libbpf.Log.start();
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment state = arena.allocate(STATE);
+            Object result = invoke(state, arguments);
+            String messages = log.stop();
+            if (isFailure(result)) {
+                throw new KernelException(operation, state.get(JAVA_INT, ERRNO), messages);
+            }
+            return result;
+        }
+    }
+
+    /**
+     * Calls a libc function.
+     *
+     * @return its result, or -errno
+     */
+    public long callErrno(Object... arguments) {
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment state = arena.allocate(STATE);
+            long result = ((Number) invoke(state, arguments)).longValue();
+            return result < 0 ? -state.get(JAVA_INT, ERRNO) : result;
+        }
+    }
+
+    private Object invoke(Object[] arguments) {
+        try (Arena arena = Arena.ofConfined()) {
+            return invoke(arena.allocate(STATE), arguments);
+        }
+    }
+
+    private Object invoke(MemorySegment state, Object[] arguments) {
+        long returned;
+        try {
+            MemorySegment[] words = words(arguments);
+            returned = (long) CALL.invokeExact(
+                    address, state, words[0], words[1], words[2], words[3], words[4], words[5], words[6]);
+        } catch (Throwable t) {
+            throw failed(name, t);
+        }
+        if (result instanceof ValueLayout.OfInt) {
+            return (int) returned; // the upper half of the word is undefined
+        }
+        return result instanceof AddressLayout ? MemorySegment.ofAddress(returned) : returned;
+    }
+
+    private MemorySegment[] words(Object[] arguments) {
+        if (arguments.length != parameters.size()) {
+            throw new IllegalArgumentException("it takes " + parameters.size() + " arguments, not " + arguments.length);
+        }
+        MemorySegment[] words = new MemorySegment[WORDS];
+        for (int i = 0; i < WORDS; i++) {
+            words[i] = i < arguments.length ? word(parameters.get(i), arguments[i]) : MemorySegment.NULL;
+        }
+        return words;
+    }
+
+    private static MemorySegment word(MemoryLayout parameter, Object argument) {
+        if (parameter instanceof AddressLayout) {
+            return (MemorySegment) argument;
+        }
+        if (parameter instanceof ValueLayout.OfBoolean) {
+            return MemorySegment.ofAddress((boolean) argument ? 1 : 0);
+        }
+        if (parameter instanceof ValueLayout.OfLong && argument instanceof Long number) {
+            return MemorySegment.ofAddress(number);
+        }
+        return MemorySegment.ofAddress((int) argument);
+    }
+
+    /** A downcall itself throws nothing. An exception here means that the function is declared wrongly. */
+    public static RuntimeException failed(String name, Throwable cause) {
+        return new IllegalStateException("calling " + name, cause);
+    }
+
+    private static boolean isFailure(Object result) {
+        return result instanceof MemorySegment pointer
+                ? pointer.address() == 0 || pointer.address() == -1
+                : ((Number) result).longValue() < 0;
+    }
+
+    private static MemorySegment address(SymbolLookup symbols, String name) {
+        return symbols.find(name).orElseThrow(() -> new KernelException("finding " + name + " in libbpf or libc", 38));
+    }
+
+    @Override
+    public String toString() {
+        return name;
+    }
+}

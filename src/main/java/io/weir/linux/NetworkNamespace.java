@@ -1,0 +1,46 @@
+package io.weir.linux;
+
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+
+/** Runs work in another network namespace, on a new thread that enters the namespace and ends with the work. */
+public final class NetworkNamespace {
+
+    private NetworkNamespace() {}
+
+    /** The cookie of the calling thread's network namespace, which is unique until the next boot. */
+    public static long cookie() {
+        return Libc.networkNamespaceCookie();
+    }
+
+    /**
+     * @param namespace a file in /run/netns, or /proc/PID/ns/net
+     * @param work also the threads that it starts run in the namespace
+     * @throws KernelException if the namespace cannot be entered
+     * @throws Exception from the work
+     */
+    public static <T> T run(Path namespace, Callable<T> work) throws Exception {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        Thread thread = Thread.ofPlatform()
+                .name("namespace " + namespace.getFileName())
+                .start(() -> {
+                    try {
+                        Libc.enterNetworkNamespace(namespace.toString());
+                        result.complete(work.call());
+                    } catch (Throwable t) {
+                        result.completeExceptionally(t);
+                    }
+                });
+        thread.join();
+        try {
+            return result.join();
+        } catch (CompletionException failed) {
+            if (failed.getCause() instanceof Exception cause) {
+                throw cause;
+            }
+            throw failed;
+        }
+    }
+}

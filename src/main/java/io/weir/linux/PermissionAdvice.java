@@ -1,0 +1,62 @@
+package io.weir.linux;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/** Advice for an EPERM of bpf(2). It depends on whether the calling thread has the necessary capabilities. */
+public final class PermissionAdvice {
+
+    static final String MISSING =
+            "it takes CAP_BPF, CAP_NET_ADMIN and CAP_PERFMON, held on the host and not only within a container";
+
+    static final String REFUSED =
+            "the capabilities for it are there, but this kernel forbids it: its log (dmesg) may name a lockdown or a security"
+                    + " module; allow it there, or do without";
+
+    // Bits of capabilities(7)
+    private static final long NET_ADMIN = 1L << 12;
+    private static final long SYS_ADMIN = 1L << 21;
+    private static final long PERFMON = 1L << 38;
+    private static final long BPF = 1L << 39;
+
+    /** The initial user namespace has this number on every Linux (PROC_USER_INIT_INO). */
+    private static final String HOST = "user:[4026531837]";
+
+    private PermissionAdvice() {}
+
+    /** Whether the calling thread has all capabilities that loading and attaching programs takes. */
+    public static boolean hasCapabilities() {
+        return advice().equals(REFUSED);
+    }
+
+    static String advice() {
+        try {
+            return advice(
+                    Files.readAllLines(Path.of("/proc/thread-self/status")),
+                    Files.readSymbolicLink(Path.of("/proc/thread-self/ns/user")).toString());
+        } catch (IOException unreadable) {
+            return MISSING;
+        }
+    }
+
+    /**
+     * @param status lines of /proc/PID/status (proc(5))
+     * @param users target of the link /proc/PID/ns/user
+     */
+    static String advice(List<String> status, String users) {
+        long held = status.stream()
+                .filter(line -> line.startsWith("CapEff:"))
+                .mapToLong(line -> Long.parseUnsignedLong(line.substring(7).strip(), 16))
+                .findFirst()
+                .orElse(0);
+        // CAP_SYS_ADMIN includes CAP_BPF and CAP_PERFMON, which are newer.
+        boolean all = has(held, NET_ADMIN) && (has(held, SYS_ADMIN) || has(held, BPF | PERFMON));
+        return all && users.equals(HOST) ? REFUSED : MISSING;
+    }
+
+    private static boolean has(long held, long wanted) {
+        return (held & wanted) == wanted;
+    }
+}

@@ -1,0 +1,256 @@
+package io.weir.linux.bpf;
+
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import io.weir.linux.Descriptor;
+import io.weir.linux.Errno;
+import io.weir.linux.KernelException;
+import io.weir.linux.Libc;
+import io.weir.linux.NativeFunction;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.invoke.MethodHandle;
+import java.nio.file.Path;
+import java.util.function.BiConsumer;
+import java.util.function.BiPredicate;
+
+/**
+ * A BPF map in the kernel, with its own descriptor. Keys and values are memory segments of {@link #keySize} and
+ * {@link #valueSize} bytes. Threads can share it as far as the kernel allows.
+ */
+public final class BpfMap implements AutoCloseable {
+
+    /** Flag of an update: create or replace the entry. */
+    public static final long ANY = 0;
+
+    public static final long NO_EXIST = 1;
+    public static final long EXIST = 2;
+
+    private static final MethodHandle LOOKUP = NativeFunction.hot("bpf_map_lookup_elem", JAVA_INT, ADDRESS, ADDRESS);
+    private static final MethodHandle UPDATE =
+            NativeFunction.hot("bpf_map_update_elem", JAVA_INT, ADDRESS, ADDRESS, JAVA_LONG);
+    private static final MethodHandle DELETE = NativeFunction.hot("bpf_map_delete_elem", JAVA_INT, ADDRESS);
+    private static final MethodHandle NEXT = NativeFunction.hot("bpf_map_get_next_key", JAVA_INT, ADDRESS, ADDRESS);
+    private static final NativeFunction BY_ID = NativeFunction.libbpfInt("bpf_map_get_fd_by_id", JAVA_INT);
+    private static final NativeFunction CREATE =
+            NativeFunction.libbpfInt("bpf_map_create", JAVA_INT, ADDRESS, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS);
+
+    private static final int TYPE_ARRAY = 2;
+
+    /** BPF_F_INNER_MAP, and BPF_F_MMAPABLE, which aligns the values to a page. */
+    private static final int INNER_FLAGS = 1 << 12 | 1 << 10;
+
+    private final Descriptor descriptor;
+    private final MapInfo info;
+    private final int valueSize;
+
+    /** Takes the descriptor over. */
+    BpfMap(int descriptor) {
+        this.descriptor = new Descriptor(descriptor);
+        this.info = KernelInfo.map(descriptor);
+        // A per-CPU value is rounded up to 8 bytes for each possible CPU.
+        this.valueSize = info.perCpu() ? roundUp(info.valueSize()) * Cpus.possible() : info.valueSize();
+    }
+
+    /** Opens a pinned map. */
+    public static BpfMap open(Path pin) {
+        return new BpfMap(Pins.open(pin));
+    }
+
+    /** Opens a map by its id in the kernel. */
+    public static BpfMap ofId(int id) {
+        return new BpfMap(BY_ID.check("opening map " + id, id));
+    }
+
+    /** Creates an array that may be put into a map of maps, whatever size that has declared. */
+    public static BpfMap innerArray(String name, int valueSize, int entries) {
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment options = arena.allocate(32, 8); // the beginning of struct bpf_map_create_opts
+            options.set(JAVA_LONG, 0, options.byteSize());
+            options.set(JAVA_INT, 28, INNER_FLAGS);
+            return new BpfMap(CREATE.check(
+                    "creating map " + name,
+                    TYPE_ARRAY,
+                    arena.allocateFrom(name),
+                    Integer.BYTES,
+                    valueSize,
+                    entries,
+                    options));
+        }
+    }
+
+    public MapInfo info() {
+        return info;
+    }
+
+    public String name() {
+        return info.name();
+    }
+
+    public int keySize() {
+        return info.keySize();
+    }
+
+    /** Bytes of a value in user space. A per-CPU map has one value for each possible CPU. */
+    public int valueSize() {
+        return valueSize;
+    }
+
+    /** Bytes between the values of two CPUs. */
+    public int cpuStride() {
+        return roundUp(info.valueSize());
+    }
+
+    /** The descriptor, valid until the map is closed. */
+    public int descriptor() {
+        return descriptor.number();
+    }
+
+    /** @return whether the key exists; only then is the value written */
+    public boolean lookup(MemorySegment key, MemorySegment value) {
+        requireValue(value);
+        try {
+            return found("reading", (int) LOOKUP.invokeExact(descriptor(), key, value));
+        } catch (Throwable t) {
+            throw rethrow(t);
+        }
+    }
+
+    /** The value of an array that has one element. */
+    public MemorySegment element(Arena arena) {
+        MemorySegment value = arena.allocate(valueSize, 8);
+        lookup(arena.allocateFrom(JAVA_INT, 0), value);
+        return value;
+    }
+
+    /** @param flags ANY, NO_EXIST or EXIST */
+    public void update(MemorySegment key, MemorySegment value, long flags) {
+        requireValue(value);
+        int result;
+        try {
+            result = (int) UPDATE.invokeExact(descriptor(), key, value, flags);
+        } catch (Throwable t) {
+            throw rethrow(t);
+        }
+        if (result < 0) {
+            throw failed("writing", result);
+        }
+    }
+
+    public void update(MemorySegment key, MemorySegment value) {
+        update(key, value, ANY);
+    }
+
+    /** @return whether the key existed */
+    public boolean delete(MemorySegment key) {
+        try {
+            return found("deleting from", (int) DELETE.invokeExact(descriptor(), key));
+        } catch (Throwable t) {
+            throw rethrow(t);
+        }
+    }
+
+    /**
+     * @param key the previous key, or {@link MemorySegment#NULL} for the first
+     * @return whether there is a next key
+     */
+    public boolean nextKey(MemorySegment key, MemorySegment next) {
+        try {
+            return found("walking", (int) NEXT.invokeExact(descriptor(), key, next));
+        } catch (Throwable t) {
+            throw rethrow(t);
+        }
+    }
+
+    /**
+     * Visits all entries in batches. Entries that are added or removed in the meantime may be missed. The memory that
+     * the consumer gets is only valid during the call.
+     */
+    public void forEach(BiConsumer<MemorySegment, MemorySegment> consumer) {
+        walk((key, value) -> {
+            consumer.accept(key, value);
+            return true;
+        });
+    }
+
+    /**
+     * Visits entries like {@link #forEach}, until the visitor returns false.
+     *
+     * @param visitor returns whether to continue
+     */
+    public void walk(BiPredicate<MemorySegment, MemorySegment> visitor) {
+        BatchOperations.walk(this, visitor);
+    }
+
+    /**
+     * Visits entries like {@link #forEach}, but lets the caller pause between two slices. Only for maps that support
+     * batches.
+     *
+     * @param entries approximate number of entries in a slice
+     */
+    public MapSlices slices(int entries) {
+        return new MapSlices(this, entries);
+    }
+
+    /**
+     * Writes many entries with one call.
+     *
+     * @param keys count keys, one after the other
+     * @param values count values, one after the other
+     */
+    public void updateAll(MemorySegment keys, MemorySegment values, int count) {
+        BatchOperations.updateAll(this, keys, values, count);
+    }
+
+    /** Maps an array into memory that was created with BPF_F_MMAPABLE. */
+    public MappedArray map() {
+        return new MappedArray(this);
+    }
+
+    public void pin(Path path) {
+        Pins.pin(descriptor(), path);
+    }
+
+    /** Another descriptor for the same map, which is closed separately. */
+    public BpfMap duplicate() {
+        return new BpfMap(Libc.duplicate(descriptor()));
+    }
+
+    @Override
+    public void close() {
+        descriptor.close();
+    }
+
+    @Override
+    public String toString() {
+        return "map " + name() + " (" + info.id() + ")";
+    }
+
+    KernelException failed(String what, int errno) {
+        return new KernelException(what + " map " + name(), errno);
+    }
+
+    private boolean found(String what, int result) {
+        if (result < 0 && result != -Errno.ENOENT) {
+            throw failed(what, result);
+        }
+        return result == 0;
+    }
+
+    private void requireValue(MemorySegment value) {
+        if (value.byteSize() < valueSize) {
+            throw new IllegalArgumentException(
+                    "a value of " + this + " has " + valueSize + " bytes, not " + value.byteSize());
+        }
+    }
+
+    private static RuntimeException rethrow(Throwable t) {
+        return t instanceof RuntimeException known ? known : NativeFunction.failed("a map operation", t);
+    }
+
+    private static int roundUp(int bytes) {
+        return (bytes + 7) / 8 * 8;
+    }
+}

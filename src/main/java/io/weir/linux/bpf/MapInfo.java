@@ -1,0 +1,51 @@
+package io.weir.linux.bpf;
+
+/**
+ * The properties of a map in the kernel.
+ *
+ * @param type BPF_MAP_TYPE_* of linux/bpf.h
+ * @param id of the map while it exists
+ * @param keySize bytes, 0 for maps without keys
+ * @param valueSize bytes of one value; for a per-CPU map, of the value of one CPU
+ * @param maxEntries capacity
+ * @param flags BPF_F_* of map creation
+ * @param name up to 15 characters
+ * @param btfId id of the BTF object with the map's types; 0 without BTF
+ * @param keyTypeId type of the key in that BTF object
+ * @param valueTypeId type of the value in that BTF object
+ */
+public record MapInfo(
+        int type,
+        int id,
+        int keySize,
+        int valueSize,
+        int maxEntries,
+        int flags,
+        String name,
+        int btfId,
+        int keyTypeId,
+        int valueTypeId) {
+
+    public static final int HASH = 1;
+    public static final int ARRAY = 2;
+    public static final int PERCPU_HASH = 5;
+    public static final int PERCPU_ARRAY = 6;
+    public static final int LRU_HASH = 9;
+    public static final int LRU_PERCPU_HASH = 10;
+    public static final int LPM_TRIE = 11;
+    public static final int QUEUE = 22;
+    public static final int RINGBUF = 27;
+
+    public static final int NO_PREALLOC = 1;
+    public static final int MMAPABLE = 1 << 10;
+
+    /** Whether the map has a value for each possible CPU. */
+    public boolean perCpu() {
+        return type == PERCPU_HASH || type == PERCPU_ARRAY || type == LRU_PERCPU_HASH;
+    }
+
+    /** Whether the map is an array: every index has a value, and none can be deleted. */
+    public boolean array() {
+        return type == ARRAY || type == PERCPU_ARRAY;
+    }
+}

@@ -1,0 +1,34 @@
+package io.weir.linux.bpf;
+
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_BOOLEAN;
+
+import io.weir.linux.Libc;
+import io.weir.linux.NativeFunction;
+import java.lang.foreign.MemorySegment;
+
+/** A program that a BPF object file declares. Loading the object creates it in the kernel. */
+public final class ObjectProgram {
+
+    private static final NativeFunction SET_AUTOLOAD =
+            NativeFunction.libbpfInt("bpf_program__set_autoload", ADDRESS, JAVA_BOOLEAN);
+    private static final NativeFunction DESCRIPTOR = NativeFunction.libbpfInt("bpf_program__fd", ADDRESS);
+
+    private final String name;
+    private final MemorySegment program;
+
+    ObjectProgram(String name, MemorySegment program) {
+        this.name = name;
+        this.program = program;
+    }
+
+    /** Sets whether loading the object also loads this program. */
+    public void autoload(boolean wanted) {
+        SET_AUTOLOAD.check("choosing program " + name, program, wanted);
+    }
+
+    /** The program in the kernel, with its own descriptor. */
+    public BpfProgram loaded() {
+        return new BpfProgram(Libc.duplicate(DESCRIPTOR.check("taking program " + name, program)));
+    }
+}

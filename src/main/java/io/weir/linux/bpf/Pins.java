@@ -1,0 +1,66 @@
+package io.weir.linux.bpf;
+
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+
+import io.weir.linux.Libc;
+import io.weir.linux.NativeFunction;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** Pins in a BPF file system. They keep maps, programs and links alive after their process has ended. */
+public final class Pins {
+
+    private static final long BPF_FS_MAGIC = 0xcafe4a11L;
+
+    private static final NativeFunction PIN = NativeFunction.libbpfInt("bpf_obj_pin", JAVA_INT, ADDRESS);
+    private static final NativeFunction GET = NativeFunction.libbpfInt("bpf_obj_get", ADDRESS);
+
+    private Pins() {}
+
+    /** Whether a path exists and is in a BPF file system. */
+    public static boolean isBpfFileSystem(Path path) {
+        return (Libc.fileSystem(path.toString()) & 0xffffffffL) == BPF_FS_MAGIC;
+    }
+
+    /** Whether a path is in a BPF file system, or would be after its directories are created. */
+    public static boolean wouldLieInBpfFileSystem(Path path) {
+        return isBpfFileSystem(nearestExisting(path.toAbsolutePath().normalize()));
+    }
+
+    private static Path nearestExisting(Path path) {
+        Path candidate = path;
+        while (candidate.getParent() != null && !Files.exists(candidate)) {
+            candidate = candidate.getParent();
+        }
+        return candidate;
+    }
+
+    /**
+     * The canonical form of a path, whether or not it exists. A BPF file system can contain symbolic links, which this
+     * resolves.
+     */
+    public static Path canonical(Path path) {
+        Path absolute = path.toAbsolutePath().normalize();
+        Path existing = nearestExisting(absolute);
+        try {
+            return existing.toRealPath().resolve(existing.relativize(absolute)).normalize();
+        } catch (IOException unreadable) {
+            return absolute;
+        }
+    }
+
+    static void pin(int descriptor, Path path) {
+        try (Arena arena = Arena.ofConfined()) {
+            PIN.check("pinning to " + path, descriptor, arena.allocateFrom(path.toString()));
+        }
+    }
+
+    static int open(Path path) {
+        try (Arena arena = Arena.ofConfined()) {
+            return GET.check("opening the pin " + path, arena.allocateFrom(path.toString()));
+        }
+    }
+}

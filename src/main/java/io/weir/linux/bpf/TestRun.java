@@ -1,0 +1,151 @@
+package io.weir.linux.bpf;
+
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import io.weir.linux.NativeFunction;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+
+/**
+ * The input of BPF_PROG_TEST_RUN.
+ *
+ * @param packet empty for programs that take none
+ * @param context a struct of the program's type (xdp_md, __sk_buff, or that of a syscall program); empty for none
+ * @param room buffer for the resulting packet, in bytes
+ * @param repeat number of runs, at least 1; 0 for programs that cannot repeat
+ * @param flags BPF_F_TEST_*
+ */
+public record TestRun(byte[] packet, byte[] context, int room, int repeat, int flags) {
+
+    /** Really sends the packets: {@code repeat} of them, XDP only. */
+    public static final int LIVE_FRAMES = 2;
+
+    // struct bpf_test_run_opts
+    private static final int OPTIONS_BYTES = 80;
+    private static final int DATA_IN = 8;
+    private static final int DATA_OUT = 16;
+    private static final int DATA_SIZE_IN = 24;
+    private static final int DATA_SIZE_OUT = 28;
+    private static final int CONTEXT_IN = 32;
+    private static final int CONTEXT_OUT = 40;
+    private static final int CONTEXT_SIZE_IN = 48;
+    private static final int CONTEXT_SIZE_OUT = 52;
+    private static final int RETURN_VALUE = 56;
+    private static final int REPEAT = 60;
+    private static final int DURATION = 64;
+    private static final int FLAGS = 68;
+
+    // struct xdp_md and struct __sk_buff
+    private static final int XDP_BYTES = 24;
+    private static final int XDP_DATA_END = 4;
+    private static final int XDP_INGRESS = 12;
+    private static final int SKB_BYTES = 192;
+    private static final int SKB_INGRESS = 36;
+    private static final int SKB_INTERFACE = 40;
+
+    /** Extra room, because a program may enlarge the packet. No header that it could add is larger than 256 bytes. */
+    private static final int GROWTH = 256;
+
+    private static final NativeFunction RUN = NativeFunction.libbpfInt("bpf_prog_test_run_opts", JAVA_INT, ADDRESS);
+
+    /**
+     * @param action return value of the program
+     * @param packet the resulting packet
+     * @param context the resulting context; empty if there was none
+     * @param nanos average time of a run
+     */
+    public record Result(int action, byte[] packet, byte[] context, int nanos) {}
+
+    /** A packet without an interface. */
+    public static TestRun packet(byte[] packet) {
+        return new TestRun(packet, new byte[0], packet.length + GROWTH, 1, 0);
+    }
+
+    /**
+     * A packet for an XDP program that arrives on an interface of this namespace. The kernel requires an interface
+     * whose driver runs XDP. A veth device does so if it has another XDP program, or GRO.
+     */
+    public static TestRun xdp(byte[] packet, int interfaceIndex) {
+        return packet(packet).withContext(struct(XDP_BYTES, XDP_DATA_END, packet.length, XDP_INGRESS, interfaceIndex));
+    }
+
+    /**
+     * A packet for a TC program on an interface of this namespace.
+     *
+     * @param arrival index of the interface that it arrived on; 0 if there is none
+     */
+    public static TestRun skb(byte[] packet, int interfaceIndex, int arrival) {
+        return packet(packet).withContext(struct(SKB_BYTES, SKB_INTERFACE, interfaceIndex, SKB_INGRESS, arrival));
+    }
+
+    /** A {@code SEC("syscall")} program. */
+    public static TestRun syscall() {
+        return new TestRun(new byte[0], new byte[0], 0, 0, 0);
+    }
+
+    public TestRun withContext(byte[] struct) {
+        return new TestRun(packet, struct, room, repeat, flags);
+    }
+
+    public TestRun repeat(int times) {
+        return new TestRun(packet, context, room, times, flags);
+    }
+
+    public TestRun withFlags(int bits) {
+        return new TestRun(packet, context, (bits & LIVE_FRAMES) != 0 ? 0 : room, repeat, bits);
+    }
+
+    Result on(int program) {
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment options = arena.allocate(OPTIONS_BYTES, 8);
+            MemorySegment out = arena.allocate(Math.max(1, room));
+            // With live frames and syscall programs, the kernel returns no context.
+            boolean contextOut = context.length > 0 && room > 0;
+            MemorySegment contextResult = arena.allocate(Math.max(1, context.length), 8);
+            options.set(JAVA_LONG, 0, OPTIONS_BYTES);
+            put(options, DATA_IN, DATA_SIZE_IN, packet, arena);
+            put(options, CONTEXT_IN, CONTEXT_SIZE_IN, context, arena);
+            if (room > 0) {
+                options.set(ADDRESS, DATA_OUT, out);
+                options.set(JAVA_INT, DATA_SIZE_OUT, room);
+            }
+            if (contextOut) {
+                options.set(ADDRESS, CONTEXT_OUT, contextResult);
+                options.set(JAVA_INT, CONTEXT_SIZE_OUT, context.length);
+            }
+            options.set(JAVA_INT, REPEAT, repeat);
+            options.set(JAVA_INT, FLAGS, flags);
+            RUN.check(
+                    (flags & LIVE_FRAMES) != 0
+                            ? "sending live frames of a program (BPF_F_TEST_XDP_LIVE_FRAMES)"
+                            : "running a program",
+                    program,
+                    options);
+            return new Result(
+                    options.get(JAVA_INT, RETURN_VALUE),
+                    out.asSlice(0, room > 0 ? options.get(JAVA_INT, DATA_SIZE_OUT) : 0)
+                            .toArray(JAVA_BYTE),
+                    contextOut ? contextResult.toArray(JAVA_BYTE) : new byte[0],
+                    options.get(JAVA_INT, DURATION));
+        }
+    }
+
+    private static void put(MemorySegment options, int address, int size, byte[] bytes, Arena arena) {
+        if (bytes.length > 0) {
+            MemorySegment memory = arena.allocate(bytes.length, 8);
+            MemorySegment.copy(bytes, 0, memory, JAVA_BYTE, 0, bytes.length);
+            options.set(ADDRESS, address, memory);
+            options.set(JAVA_INT, size, bytes.length);
+        }
+    }
+
+    private static byte[] struct(int bytes, int firstOffset, int first, int secondOffset, int second) {
+        MemorySegment struct = MemorySegment.ofArray(new byte[bytes]);
+        struct.set(JAVA_INT.withByteAlignment(1), firstOffset, first);
+        struct.set(JAVA_INT.withByteAlignment(1), secondOffset, second);
+        return struct.toArray(JAVA_BYTE);
+    }
+}

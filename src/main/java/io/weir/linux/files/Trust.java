@@ -1,0 +1,71 @@
+package io.weir.linux.files;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Who may decide where Weir reads and writes: root, the user that runs Weir, and the one who called sudo for it, who may have the
+ * configuration and the logs at home.
+ */
+record Trust(int self, Set<Integer> users, Set<Integer> groups) {
+
+    /**
+     * Groups below are those of the system: distributions give directories to them, as Ubuntu /var/log to syslog. People are in groups
+     * from here on, and in {@link #EVERYBODY}.
+     */
+    private static final int FIRST_OF_PEOPLE = 1000;
+
+    /** The group "users", in which some distributions have all people. */
+    private static final int EVERYBODY = 100;
+
+    static final Trust OF_THIS_PROCESS = ofThisProcess();
+
+    /** @param status lines of /proc/PID/status (proc(5)) */
+    static Trust of(List<String> status, Map<String, String> environment) {
+        int user = id(status, "Uid:");
+        Set<Integer> users = new HashSet<>(List.of(0, user));
+        Set<Integer> groups = new HashSet<>(List.of(0, id(status, "Gid:")));
+        if (user == 0) {
+            number(environment, "SUDO_UID").forEach(users::add);
+            number(environment, "SUDO_GID").forEach(groups::add);
+        }
+        return new Trust(user, Set.copyOf(users), Set.copyOf(groups));
+    }
+
+    /** The effective id. The line has the real, effective, saved and file system id. */
+    static int id(List<String> status, String name) {
+        return status.stream()
+                .filter(line -> line.startsWith(name))
+                .map(line -> Integer.parseUnsignedInt(line.split("\\s+")[2]))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private static Stream<Integer> number(Map<String, String> environment, String name) {
+        return Stream.of(environment.getOrDefault(name, ""))
+                .filter(text -> text.matches("[0-9]{1,9}"))
+                .map(Integer::valueOf);
+    }
+
+    private static Trust ofThisProcess() {
+        try {
+            return of(Files.readAllLines(Path.of("/proc/self/status")), System.getenv());
+        } catch (IOException e) {
+            return new Trust(0, Set.of(0), Set.of(0));
+        }
+    }
+
+    boolean has(int user) {
+        return users.contains(user);
+    }
+
+    boolean hasGroup(int group) {
+        return groups.contains(group) || group < FIRST_OF_PEOPLE && group != EVERYBODY;
+    }
+}

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.linux.net;
+
+import io.weir.linux.Errno;
+import io.weir.linux.KernelException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The routes to single addresses that one owner has set and that lead nowhere, in the network namespace of the calling thread. */
+public final class BlackholeRoutes {
+
+    private static final int AF_INET = 2;
+    private static final int AF_INET6 = 10;
+    private static final int RTM_NEWROUTE = 24;
+    private static final int RTM_DELROUTE = 25;
+    private static final int RTN_BLACKHOLE = 6;
+    private static final int RTA_DST = 1;
+    private static final int RTA_PRIORITY = 6;
+    private static final int NLM_F_EXCL = 0x200;
+
+    /** Names the maker of a route. No routing daemon has this number (/etc/iproute2/rt_protos). */
+    private static final int PROTOCOL = 87;
+
+    private final int metric;
+
+    /** @param metric tells these routes from those of other owners; not 0 */
+    public BlackholeRoutes(int metric) {
+        this.metric = metric;
+    }
+
+    /** In all tables. */
+    public List<Routes.Route> all() {
+        List<Routes.Route> found = new ArrayList<>();
+        Routes.forEach(route -> {
+            if (route.protocol() == PROTOCOL && route.priority() == metric) {
+                found.add(route);
+            }
+        });
+        return found;
+    }
+
+    /** A route that is there already stays as it is, so nobody is told of a change. */
+    public void add(int table, byte[] address) {
+        change("adding a route", RTM_NEWROUTE, NetlinkMessage.NLM_F_CREATE | NLM_F_EXCL, table, address, Errno.EEXIST);
+    }
+
+    public void remove(int table, byte[] address) {
+        change("removing a route", RTM_DELROUTE, 0, table, address, Errno.ESRCH);
+    }
+
+    private void change(String what, int type, int flags, int table, byte[] address, int ignoredErrno) {
+        NetlinkBody route = new NetlinkBody()
+                .numbers(
+                        (address.length == 4 ? AF_INET : AF_INET6) | Byte.SIZE * address.length << 8,
+                        table | PROTOCOL << 8 | RTN_BLACKHOLE << 24,
+                        0)
+                .put(RTA_DST, address)
+                .put(RTA_PRIORITY, metric);
+        try (NetlinkSocket socket = NetlinkSocket.route()) {
+            socket.change(what, type, flags, route);
+        } catch (KernelException refused) {
+            if (refused.errno() != ignoredErrno) {
+                throw refused;
+            }
+        }
+    }
+}

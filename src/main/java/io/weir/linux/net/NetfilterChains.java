@@ -1,0 +1,59 @@
+package io.weir.linux.net;
+
+import io.weir.linux.Errno;
+import io.weir.linux.KernelException;
+import java.util.List;
+
+/** The base chains of nftables, which iptables makes too, in the network namespace of the calling thread (NFT_MSG_GETCHAIN). */
+public final class NetfilterChains {
+
+    /** NFNL_SUBSYS_NFTABLES in the upper byte. */
+    private static final int NFT_MSG_GETCHAIN = 10 << 8 | 4;
+
+    /** Bytes of struct nfgenmsg. */
+    private static final int HEADER = 4;
+
+    private static final int NFTA_CHAIN_HOOK = 4;
+    private static final int NFTA_CHAIN_POLICY = 5;
+    private static final int NFTA_CHAIN_USE = 6;
+    private static final int NFTA_HOOK_HOOKNUM = 1;
+    private static final int NFPROTO_ARP = 3;
+    private static final int NFPROTO_NETDEV = 5;
+    private static final int NF_INET_LOCAL_IN = 1;
+    private static final int NF_INET_LOCAL_OUT = 3;
+
+    private NetfilterChains() {}
+
+    /** @param drops whether its policy is to drop */
+    public record Chain(boolean drops, boolean hasRules) {}
+
+    /**
+     * The chains that see forwarded packets; none if the kernel has no nftables.
+     *
+     * @throws KernelException without CAP_NET_ADMIN
+     */
+    public static List<Chain> ofForwardedPackets() {
+        try (NetlinkSocket socket = NetlinkSocket.netfilter()) {
+            return socket.list("chains", NFT_MSG_GETCHAIN, new byte[HEADER]).stream()
+                    .filter(NetfilterChains::seesForwardedPackets)
+                    .map(message -> message.attributes(HEADER))
+                    .map(chain -> new Chain(chain.number(NFTA_CHAIN_POLICY) == 0, chain.number(NFTA_CHAIN_USE) != 0))
+                    .toList();
+        } catch (KernelException refused) {
+            if (List.of(Errno.EINVAL, Errno.EOPNOTSUPP, Errno.EPROTONOSUPPORT).contains(refused.errno())) {
+                return List.of();
+            }
+            throw refused;
+        }
+    }
+
+    private static boolean seesForwardedPackets(NetlinkMessage message) {
+        NetlinkMessage.Attributes chain = message.attributes(HEADER);
+        int family = message.body().get(0);
+        // Netfilter's numbers are in network order.
+        int hook = Integer.reverseBytes(chain.nested(NFTA_CHAIN_HOOK).number(NFTA_HOOK_HOOKNUM));
+        return chain.has(NFTA_CHAIN_HOOK)
+                && family != NFPROTO_ARP
+                && (family == NFPROTO_NETDEV || (hook != NF_INET_LOCAL_IN && hook != NF_INET_LOCAL_OUT));
+    }
+}

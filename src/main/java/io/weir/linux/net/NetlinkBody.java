@@ -1,0 +1,51 @@
+package io.weir.linux.net;
+
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+
+/** Writes the body of a netlink message: a struct of the message's type, then attributes. */
+final class NetlinkBody {
+
+    private static final int ROOM = 1024;
+    private static final int HEADER = 4;
+
+    private final ByteBuffer buffer = ByteBuffer.allocate(ROOM).order(ByteOrder.nativeOrder());
+
+    /**
+     * The members of a struct, four bytes at a time. Smaller ones are shifted together in the order of a little-endian host: the
+     * data path runs on no other.
+     */
+    NetlinkBody numbers(int... values) {
+        for (int value : values) {
+            buffer.putInt(value);
+        }
+        return this;
+    }
+
+    NetlinkBody put(int type, int value) {
+        return put(type, new NetlinkBody().numbers(value));
+    }
+
+    NetlinkBody put(int type, String value) {
+        return put(type, (value + "\0").getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** An attribute that consists of others, or of a struct. */
+    NetlinkBody put(int type, NetlinkBody inner) {
+        return put(type, inner.bytes());
+    }
+
+    NetlinkBody put(int type, byte[] value) {
+        buffer.putShort((short) (HEADER + value.length)).putShort((short) type).put(value);
+        while (buffer.position() % HEADER != 0) {
+            buffer.put((byte) 0);
+        }
+        return this;
+    }
+
+    byte[] bytes() {
+        return Arrays.copyOf(buffer.array(), buffer.position());
+    }
+}

@@ -1,0 +1,166 @@
+package io.weir.linux.net;
+
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/**
+ * A netlink message, with the attributes at its end (linux/netlink.h).
+ *
+ * @param type RTM_* or another message type
+ * @param body the bytes after the header
+ */
+public record NetlinkMessage(int type, ByteBuffer body) {
+
+    private static final int HEADER = 16;
+    private static final int ATTRIBUTE = 4;
+    private static final int ALIGNED = 4;
+    private static final int NLMSG_ERROR = 2;
+    private static final int NLMSG_DONE = 3;
+    private static final short NLM_F_REQUEST = 1;
+    private static final short NLM_F_ACK = 4;
+    private static final short NLM_F_DUMP = 0x300;
+
+    /** For changes: an existing object gets the values of this one. */
+    static final int NLM_F_REPLACE = 0x100;
+
+    /** For changes: an object that does not exist is created. */
+    static final int NLM_F_CREATE = 0x400;
+
+    /** The bits of an attribute's type. The other bits tell that it is nested or in network byte order. */
+    private static final int TYPE_MASK = 0x3fff;
+
+    /** The messages in a datagram. */
+    static List<NetlinkMessage> all(byte[] datagram) {
+        List<NetlinkMessage> messages = new ArrayList<>();
+        ByteBuffer buffer = ByteBuffer.wrap(datagram).order(ByteOrder.nativeOrder());
+        int at = 0;
+        while (at + HEADER <= datagram.length) {
+            int length = buffer.getInt(at);
+            if (length < HEADER || at + length > datagram.length) {
+                break;
+            }
+            messages.add(new NetlinkMessage(buffer.getShort(at + 4), slice(buffer, at + HEADER, length - HEADER)));
+            at += aligned(length);
+        }
+        return messages;
+    }
+
+    /** @param list whether to request all objects */
+    static byte[] request(int type, boolean list, byte[] body) {
+        return message(type, list ? NLM_F_DUMP : 0, body);
+    }
+
+    /**
+     * A request for a change, which the kernel answers with its result.
+     *
+     * @param flags NLM_F_*
+     */
+    static byte[] change(int type, int flags, byte[] body) {
+        return message(type, NLM_F_ACK | flags, body);
+    }
+
+    private static byte[] message(int type, int flags, byte[] body) {
+        return ByteBuffer.allocate(HEADER + body.length)
+                .order(ByteOrder.nativeOrder())
+                .putInt(HEADER + body.length)
+                .putShort((short) type)
+                .putShort((short) (NLM_F_REQUEST | flags))
+                .putLong(0)
+                .put(body)
+                .array();
+    }
+
+    /** Whether this message ends a list. */
+    boolean isEnd() {
+        return type == NLMSG_DONE;
+    }
+
+    /** The errno of a refused request; empty if this message refuses none. */
+    OptionalInt refusal() {
+        int result = type == NLMSG_ERROR && body.limit() >= 4 ? body.getInt(0) : 0;
+        return result < 0 ? OptionalInt.of(-result) : OptionalInt.empty();
+    }
+
+    /** @param from offset of the attributes: the size of the message's own struct */
+    Attributes attributes(int from) {
+        return Attributes.of(body, from);
+    }
+
+    private static ByteBuffer slice(ByteBuffer buffer, int from, int length) {
+        return buffer.slice(from, length).order(ByteOrder.nativeOrder());
+    }
+
+    private static int aligned(int length) {
+        return (length + ALIGNED - 1) / ALIGNED * ALIGNED;
+    }
+
+    /** Attributes by type. If a type occurs more than once, the last one counts. */
+    record Attributes(Map<Integer, ByteBuffer> values) {
+
+        static Attributes of(ByteBuffer buffer, int from) {
+            Map<Integer, ByteBuffer> values = new HashMap<>();
+            int at = from;
+            while (at + ATTRIBUTE <= buffer.limit()) {
+                int length = buffer.getShort(at) & 0xffff;
+                if (length < ATTRIBUTE || at + length > buffer.limit()) {
+                    break;
+                }
+                values.put(buffer.getShort(at + 2) & TYPE_MASK, slice(buffer, at + ATTRIBUTE, length - ATTRIBUTE));
+                at += aligned(length);
+            }
+            return new Attributes(values);
+        }
+
+        /** A value of two or four bytes; 0 if the attribute is absent. */
+        int number(int type) {
+            ByteBuffer value = values.get(type);
+            if (value == null || value.limit() < 2) {
+                return 0;
+            }
+            return value.limit() < 4 ? value.getShort(0) & 0xffff : value.getInt(0);
+        }
+
+        /** A value of eight bytes; 0 if the attribute is absent. */
+        long longNumber(int type) {
+            ByteBuffer value = values.get(type);
+            return value == null || value.limit() < 8 ? 0 : value.getLong(0);
+        }
+
+        boolean has(int type) {
+            return values.containsKey(type);
+        }
+
+        /** The bytes of an attribute; empty if it is absent. */
+        byte[] bytes(int type) {
+            ByteBuffer value = values.get(type);
+            if (value == null) {
+                return new byte[0];
+            }
+            byte[] bytes = new byte[value.limit()];
+            value.get(0, bytes);
+            return bytes;
+        }
+
+        Optional<String> text(int type) {
+            byte[] bytes = bytes(type);
+            int end = 0;
+            while (end < bytes.length && bytes[end] != 0) {
+                end++;
+            }
+            return end == 0 ? Optional.empty() : Optional.of(new String(bytes, 0, end, StandardCharsets.UTF_8));
+        }
+
+        /** The attributes that are nested in another one. */
+        Attributes nested(int type) {
+            ByteBuffer value = values.get(type);
+            return value == null ? new Attributes(Map.of()) : of(value, 0);
+        }
+    }
+}

@@ -1,0 +1,108 @@
+package io.weir.linux.net;
+
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+import static java.lang.foreign.ValueLayout.JAVA_SHORT;
+
+import io.weir.linux.Descriptor;
+import io.weir.linux.Errno;
+import io.weir.linux.InterruptiblePoll;
+import io.weir.linux.NativeFunction;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+
+/**
+ * Waits for changes of links, addresses, routes and neighbours. It listens on a netlink socket in the network namespace
+ * of the thread that opened it. One thread waits; any thread may close.
+ */
+public final class NetworkChanges implements AutoCloseable {
+
+    private static final int AF_NETLINK = 16;
+    private static final int SOCK_RAW_CLOEXEC = 0x80003;
+    private static final int NETLINK_ROUTE = 0;
+    private static final int SOL_SOCKET = 1;
+    private static final int SO_RCVBUF = 8;
+    private static final int RECEIVE_BYTES = 1 << 20;
+    private static final int MSG_DONTWAIT = 0x40;
+
+    /** RTMGRP_LINK, NEIGH, IPV4_IFADDR, IPV4_ROUTE, IPV6_IFADDR, IPV6_ROUTE; RTNLGRP_IPV4_NETCONF and IPV6_NETCONF, for forwarding. */
+    private static final int GROUPS = 0x1 | 0x4 | 0x10 | 0x40 | 0x100 | 0x400 | 1 << 23 | 1 << 24;
+
+    private static final NativeFunction SOCKET = NativeFunction.libc("socket", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT);
+    private static final NativeFunction BIND = NativeFunction.libc("bind", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
+    private static final NativeFunction OPTION =
+            NativeFunction.libc("setsockopt", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
+    private static final NativeFunction RECEIVE =
+            NativeFunction.libc("recv", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT);
+
+    private final Descriptor socket;
+    private final InterruptiblePoll poll;
+    private final NeighbourChanges neighbours = new NeighbourChanges();
+
+    public NetworkChanges() {
+        this.socket = listening();
+        this.poll = new InterruptiblePoll(socket);
+    }
+
+    private static Descriptor listening() {
+        Descriptor socket = new Descriptor(
+                (int) SOCKET.checkErrno("opening a netlink socket", AF_NETLINK, SOCK_RAW_CLOEXEC, NETLINK_ROUTE));
+        try (Arena arena = Arena.ofConfined()) {
+            OPTION.callErrno(socket.number(), SOL_SOCKET, SO_RCVBUF, arena.allocateFrom(JAVA_INT, RECEIVE_BYTES), 4);
+            MemorySegment address = arena.allocate(12, 4);
+            address.set(JAVA_SHORT, 0, (short) AF_NETLINK);
+            address.set(JAVA_INT, 8, GROUPS);
+            BIND.checkErrno("listening for network changes", socket.number(), address, 12);
+            return socket;
+        } catch (RuntimeException refused) {
+            socket.close();
+            throw refused;
+        }
+    }
+
+    /**
+     * Waits for the next change that can affect a cached next hop. A neighbour that only ages or is confirmed does not
+     * count.
+     *
+     * @return false once closed
+     */
+    public boolean await() {
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment buffer = arena.allocate(65536, 8);
+            while (poll.awaitInput()) {
+                if (drain(buffer)) {
+                    return true;
+                }
+            }
+            return false;
+        }
+    }
+
+    /** Ends the wait. */
+    @Override
+    public void close() {
+        poll.end();
+    }
+
+    /** The waiting thread calls this after its last wait. */
+    public void release() {
+        poll.release();
+    }
+
+    private boolean drain(MemorySegment buffer) {
+        boolean changed = false;
+        while (true) {
+            long bytes = RECEIVE.callErrno(socket.number(), buffer, buffer.byteSize(), MSG_DONTWAIT);
+            if (bytes == -Errno.ENOBUFS) {
+                // The socket buffer was full, so the kernel dropped messages.
+                changed = true;
+            } else if (bytes <= 0) {
+                return changed;
+            } else {
+                changed |= neighbours.isRelevant(buffer.asSlice(0, bytes).toArray(ValueLayout.JAVA_BYTE));
+            }
+        }
+    }
+}

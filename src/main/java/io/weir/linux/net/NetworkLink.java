@@ -1,0 +1,135 @@
+package io.weir.linux.net;
+
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The properties of a network interface, in the network namespace of the calling thread (RTM_GETLINK).
+ *
+ * @param kind of a virtual device, as in {@code ip link add type}: "vlan", "bond"
+ * @param mac six bytes in the order of a frame, the first one lowest; 0 if there is none
+ * @param mtu largest IP packet that it sends, in bytes
+ * @param lower the interface below it, as of a VLAN; 0 if there is none in this namespace
+ * @param master the bond or bridge that it belongs to; 0 if there is none
+ * @param isUp whether it is switched on and has a carrier
+ * @param isStandby whether it is the inactive member of a bond
+ * @param bus of its network card, "pci" or "virtio"; empty without a card
+ */
+public record NetworkLink(
+        int index,
+        String name,
+        int hardwareType,
+        Optional<String> kind,
+        long mac,
+        int mtu,
+        int lower,
+        int master,
+        boolean isUp,
+        boolean isStandby,
+        Optional<String> bus) {
+
+    private static final int RTM_GETLINK = 18;
+
+    /** Bytes of struct ifinfomsg. */
+    private static final int LINK = 16;
+
+    private static final int IFF_UP = 1;
+    private static final int IFF_RUNNING = 1 << 6;
+
+    private static final int IFLA_ADDRESS = 1;
+    private static final int IFLA_IFNAME = 3;
+    private static final int IFLA_MTU = 4;
+    private static final int IFLA_LINK = 5;
+    private static final int IFLA_MASTER = 10;
+    private static final int IFLA_LINKINFO = 18;
+    private static final int IFLA_INFO_KIND = 1;
+    private static final int IFLA_INFO_SLAVE_KIND = 4;
+    private static final int IFLA_INFO_SLAVE_DATA = 5;
+    private static final int IFLA_BOND_SLAVE_STATE = 1;
+    private static final int IFLA_EXT_MASK = 29;
+    private static final int IFLA_LINK_NETNSID = 37;
+    private static final int IFLA_PARENT_DEV_BUS_NAME = 57;
+
+    private static final int RTEXT_FILTER_SKIP_STATS = 8;
+
+    /** All interfaces. */
+    public static List<NetworkLink> all() {
+        byte[] body = ByteBuffer.allocate(LINK + 8)
+                .order(ByteOrder.nativeOrder())
+                .position(LINK)
+                .putShort((short) 8)
+                .putShort((short) IFLA_EXT_MASK)
+                .putInt(RTEXT_FILTER_SKIP_STATS)
+                .array();
+        try (NetlinkSocket socket = NetlinkSocket.route()) {
+            return socket.list("interfaces", RTM_GETLINK, body).stream()
+                    .map(NetworkLink::of)
+                    .toList();
+        }
+    }
+
+    private static NetworkLink of(NetlinkMessage message) {
+        NetlinkMessage.Attributes attributes = message.attributes(LINK);
+        // IFLA_LINK of a veth or netkit device names the other end of the pair, which is not below it.
+        Optional<String> kind = attributes.nested(IFLA_LINKINFO).text(IFLA_INFO_KIND);
+        boolean isPair = kind.filter(name -> name.equals("veth") || name.equals("netkit"))
+                .isPresent();
+        boolean isMember = attributes
+                .nested(IFLA_LINKINFO)
+                .text(IFLA_INFO_SLAVE_KIND)
+                .filter("bond"::equals)
+                .isPresent();
+        byte[] state =
+                attributes.nested(IFLA_LINKINFO).nested(IFLA_INFO_SLAVE_DATA).bytes(IFLA_BOND_SLAVE_STATE);
+        int index = message.body().getInt(4);
+        int lower = isPair || attributes.has(IFLA_LINK_NETNSID) ? 0 : attributes.number(IFLA_LINK);
+        return new NetworkLink(
+                index,
+                attributes.text(IFLA_IFNAME).orElse(""),
+                message.body().getShort(2) & 0xffff,
+                kind,
+                mac(attributes.bytes(IFLA_ADDRESS)),
+                attributes.number(IFLA_MTU),
+                lower == index ? 0 : lower,
+                attributes.number(IFLA_MASTER),
+                (message.body().getInt(8) & (IFF_UP | IFF_RUNNING)) == (IFF_UP | IFF_RUNNING),
+                isMember && state.length > 0 && state[0] != 0,
+                attributes.text(IFLA_PARENT_DEV_BUS_NAME));
+    }
+
+    private static long mac(byte[] address) {
+        long mac = 0;
+        for (int i = 5; i >= 0 && address.length == 6; i--) {
+            mac = mac << 8 | address[i] & 0xff;
+        }
+        return mac;
+    }
+
+    /** Whether its packets arrive by the other interface, as those of a VLAN, a macvlan, a bridge or a bond do. */
+    public boolean standsOn(NetworkLink other) {
+        return lower == other.index || other.master == index;
+    }
+
+    /** Those of some interfaces that are on top of this one, the uppermost last. */
+    public Set<NetworkLink> above(Collection<NetworkLink> all) {
+        Set<NetworkLink> above = new LinkedHashSet<>();
+        addAbove(all, above);
+        return above;
+    }
+
+    private void addAbove(Collection<NetworkLink> all, Set<NetworkLink> above) {
+        all.stream()
+                .filter(upper -> upper.standsOn(this))
+                .filter(above::add)
+                .forEach(upper -> upper.addAbove(all, above));
+    }
+
+    public boolean isKind(String name) {
+        return kind.filter(name::equals).isPresent();
+    }
+}

@@ -1,0 +1,49 @@
+package io.weir.linux.net;
+
+import java.util.List;
+
+/** The addresses of this host, in the network namespace of the calling thread (RTM_GETADDR). */
+public final class OwnAddresses {
+
+    private static final int RTM_GETADDR = 22;
+
+    /** Bytes of struct ifaddrmsg. */
+    private static final int ADDRESS = 8;
+
+    private static final int IFA_ADDRESS = 1;
+    private static final int IFA_LOCAL = 2;
+
+    private OwnAddresses() {}
+
+    /**
+     * An address of this host.
+     *
+     * @param address 4 or 16 bytes, network order
+     * @param prefixLength of the network on its link
+     */
+    public record Held(int interfaceIndex, byte[] address, int prefixLength) {}
+
+    /** The addresses, each with 4 or 16 bytes in network order. */
+    public static List<byte[]> all() {
+        return held().stream().map(Held::address).toList();
+    }
+
+    /** The addresses with their interfaces. */
+    public static List<Held> held() {
+        try (NetlinkSocket socket = NetlinkSocket.route()) {
+            return socket.list("addresses", RTM_GETADDR, new byte[ADDRESS]).stream()
+                    .map(OwnAddresses::held)
+                    .filter(held -> held.address().length == 4 || held.address().length == 16)
+                    .toList();
+        }
+    }
+
+    private static Held held(NetlinkMessage message) {
+        NetlinkMessage.Attributes attributes = message.attributes(ADDRESS);
+        return new Held(
+                message.body().getInt(4),
+                // On a point-to-point link, IFA_ADDRESS is the address of the other end.
+                attributes.bytes(attributes.has(IFA_LOCAL) ? IFA_LOCAL : IFA_ADDRESS),
+                message.body().get(1) & 0xff);
+    }
+}

@@ -1,0 +1,71 @@
+package io.weir.linux.net;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The XDP features that network drivers report at present, from kernel 6.3 on (family "netdev", linux/netdev.h). Most
+ * drivers accept redirected frames only while an XDP program runs on the interface, and report the feature only then.
+ *
+ * @param bits NETDEV_XDP_ACT_*
+ */
+public record XdpFeatures(long bits) {
+
+    private static final int NDO_XMIT = 4;
+    private static final int NDO_XMIT_SG = 64;
+
+    public static final XdpFeatures NONE = new XdpFeatures(0);
+    public static final XdpFeatures TAKES_FRAMES = new XdpFeatures(NDO_XMIT);
+
+    private static final int GENL_ID_CTRL = 16;
+    private static final int CTRL_CMD_GETFAMILY = 3;
+    private static final int CTRL_ATTR_FAMILY_ID = 1;
+    private static final int CTRL_ATTR_FAMILY_NAME = 2;
+    private static final String FAMILY = "netdev";
+    private static final byte NETDEV_CMD_DEV_GET = 1;
+    private static final int NETDEV_A_DEV_IFINDEX = 1;
+    private static final int NETDEV_A_DEV_XDP_FEATURES = 3;
+
+    /** Bytes of struct genlmsghdr. */
+    private static final int HEADER = 4;
+
+    /** Whether the interface accepts redirected frames at present. */
+    public boolean takesFrames() {
+        return (bits & NDO_XMIT) != 0;
+    }
+
+    /** Whether it also accepts frames that consist of several buffers. */
+    public boolean takesScattered() {
+        return (bits & NDO_XMIT_SG) != 0;
+    }
+
+    /** The features by interface index; empty if the kernel does not report them. */
+    public static Optional<Map<Integer, XdpFeatures>> all() {
+        try (NetlinkSocket socket = NetlinkSocket.generic()) {
+            int family = family(socket);
+            if (family == 0) {
+                return Optional.empty();
+            }
+            Map<Integer, XdpFeatures> features = new HashMap<>();
+            socket.list("XDP features", family, new byte[] {NETDEV_CMD_DEV_GET, 1, 0, 0}).stream()
+                    .map(message -> message.attributes(HEADER))
+                    .forEach(device -> features.put(
+                            device.number(NETDEV_A_DEV_IFINDEX),
+                            new XdpFeatures(device.longNumber(NETDEV_A_DEV_XDP_FEATURES))));
+            return Optional.of(features);
+        }
+    }
+
+    /** The id of the netlink family "netdev"; 0 if the kernel has none. */
+    private static int family(NetlinkSocket socket) {
+        NetlinkBody question = new NetlinkBody().numbers(CTRL_CMD_GETFAMILY).put(CTRL_ATTR_FAMILY_NAME, FAMILY);
+        return NetlinkMessage.all(socket.request(
+                        "a netlink family", NetlinkMessage.request(GENL_ID_CTRL, false, question.bytes())))
+                .stream()
+                .filter(message -> message.type() == GENL_ID_CTRL)
+                .mapToInt(message -> message.attributes(HEADER).number(CTRL_ATTR_FAMILY_ID))
+                .findFirst()
+                .orElse(0);
+    }
+}

@@ -1,0 +1,203 @@
+package io.weir.node;
+
+import io.weir.admin.Configurations;
+import io.weir.admin.ManagedNode;
+import io.weir.admin.metrics.MetricsServer;
+import io.weir.admin.metrics.ReloadCounts.Result;
+import io.weir.admin.server.AdminServer;
+import io.weir.config.ConfigException;
+import io.weir.config.StoredList;
+import io.weir.model.Desired;
+import io.weir.model.Outage;
+import io.weir.model.Settings;
+import io.weir.node.host.ConfigOutages;
+import io.weir.node.host.HeapWatch;
+import io.weir.node.host.HostObstacles;
+import io.weir.node.host.NodeSummary;
+import io.weir.node.host.SystemdNotifier;
+import io.weir.node.peers.KeptLists;
+import io.weir.node.reload.AdminReload;
+import io.weir.node.reload.ConfigSource;
+import io.weir.node.reload.ConfigWatch;
+import io.weir.node.reload.ManagementServers;
+import io.weir.node.reload.OwnFile;
+import io.weir.node.reload.Reload;
+import io.weir.node.reload.ReloadRecord;
+import io.weir.node.reload.ReloadRequests;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The node that {@code weir run} starts: a load balancer that follows its configuration file, with its admin API and
+ * metrics listeners if they are enabled.
+ */
+public final class Daemon implements RunningNode {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Daemon.class);
+
+    private final Node node;
+    private final ManagementServers servers;
+    private final Reload reload;
+    private final Optional<ConfigSource> source;
+    private final ReloadRecord record;
+    private final ReloadRequests requests;
+    private final Optional<ConfigWatch> watch;
+    private final Participation participation;
+    private final HeapWatch heap;
+
+    /** Set last, because it says that the node is ready. Reloads can come before. */
+    private volatile Optional<SystemdNotifier> systemd = Optional.empty();
+
+    /** @throws IllegalStateException if a port is taken; the start of the load balancer is then undone */
+    public Daemon(Node node, RunRequest request) {
+        Settings settings = request.desired().settings();
+        this.node = node;
+        this.participation = new Participation(node, settings.pinPath());
+        this.source = request.file()
+                .map(file -> new ConfigSource(
+                        file,
+                        request.statistics(),
+                        node
+                                .revisions()
+                                .<UnaryOperator<ConfigSource.Wanted>>map(revisions ->
+                                        new OwnFile(revisions, node::replaceOwn, request.desired()))
+                                .orElse(UnaryOperator.identity())));
+        this.record = ReloadRecord.open(ReloadRecord.of(settings.pinPath()));
+        this.servers = new ManagementServers(
+                admin -> AdminServer.start(
+                        admin, AdminApiSetup.managedNode(node, participation, adminReload(), configurations())),
+                page -> MetricsServer.start(page, node.allMetrics()));
+        this.reload = new Reload(
+                node,
+                node::unresolved,
+                node::rereadKeys,
+                servers,
+                node.reloads(),
+                record,
+                this::reloadEnded);
+        this.requests = new ReloadRequests(this::reload);
+        this.watch = request.file().filter(_ -> request.watch()).map(file -> new ConfigWatch(file, this::fileChanged));
+        source.ifPresent(_ -> reload.unsaved().read(request.desired()));
+        try {
+            servers.start(settings.control());
+        } catch (RuntimeException failed) {
+            node.undoStart();
+            throw failed;
+        }
+        participation.start();
+        this.heap = HeapWatch.start();
+        record.recordConfiguration(configuration().orElseThrow());
+        record.recordOwnFile(request.desired());
+        keepLists();
+        node
+                .outages()
+                .addSingle(Outage.Kind.CONFIG_UNSAVED, reload.unsaved()::warning)
+                .afterLook(new ConfigOutages(settings.pinPath())::write);
+        requests.start();
+        Thread.ofVirtual().name("weir-obstacles").start(this::lookAtHost);
+        watch.ifPresent(ConfigWatch::start);
+        source.filter(_ -> request.watch()).ifPresent(this::reloadIfChanged);
+    }
+
+    @Override
+    public void awaitReady() {
+        node.awaitFirstChecks();
+        systemd = SystemdNotifier.ofThisProcess(() -> NodeSummary.of(node.status()), node::works);
+    }
+
+    /** Saves the lists of clients for the next start. A node with revisions has them in its revisions instead. */
+    private void keepLists() {
+        configuration()
+                .filter(desired -> source.isPresent() && !desired.settings().revisions())
+                .ifPresent(desired -> KeptLists.of(desired.settings().pinPath())
+                        .write(StoredList.usedBy(desired).values()));
+    }
+
+    private void reloadEnded() {
+        keepLists();
+        node.outages().look();
+        systemd.ifPresent(SystemdNotifier::refresh);
+    }
+
+    private void lookAtHost() {
+        HostObstacles.atStart(node.status()).forEach(LOG::warn);
+    }
+
+    private void fileChanged() {
+        requests.request("the file has changed");
+    }
+
+    /** Requests a reload if the file has changed during the start. Differences in the content of lists of clients are ignored. */
+    private void reloadIfChanged(ConfigSource from) {
+        try {
+            if (reload.preview(from.read()).stream()
+                    .allMatch(change -> change.path().endsWith(".checksum"))) {
+                return;
+            }
+        } catch (ConfigException wrong) {
+            LOG.debug("the file has errors, which the reload reports", wrong);
+        }
+        fileChanged();
+    }
+
+    private Configurations configurations() {
+        return new AdminApiSetup.NodeConfigurations(
+                node.shared(), reload.unsaved(), source.map(ConfigSource::file));
+    }
+
+    @Override
+    public Optional<Desired> configuration() {
+        return node.status().desired();
+    }
+
+    private Optional<ManagedNode.Reload> adminReload() {
+        return source.map(from -> new AdminReload(reload, from));
+    }
+
+    private void reload(String why) {
+        if (source.isEmpty()) {
+            String nothing = "weir was started without a file: there is nothing to reload";
+            record.begin();
+            record.fail(Result.REFUSED, List.of(nothing));
+            LOG.info("{}: {}", why, nothing);
+            return;
+        }
+        try {
+            reload.run(why, source.get()::read);
+        } catch (RuntimeException refused) {
+            LOG.debug("the reload was refused, as the log says", refused);
+        }
+    }
+
+    @Override
+    public List<String> attachments() {
+        return node.interfaces().list().stream()
+                .map(hook -> hook.interfaceName() + ": "
+                        + hook.attached()
+                                .map(mode -> mode.name().toLowerCase(Locale.ROOT))
+                                .orElse("not attached") + ", " + hook.why())
+                .toList();
+    }
+
+    @Override
+    public void onHangup() {
+        node.statistics().reopenAccessLog();
+        requests.request("SIGHUP");
+    }
+
+    @Override
+    public void close() {
+        systemd.ifPresent(SystemdNotifier::close);
+        heap.close();
+        watch.ifPresent(ConfigWatch::close);
+        requests.close();
+        servers.close();
+        participation.close();
+        record.remove();
+        node.close();
+    }
+}

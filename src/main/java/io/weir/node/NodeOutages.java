@@ -1,0 +1,95 @@
+package io.weir.node;
+
+import io.weir.api.Cluster;
+import io.weir.api.ClusterNode;
+import io.weir.api.ClusterStatus;
+import io.weir.engine.Snapshot;
+import io.weir.model.Outage;
+import io.weir.model.Outage.Kind;
+import io.weir.node.host.Forwarding;
+import io.weir.node.host.HeldVips;
+import io.weir.node.host.HostAddresses;
+import io.weir.node.host.UnansweredAddresses;
+import io.weir.node.problems.BackupTraffic;
+import io.weir.node.problems.EmptyGroups;
+import io.weir.node.problems.ForwardingOff;
+import io.weir.node.problems.MissingVips;
+import io.weir.node.problems.OutageWatch;
+import io.weir.node.problems.PortShortage;
+import io.weir.node.problems.VipHoldings;
+import io.weir.node.vip.VipWatch;
+import io.weir.stats.DataPathCounts;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Connects each kind of outage to the part of a load balancer that knows of it. */
+final class NodeOutages {
+
+    private NodeOutages() {}
+
+    static void connect(
+            OutageWatch watch,
+            Node node,
+            VipWatch vips,
+            DataPathCounts counts,
+            ForwardingOff forwarding,
+            VipHoldings held) {
+        MissingVips missing = new MissingVips(HeldVips::speaksVrrp, UnansweredAddresses::ask, held);
+        BackupTraffic backup = new BackupTraffic(counts);
+        PortShortage ports = new PortShortage(counts);
+        watch.add(Kind.VIP_MISSING, () -> missing.find(node.status(), vips.roles(), HostAddresses.read()))
+                .add(
+                        Kind.FORWARDING_OFF,
+                        () -> forwarding.find(node.status(), Forwarding.ofThisHost(), HostAddresses.read()))
+                .add(Kind.NO_TARGET, () -> EmptyGroups.find(node.status(), node.localFaults()))
+                .add(
+                        Kind.TRAFFIC_ON_BACKUP,
+                        () -> backup.find(
+                                node.status(), vips.roles(), HostAddresses.read(), System.currentTimeMillis()))
+                .addSingle(
+                        Kind.PROGRAM_REFUSED,
+                        () -> node.delayedBindingRefusal().flatMap(why -> unserved(node.status(), why)))
+                .addSingle(Kind.NO_SOURCE_PORT, () -> ports.find(node.status(), System.nanoTime() / 1_000_000))
+                .addSingle(Kind.ROLE_UNKNOWN, () -> vips.trouble().or(missing::silentEnd))
+                .add(Kind.PEER_DEAD, () -> deadPeers(node.cluster()))
+                .add(Kind.HEALTH_DISPUTED, node::disagreements)
+                .addSingle(Kind.STATE_NOT_STORED, node::stateTrouble)
+                .addSingle(
+                        Kind.ACCESS_LOG_LOSS,
+                        () -> node.statistics()
+                                .accessLogLoss()
+                                .reason()
+                                .map(why -> "lines of the access log are being lost: " + why))
+                .addSingle(Kind.RELOAD_FAILED, node.reloads()::failure);
+        Stream.of(Kind.CONFIG_DIFFERS, Kind.REVISION_REFUSED, Kind.REVISION_FORK, Kind.REVISION_UNCONFIRMED)
+                .forEach(kind -> watch.add(kind, () -> node.shared().outages(kind)));
+    }
+
+    private static Optional<String> unserved(Snapshot status, String refusal) {
+        List<String> names = status.proxies().stream()
+                .filter(proxy -> !proxy.sniRoutes().isEmpty())
+                .map(proxy -> proxy.proxy().name())
+                .toList();
+        return names.isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        "proxies with SNI routes accept no connection (" + String.join(", ", names) + "): " + refusal);
+    }
+
+    /** A peer that died before this node started was never a member here. It shows as a seed that does not answer. */
+    private static List<Outage> deadPeers(Cluster peers) {
+        ClusterStatus cluster = peers.status();
+        List<Outage> dead = cluster.nodes().stream()
+                .filter(peer -> peer.state() == ClusterNode.State.DEAD)
+                .map(peer -> new Outage(
+                        Kind.PEER_DEAD,
+                        peer.node().toString(),
+                        "the peer " + peers.nameOf(peer.node()) + " at " + peer.address()
+                                + " is dead: start it, or open its port in the firewall; if it is gone for good, run 'weir cluster forget "
+                                + peer.node() + "'"))
+                .toList();
+        Optional<String> alone = cluster.trouble().filter(_ -> cluster.nodes().size() <= 1);
+        return alone.map(why -> List.of(new Outage(Kind.PEER_DEAD, "", why))).orElse(dead);
+    }
+}

@@ -1,0 +1,31 @@
+package io.weir.node;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import picocli.CommandLine.IVersionProvider;
+
+/** The version that the build has recorded. */
+public final class Version implements IVersionProvider {
+
+    /** The version, as in {@code 0.1.0}. That of a package also tells the snapshots of one version apart. */
+    public static String text() {
+        return Optional.ofNullable(System.getProperty("weir.package.version")).orElseGet(Version::built);
+    }
+
+    private static String built() {
+        try (InputStream resource = Version.class.getResourceAsStream("/io/weir/version")) {
+            return resource == null
+                    ? "unknown"
+                    : new String(resource.readAllBytes(), StandardCharsets.US_ASCII).strip();
+        } catch (IOException e) {
+            return "unknown";
+        }
+    }
+
+    @Override
+    public String[] getVersion() {
+        return new String[] {"weir " + text()};
+    }
+}

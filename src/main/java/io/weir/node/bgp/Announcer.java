@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.bgp;
+
+import io.weir.engine.Snapshot;
+import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.model.Announce;
+import io.weir.model.Bgp;
+import io.weir.model.BgpStatus;
+import io.weir.model.BgpStatus.Vip;
+import io.weir.model.IpAddress;
+import io.weir.model.ProxyOption;
+import io.weir.model.Settings;
+import io.weir.policy.Weights;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Keeps a node's {@link Announcements} in line with its readiness and its targets, and watches BIRD's sessions. */
+public final class Announcer implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Announcer.class);
+    private static final Duration INTERVAL = Duration.ofMillis(250);
+
+    private final Path pinPath;
+    private final Supplier<Snapshot> snapshots;
+    private final Supplier<Optional<String>> unready;
+    private final CountDownLatch closed = new CountDownLatch(1);
+    private final Thread thread = Thread.ofPlatform().name("weir-bgp").daemon().unstarted(this::run);
+    private volatile BgpStatus status = BgpStatus.NONE;
+
+    /** @param unready why the node may have no VIP now */
+    public Announcer(Path pinPath, Supplier<Snapshot> snapshots, Supplier<Optional<String>> unready) {
+        this.pinPath = pinPath;
+        this.snapshots = snapshots;
+        this.unready = unready;
+    }
+
+    public void start() {
+        thread.start();
+    }
+
+    /** Never waits. */
+    public BgpStatus status() {
+        return status;
+    }
+
+    private void run() {
+        Optional<Announcements> announcements = Optional.empty();
+        try {
+            do {
+                try {
+                    announcements = announcements.or(() -> Optional.of(new Announcements(pinPath)));
+                    update(announcements.orElseThrow());
+                } catch (RuntimeException failed) {
+                    status = new BgpStatus(
+                            status.vips(),
+                            status.sessions(),
+                            Optional.of(
+                                    "the VIPs cannot be given to BIRD, which is tried again: " + failed.getMessage()));
+                }
+            } while (!closed.await(INTERVAL.toMillis(), TimeUnit.MILLISECONDS));
+        } catch (InterruptedException ended) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void update(Announcements announcements) {
+        Snapshot snapshot = snapshots.get();
+        Bgp settings = snapshot.settings().map(Settings::bgp).orElse(Bgp.DEFAULT);
+        List<Vip> vips = settings.enabled() ? vips(snapshot, unready.get()) : List.of();
+        announcements.set(
+                settings.routeTable(),
+                vips.stream().filter(Vip::isAnnounced).map(Vip::address).toList());
+        if (!vips.equals(status.vips())) {
+            vips.stream()
+                    .filter(vip -> !status.vips().contains(vip))
+                    .forEach(vip -> LOG.info(
+                            "the VIP {} is {}",
+                            vip.address(),
+                            vip.withheld().map(why -> "not announced: " + why).orElse("announced")));
+        }
+        status = settings.enabled() ? Bird.status(settings, vips) : BgpStatus.NONE;
+    }
+
+    /** Routers cannot tell the ports of a VIP apart, so each of its proxies that asks for a healthy target must have one. */
+    static List<Vip> vips(Snapshot snapshot, Optional<String> unready) {
+        Map<IpAddress, Optional<String>> withheld = new TreeMap<>();
+        for (ProxyStatus proxy : snapshot.proxies()) {
+            proxy.proxy()
+                    .listen()
+                    .addresses()
+                    .forEach(vip -> withheld.put(
+                            vip, withheld.getOrDefault(vip, unready).or(() -> unhealthy(proxy))));
+        }
+        return withheld.entrySet().stream()
+                .map(vip -> new Vip(vip.getKey(), vip.getValue()))
+                .toList();
+    }
+
+    private static Optional<String> unhealthy(ProxyStatus proxy) {
+        return proxy.proxy().option(ProxyOption.ANNOUNCE) == Announce.ALWAYS
+                        || proxy.allTargets()
+                                .anyMatch(target ->
+                                        target.weight() > 0 && !(target.reason() instanceof Weights.Reason.AllFailed))
+                ? Optional.empty()
+                : Optional.of(proxy.proxy().name() + " has no healthy target");
+    }
+
+    /** The announcements stay. */
+    @Override
+    public void close() {
+        closed.countDown();
+        try {
+            thread.join();
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

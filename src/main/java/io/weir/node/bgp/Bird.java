@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.bgp;
+
+import io.weir.model.Bgp;
+import io.weir.model.BgpStatus;
+import io.weir.model.BgpStatus.Session;
+import io.weir.model.IpAddress;
+import java.io.BufferedReader;
+import java.io.EOFException;
+import java.io.IOException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.Channels;
+import java.nio.channels.ClosedChannelException;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Asks BIRD 2 or 3 by its control socket. Each line of an answer begins with a code or a blank, and the last with a code and a blank. */
+public final class Bird {
+
+    private static final int TIMEOUT_SECONDS = 2;
+    private static final Pattern LAST_LINE = Pattern.compile("\\d{4}( .*)?");
+
+    /** Before a protocol's line in the table. Its details follow, indented. */
+    private static final Pattern PROTOCOL = Pattern.compile("(?m)^(?=\\S)");
+
+    /** The start of a route to a single address. */
+    private static final Pattern HOST_ROUTE = Pattern.compile("(?m)^([0-9.]+(?=/32 )|[0-9a-f:]+(?=/128 ))");
+
+    private static final Pattern BFD_PROTOCOL = Pattern.compile("(?m)^(\\S+) +BFD +\\S+ +up ");
+
+    /** A row of {@code show bfd sessions}: address, interface and state. */
+    private static final Pattern BFD_SESSION = Pattern.compile("(?m)^([0-9a-f.:]+) +(\\S+) +(\\S+) ");
+
+    private Bird() {}
+
+    /** These VIPs, with what BIRD says now. */
+    public static BgpStatus status(Bgp settings, List<BgpStatus.Vip> vips) {
+        try {
+            return new BgpStatus(vips, sessions(settings.controlSocket()), Optional.empty());
+        } catch (IOException failed) {
+            return new BgpStatus(vips, List.of(), Optional.ofNullable(failed.getMessage()));
+        }
+    }
+
+    /** @throws IOException with a message that says what to do */
+    static List<Session> sessions(Path socket) throws IOException {
+        return query(socket, bird -> {
+            List<Session> sessions = new ArrayList<>();
+            for (Session session : parse(bird.execute("show protocols all"))) {
+                List<String> exported = session.established()
+                        ? hosts(bird.execute("show route exported '" + session.name() + "' where dest = RTD_BLACKHOLE"))
+                        : List.of();
+                sessions.add(
+                        new Session(session.name(), session.neighbor(), session.state(), exported, session.error()));
+            }
+            return sessions;
+        });
+    }
+
+    /**
+     * The state of BFD in lower case, by the neighbour's address, with and without its zone. BGP does not show it: a session comes up and stays up
+     * with a router that has never answered BFD.
+     *
+     * @throws IOException with a message that says what to do
+     */
+    public static Map<String, String> bfdStates(Path socket) throws IOException {
+        return query(socket, bird -> {
+            Map<String, String> states = new HashMap<>();
+            for (MatchResult protocol : BFD_PROTOCOL
+                    .matcher(bird.execute("show protocols"))
+                    .results()
+                    .toList()) {
+                BFD_SESSION
+                        .matcher(bird.execute("show bfd sessions '" + protocol.group(1) + "'"))
+                        .results()
+                        .forEach(row -> {
+                            String state = row.group(3).toLowerCase(Locale.ROOT);
+                            states.put(row.group(1), state);
+                            states.put(row.group(1) + "%" + row.group(2), state);
+                        });
+            }
+            return states;
+        });
+    }
+
+    private interface Connection {
+        String execute(String command) throws IOException;
+    }
+
+    private interface Query<T> {
+        T runOn(Connection bird) throws IOException;
+    }
+
+    private static <T> T query(Path socket, Query<T> query) throws IOException {
+        CompletableFuture<Void> done =
+                new CompletableFuture<Void>().completeOnTimeout(null, TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
+            done.thenRun(() -> abort(channel));
+            channel.connect(UnixDomainSocketAddress.of(socket));
+            BufferedReader lines = new BufferedReader(Channels.newReader(channel, StandardCharsets.UTF_8));
+            answer(lines);
+            return query.runOn(command -> {
+                channel.write(StandardCharsets.UTF_8.encode(command + "\n"));
+                return answer(lines);
+            });
+        } catch (IOException failed) {
+            throw new IOException(advice(socket, failed), failed);
+        } finally {
+            done.cancel(false);
+        }
+    }
+
+    private static void abort(SocketChannel channel) {
+        try {
+            channel.close();
+        } catch (IOException closedAnyway) {
+            // The thread that waits for it reports the silence.
+        }
+    }
+
+    private static String advice(Path socket, IOException failed) {
+        if (Files.exists(socket) && !Files.isWritable(socket)) {
+            return "this user may not ask BIRD at " + socket
+                    + ", so its sessions are not known: usermod -aG bird weir, then systemctl restart weir";
+        }
+        return "BIRD does not answer at " + socket + " ("
+                + (failed instanceof ClosedChannelException
+                        ? "silent for " + TIMEOUT_SECONDS + " s"
+                        : failed.getMessage())
+                + "), and without it no VIP is announced: systemctl restart bird";
+    }
+
+    /** The text of one answer, without its codes. */
+    private static String answer(BufferedReader lines) throws IOException {
+        StringBuilder text = new StringBuilder();
+        for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+            if (LAST_LINE.matcher(line).matches()) {
+                if (line.charAt(0) >= '8') {
+                    throw new IOException(line);
+                }
+                return text.toString();
+            }
+            text.append(line.replaceFirst("^(\\d{4}-| )", "")).append('\n');
+        }
+        throw new EOFException("it hung up");
+    }
+
+    static List<String> hosts(String routes) {
+        return HOST_ROUTE
+                .matcher(routes)
+                .results()
+                .map(route -> IpAddress.parse(route.group()).toString())
+                .toList();
+    }
+
+    /** The sessions among all protocols, without their routes. */
+    static List<Session> parse(String protocols) {
+        return Stream.of(PROTOCOL.split(protocols))
+                .flatMap(protocol -> field(protocol, "BGP state").stream()
+                        .map(state -> new Session(
+                                protocol.split("\\s", 2)[0],
+                                field(protocol, "Neighbor (?:address|range)").orElse(""),
+                                state.toLowerCase(Locale.ROOT),
+                                List.of(),
+                                field(protocol, "Last error").orElse(""))))
+                .toList();
+    }
+
+    private static Optional<String> field(String protocol, String name) {
+        return Pattern.compile("(?m)^ +" + name + ": *(.*\\S)")
+                .matcher(protocol)
+                .results()
+                .map(found -> found.group(1))
+                .findFirst();
+    }
+}

@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.checks;
+
+import io.weir.engine.DataplaneException;
+import io.weir.engine.Snapshot;
+import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.engine.facts.Adjustment;
+import io.weir.engine.facts.State;
+import io.weir.engine.loop.Engine;
+import io.weir.model.Flow;
+import io.weir.model.Mode;
+import io.weir.model.OnUnhealthy;
+import io.weir.model.Plural;
+import io.weir.model.Protocol;
+import io.weir.model.ProxyOption;
+import io.weir.model.ProxyTarget;
+import io.weir.policy.Weights;
+import io.weir.stats.DataPathCounts;
+import io.weir.stats.DataPathCounts.Place;
+import io.weir.stats.TrackedFlows;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * {@code :on-unhealthy :reset}. Ends the TCP connections that this node carries to a target that has failed or was removed. Each node
+ * does so for its own, and also for those that it takes over later.
+ */
+public final class ConnectionResets implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ConnectionResets.class);
+
+    private static final Duration MAX_WAIT = Duration.ofSeconds(1);
+
+    private final Engine engine;
+    private final TrackedFlows flows;
+    private final DataPathCounts counts;
+    private final Thread thread =
+            Thread.ofPlatform().name("weir-resets").daemon().unstarted(this::follow);
+
+    /** The connections of each failed or removed target at the last look. The table is walked again only if there are more. */
+    private Map<Place, Long> walked = Map.of();
+
+    /** The failed targets that still got new connections at the last look, because no other could. */
+    private Set<Place> lastResorts = Set.of();
+
+    public ConnectionResets(Engine engine, TrackedFlows flows, DataPathCounts counts) {
+        this.engine = engine;
+        this.flows = flows;
+        this.counts = counts;
+        thread.start();
+    }
+
+    private void follow() {
+        try {
+            for (Snapshot seen = engine.snapshot();
+                    !engine.isClosed();
+                    seen = engine.awaitAfter(seen.generation(), MAX_WAIT)) {
+                try {
+                    look(seen, engine.state());
+                } catch (DataplaneException refused) {
+                    LOG.warn("connections of failed targets are not reset yet: {}", refused.getMessage());
+                }
+            }
+        } catch (InterruptedException closed) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void look(Snapshot snapshot, State state) {
+        Map<Place, Boolean> serving = new HashMap<>();
+        Set<Integer> resetting = new HashSet<>();
+        Set<Integer> directReturn = new HashSet<>();
+        Set<Place> sound = new HashSet<>();
+        for (ProxyStatus status : snapshot.proxies()) {
+            if (status.proxy().option(ProxyOption.ON_UNHEALTHY) == OnUnhealthy.RESET) {
+                resetting.add(status.number());
+                if (status.proxy().option(ProxyOption.MODE) == Mode.DSR) {
+                    directReturn.add(status.number());
+                }
+                status.allTargets()
+                        .forEach(target -> target.endpoint().ifPresent(endpoint -> {
+                            Place place = new Place(status.number(), target.index());
+                            serving.merge(
+                                    place, !(target.reason() instanceof Weights.Reason.Excluded), Boolean::logicalOr);
+                            if (!state.adjustments()
+                                    .getOrDefault(new ProxyTarget(status.proxy().name(), endpoint), Adjustment.NONE)
+                                    .hasFailed()) {
+                                sound.add(place);
+                            }
+                        }));
+            }
+        }
+        Map<Place, Long> out = resetting.isEmpty()
+                ? new HashMap<>()
+                : active(place -> resetting.contains(place.proxy()) && !sound.contains(place));
+        serving.keySet().stream().filter(place -> !sound.contains(place)).forEach(place -> out.putIfAbsent(place, 0L));
+        // While all targets have failed they still get new connections, which must work until another target can take
+        // them.
+        Set<Place> due = out.keySet().stream()
+                .filter(place -> !walked.containsKey(place)
+                        || (out.getOrDefault(place, 0L) > walked.getOrDefault(place, 0L) || lastResorts.contains(place))
+                                && !serving.getOrDefault(place, false))
+                .collect(Collectors.toSet());
+        if (!due.isEmpty()) {
+            reset(due, directReturn);
+            out.putAll(active(due::contains));
+        }
+        walked = out;
+        lastResorts = out.keySet().stream()
+                .filter(place -> serving.getOrDefault(place, false))
+                .collect(Collectors.toSet());
+    }
+
+    private Map<Place, Long> active(Predicate<Place> wanted) {
+        Map<Place, Long> active = new HashMap<>();
+        counts.connections().forEach((place, connections) -> {
+            if (wanted.test(place)) {
+                active.put(place, connections.active());
+            }
+        });
+        return active;
+    }
+
+    /** @param directReturn the proxies in {@code :dsr}, whose servers may still be sending after the client's FIN has closed the flow */
+    private void reset(Set<Place> places, Set<Integer> directReturn) {
+        List<Flow> ended = new ArrayList<>();
+        flows.walk(tracked -> {
+            Flow flow = tracked.flow();
+            if (flow.protocol() == Protocol.TCP
+                    && (flow.state() == Flow.State.ESTABLISHED
+                            || directReturn.contains(tracked.proxy()) && !tracked.silent())
+                    && places.contains(new Place(tracked.proxy(), tracked.target()))) {
+                ended.add(flow);
+            }
+            return true;
+        });
+        flows.end(ended);
+        if (!ended.isEmpty()) {
+            LOG.info("reset {} of failed or removed targets", Plural.of(ended.size(), "connection"));
+        }
+    }
+
+    /** Waits for the thread, which reads the data path. */
+    @Override
+    public void close() {
+        thread.interrupt();
+        try {
+            thread.join();
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.checks;
+
+import io.weir.admin.metrics.CheckLatencies;
+import io.weir.engine.facts.Event;
+import io.weir.engine.facts.Event.HealthChanged.Checked;
+import io.weir.engine.loop.Engine;
+import io.weir.model.ProxyTarget;
+import io.weir.policy.HealthTrack;
+import io.weir.policy.HealthTrack.Status;
+import io.weir.probe.CheckError;
+import io.weir.probe.CheckResult;
+import io.weir.probe.HealthProber;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** Reports the results of health checks to the engine, and records their latencies. */
+final class EngineReporter implements HealthProber.Sink {
+
+    /** The errors that mean that this host has no route or link to the target. */
+    private static final Set<CheckError> LOCAL_FAULTS = Set.of(CheckError.NETWORK_UNREACHABLE, CheckError.NO_INTERFACE);
+
+    private final Engine engine;
+    private final CheckLatencies latencies;
+    private final Map<ProxyTarget, Checked> lastFailures = new HashMap<>();
+    private final Set<ProxyTarget> reportedUnhealthy = new HashSet<>();
+
+    EngineReporter(Engine engine, CheckLatencies latencies) {
+        this.engine = engine;
+        this.latencies = latencies;
+    }
+
+    @Override
+    public void result(ProxyTarget target, CheckResult result) {
+        switch (result) {
+            case CheckResult.Passed passed -> {
+                latencies.add(target, passed.latency());
+                lastFailures.remove(target);
+            }
+            case CheckResult.Failed failed -> failed(target, failed);
+            case CheckResult.NotMade notMade -> {
+                // A starting node stops waiting for this target's first result.
+                if (engine.state().checks().awaitsFirstCheck(target)) {
+                    report(target, new Checked(Status.UNKNOWN, notMade.message()));
+                }
+            }
+        }
+    }
+
+    private void failed(ProxyTarget target, CheckResult.Failed failed) {
+        latencies.add(target, failed.latency());
+        Checked failure = new Checked(Status.UNHEALTHY, failed.message(), LOCAL_FAULTS.contains(failed.error()));
+        lastFailures.put(target, failure);
+        if (!failure.isLocalFault()) {
+            engine.tell(new Event.ChecksFailed(Map.of(target, 1L)));
+        }
+        // The state file does not record whether a failure was local, so the first check after a restart corrects that.
+        if (reportedUnhealthy.contains(target)
+                && failure.isLocalFault()
+                        != engine.state().checks().localFaults().contains(target)) {
+            report(target, failure);
+        }
+    }
+
+    @Override
+    public void changed(ProxyTarget target, HealthTrack track) {
+        reportedUnhealthy.remove(target);
+        if (track.status() == Status.HEALTHY) {
+            report(target, new Checked(Status.HEALTHY, ""));
+        } else if (track.status() == Status.UNHEALTHY) {
+            reportedUnhealthy.add(target);
+            // Without a failure of its own, this process has taken the status from the state file.
+            Checked restored =
+                    new Checked(Status.UNHEALTHY, engine.state().checks().error(target));
+            report(target, lastFailures.getOrDefault(target, restored));
+        }
+    }
+
+    private void report(ProxyTarget target, Checked result) {
+        engine.tell(new Event.HealthChanged(Map.of(target, Optional.of(result))));
+    }
+}

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.checks;
+
+import io.weir.engine.Snapshot;
+import io.weir.engine.facts.Adjustment;
+import io.weir.engine.facts.State;
+import io.weir.engine.loop.Engine;
+import io.weir.model.Endpoint;
+import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
+import io.weir.model.ProxyTarget;
+import io.weir.policy.Doubt;
+import io.weir.policy.HealthTrack;
+import io.weir.probe.ProcessReaper;
+import io.weir.probe.Program;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs a proxy's {@code :notify} when the health of one of its targets changes. The programs run one at a time, in the order of the changes. */
+public final class HealthNotifier implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(HealthNotifier.class);
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration MAX_WAIT = Duration.ofSeconds(1);
+
+    private final Engine engine;
+    private final ProcessReaper reaper = new ProcessReaper();
+    private final Thread thread = Thread.ofVirtual().name("weir-notify").unstarted(this::follow);
+
+    /** The targets whose last notification said that they are unhealthy. */
+    private final Set<ProxyTarget> down = new HashSet<>();
+
+    /**
+     * Call this when the first configuration is in force.
+     *
+     * @param started when this process did, on the engine's clock; a target that has failed before is no news
+     */
+    public HealthNotifier(Engine engine, long started) {
+        this.engine = engine;
+        engine.state().conditions().forced().forEach((target, isHealthy) -> known(target, !isHealthy));
+        engine.state()
+                .conditions()
+                .health()
+                .forEach((target, health) ->
+                        known(target, health.status() == HealthTrack.Status.UNHEALTHY && health.since() < started));
+        thread.start();
+    }
+
+    private void known(ProxyTarget target, boolean isDown) {
+        if (isDown) {
+            down.add(target);
+        }
+    }
+
+    /** It follows the state and not the notices, so a slow program makes it skip changes, but never miss the last one. */
+    private void follow() {
+        try {
+            for (Snapshot seen = engine.snapshot();
+                    !engine.isClosed();
+                    seen = engine.awaitAfter(seen.generation(), MAX_WAIT)) {
+                State state = engine.state();
+                for (Snapshot.ProxyStatus status : seen.proxies()) {
+                    if (status.proxy().option(ProxyOption.NOTIFY).isPresent()) {
+                        for (Endpoint endpoint : status.endpoints().toList()) {
+                            tell(status.proxy(), new ProxyTarget(status.proxy().name(), endpoint), state);
+                        }
+                    }
+                }
+            }
+        } catch (InterruptedException closed) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void tell(Proxy proxy, ProxyTarget target, State state) throws InterruptedException {
+        Adjustment adjustment = state.adjustments().getOrDefault(target, Adjustment.NONE);
+        boolean isDown = adjustment.hasFailed();
+        if (adjustment.doubt() != Doubt.NONE || !(isDown ? down.add(target) : down.remove(target))) {
+            return;
+        }
+        String name = proxy.option(ProxyOption.NOTIFY).orElseThrow();
+        Map<String, String> environment = Program.environment(proxy.name(), target.endpoint());
+        environment.put("WEIR_STATUS", isDown ? "unhealthy" : "healthy");
+        environment.put("WEIR_ERROR", isDown ? state.checks().error(target) : "");
+        try {
+            List<String> words =
+                    state.desired().orElseThrow().settings().commands().get(name);
+            Optional.ofNullable(words == null ? null : Program.run(words, environment, TIMEOUT, reaper))
+                    .filter(outcome -> !outcome.isSuccess())
+                    .ifPresent(outcome -> LOG.warn("command {} for target {}: {}", name, target, outcome.text()));
+        } catch (IOException unstarted) {
+            LOG.warn("command {} for target {} does not start: {}", name, target, unstarted.getMessage());
+        }
+    }
+
+    @Override
+    public void close() {
+        thread.interrupt();
+        reaper.close();
+    }
+}

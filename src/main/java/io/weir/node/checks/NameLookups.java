@@ -1,0 +1,235 @@
+package io.weir.node.checks;
+
+import io.weir.engine.RefusedException;
+import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.engine.facts.Event;
+import io.weir.engine.loop.Engine;
+import io.weir.model.Cidr;
+import io.weir.model.Desired;
+import io.weir.model.Destination;
+import io.weir.model.Endpoint;
+import io.weir.model.Feed;
+import io.weir.model.Heap;
+import io.weir.model.HeapNeed.AddressRoom;
+import io.weir.model.IpAddress;
+import io.weir.model.Proxy;
+import io.weir.model.ProxyTarget;
+import io.weir.model.Settings;
+import io.weir.model.SourceRoute.Source;
+import io.weir.model.Subscription;
+import io.weir.probe.NameResolver;
+import io.weir.probe.NameStatus;
+import io.weir.probe.NameWatch;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Resolves the host names of the configured targets periodically, and reports their addresses to the engine. */
+final class NameLookups implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(NameLookups.class);
+
+    private final Engine engine;
+    private final NameResolver resolver;
+    private final NameWatch watch;
+    private final Feed<NameStatus> results = new Feed<>();
+    private Object localVersion;
+
+    /** @param dnsCache the cache file for the last addresses, if there is one */
+    NameLookups(Engine engine, NameResolver resolver, Optional<Path> dnsCache) {
+        this.engine = engine;
+        this.resolver = resolver;
+        this.watch = new NameWatch(new EngineReporter(), resolver, dnsCache);
+        this.localVersion = resolver.localVersion();
+    }
+
+    /**
+     * Resolves the names of the first configuration, and waits for the results.
+     *
+     * @param optionalHosts host names that may be unresolved at this start, although the configuration requires them
+     * @throws RefusedException if a required name has no address, neither from a server nor from the cache file
+     */
+    void start(Desired desired, Set<String> optionalHosts) {
+        watch.start().setRoom(AddressRoom.of(desired, Heap.LIMIT));
+        watch.keep(desired.proxies().stream()
+                .flatMap(proxy -> proxy.sourceRoutes().stream())
+                .flatMap(route -> route.source() instanceof Source.Host host ? Stream.of(host.name()) : Stream.of())
+                .distinct()
+                .collect(Collectors.toMap(host -> host, _ -> List.of())));
+        Map<String, Duration> hosts =
+                refreshIntervals(desired.proxies().stream().flatMap(proxy -> proxy.names()));
+        watch.setNames(hosts);
+        Set<String> required =
+                desired.proxies().stream().flatMap(Proxy::requiredHosts).collect(Collectors.toSet());
+        Map<String, String> unresolved = new TreeMap<>();
+        hosts.keySet().stream()
+                .sorted()
+                .map(host -> watch.firstLookup(host)
+                        .orElseThrow()
+                        .toCompletableFuture()
+                        .join())
+                .forEach(name -> requireAddress(name, unresolved));
+        unresolved.forEach((host, why) -> {
+            if (!required.contains(host)) {
+                LOG.warn("{}; the target is optional, so the node starts and retries the lookup", why);
+            }
+        });
+        unresolved.keySet().retainAll(required);
+        unresolved.keySet().removeAll(optionalHosts);
+        if (!unresolved.isEmpty()) {
+            throw RefusedException.unresolved(unresolved);
+        }
+    }
+
+    private static void requireAddress(NameStatus name, Map<String, String> unresolved) {
+        if (name.isUnresolved()) {
+            unresolved.put(
+                    name.host(),
+                    "no address is known for the target " + name.host() + ": "
+                            + name.lastError().orElse("it was not looked up"));
+        } else {
+            name.lastError()
+                    .ifPresent(why ->
+                            LOG.warn("{}: {}; its last addresses are used: {}", name.host(), why, name.addresses()));
+        }
+    }
+
+    /** Resolves the names of these proxies' targets from now on, and keeps the addresses of their sources. */
+    void update(List<ProxyStatus> proxies, Settings settings) {
+        watch.setRoom(AddressRoom.of(
+                new Desired(proxies.stream().map(ProxyStatus::proxy).toList(), settings), Heap.LIMIT));
+        watch.setNames(refreshIntervals(
+                proxies.stream().flatMap(status -> status.proxy().names())));
+        Map<String, List<IpAddress>> sources = new HashMap<>();
+        proxies.stream().flatMap(status -> status.routes().stream()).forEach(route -> {
+            if (route.route().source() instanceof Source.Host host) {
+                sources.put(
+                        host.name(),
+                        route.prefixes().stream().map(Cidr::address).toList());
+            }
+        });
+        watch.keep(sources);
+    }
+
+    /** The refresh interval of each name. If several targets share a name, the shortest of their intervals applies. */
+    private static Map<String, Duration> refreshIntervals(Stream<Destination.Named> names) {
+        return names.collect(Collectors.toMap(
+                Destination.Named::host,
+                Destination.Named::refresh,
+                (one, other) -> one.compareTo(other) < 0 ? one : other));
+    }
+
+    /** Reports results to the engine and to subscribers. */
+    private final class EngineReporter implements NameWatch.Sink {
+
+        @Override
+        public void resolved(NameStatus status) {
+            reportAddresses(status);
+            results.tell(status);
+        }
+
+        /** After a failed lookup, addresses from the cache file may be in use that the engine does not know yet. */
+        @Override
+        public void failed(NameStatus status) {
+            if (!status.isUnresolved()) {
+                reportAddresses(status);
+            }
+            results.tell(status);
+        }
+
+        private void reportAddresses(NameStatus status) {
+            engine.tell(new Event.NamesResolved(
+                    Map.of(status.host(), status.addresses()), Map.of(status.host(), status.former())));
+        }
+    }
+
+    /** Looks all names up again if this host's own files have changed. Call it every second or so. */
+    void followFiles() {
+        Object present = resolver.localVersion();
+        if (!present.equals(localVersion)) {
+            localVersion = present;
+            watch.statuses().keySet().forEach(watch::resolveNow);
+        }
+    }
+
+    /** All targets of these proxies that their host names have, or had and may have again. */
+    Set<ProxyTarget> remembered(List<ProxyStatus> proxies) {
+        Set<ProxyTarget> remembered = new HashSet<>();
+        for (ProxyStatus status : proxies) {
+            status.proxy()
+                    .names()
+                    .forEach(named -> watch.status(named.host())
+                            .ifPresent(name -> Stream.concat(name.addresses().stream(), name.former().stream())
+                                    .map(address -> new Endpoint(address, Optional.empty(), named.port()))
+                                    .forEach(endpoint -> remembered.add(
+                                            new ProxyTarget(status.proxy().name(), endpoint)))));
+        }
+        return remembered;
+    }
+
+    /** The known addresses of a name. Looks it up if none are known. */
+    List<IpAddress> resolve(String host) {
+        return watch.status(host)
+                .map(NameStatus::addresses)
+                .filter(known -> !known.isEmpty())
+                .orElseGet(() -> lookUp(host));
+    }
+
+    private List<IpAddress> lookUp(String host) {
+        List<IpAddress> found = resolver.resolve(host).join().addresses();
+        List<IpAddress> last = watch.kept(host);
+        if (found.isEmpty() && !last.isEmpty()) {
+            LOG.warn("{}: the lookup found no address; its last addresses are used: {}", host, last);
+            return last;
+        }
+        return found;
+    }
+
+    /** Those of some host names that have no known address. Looks up the names that are not watched. */
+    Set<String> unresolved(Set<String> hosts) {
+        Map<String, CompletableFuture<NameResolver.Answer>> lookups = new HashMap<>();
+        for (String host : hosts) {
+            if (watch.status(host).filter(status -> !status.isUnresolved()).isEmpty()
+                    && watch.kept(host).isEmpty()) {
+                lookups.put(host, resolver.resolve(host));
+            }
+        }
+        lookups.values().removeIf(lookup -> !lookup.join().addresses().isEmpty());
+        return Set.copyOf(lookups.keySet());
+    }
+
+    /** Whether the last lookup of a name found addresses; empty if the name is not watched. */
+    Optional<Boolean> isResolved(String host) {
+        return watch.status(host).map(status -> status.consecutiveFailures() == 0 && !status.isUnresolved());
+    }
+
+    Collection<NameStatus> statuses() {
+        return watch.statuses().values();
+    }
+
+    Optional<CompletionStage<NameStatus>> resolveNow(String host) {
+        return watch.resolveNow(host);
+    }
+
+    Subscription<NameStatus> subscribe(int capacity) {
+        return results.subscribe(capacity);
+    }
+
+    @Override
+    public void close() {
+        watch.close();
+    }
+}

@@ -1,0 +1,215 @@
+package io.weir.node.checks;
+
+import io.weir.admin.metrics.CheckLatencies;
+import io.weir.engine.Snapshot;
+import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.engine.facts.CheckResults;
+import io.weir.engine.facts.Event;
+import io.weir.engine.loop.Engine;
+import io.weir.model.HealthCheck;
+import io.weir.model.NodeId;
+import io.weir.model.ProxyTarget;
+import io.weir.model.Settings;
+import io.weir.policy.HealthTrack;
+import io.weir.policy.SharedFact;
+import io.weir.probe.CheckResult;
+import io.weir.probe.Detours;
+import io.weir.probe.HealthChecks;
+import io.weir.probe.HealthProber;
+import io.weir.probe.Probe;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides which configured targets this node checks, and reports the results to the engine. In a cluster, peers may check
+ * some of the targets instead.
+ */
+final class TargetChecks implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(TargetChecks.class);
+
+    private final Engine engine;
+    private final HealthChecks checks;
+    private final CheckLatencies latencies = new CheckLatencies();
+    private final HealthProber prober;
+
+    /** The checks of all configured targets, whichever node makes them. */
+    private volatile Map<ProxyTarget, Probe> configured = Map.of();
+
+    /** Targets that are not configured now, but may come back with another answer of DNS. Guarded by this. */
+    private Set<ProxyTarget> former = Set.of();
+
+    /** The targets that peers check instead of this node, with these peers. */
+    private volatile Map<ProxyTarget, Set<NodeId>> checkedByPeers = Map.of();
+
+    /** The checks that this node makes. Guarded by this. */
+    private Map<ProxyTarget, Probe> local = Map.of();
+
+    /** The failures that peers have reported, and whose checks have begun. Guarded by this. */
+    private Map<ProxyTarget, SharedFact.Health> reported = Map.of();
+
+    /** Guarded by this. */
+    private Consumer<Map<ProxyTarget, HealthCheck>> listener = _ -> {};
+
+    TargetChecks(Engine engine, Detours detours) {
+        this.engine = engine;
+        this.checks = new HealthChecks(
+                detours,
+                () -> engine.snapshot().settings().map(Settings::commands).orElse(Map.of()));
+        this.prober = new HealthProber(new EngineReporter(engine, latencies), checks);
+    }
+
+    void start() {
+        prober.start();
+    }
+
+    /**
+     * Checks the targets of this snapshot from now on.
+     *
+     * @param remembered those of host names, also of earlier answers, which keep their status
+     */
+    synchronized void update(Snapshot snapshot, Settings settings, Set<ProxyTarget> remembered) {
+        Map<ProxyTarget, Probe> probes = probes(snapshot.proxies(), settings);
+        Set<ProxyTarget> absent = new HashSet<>(remembered);
+        Set<String> checked = probes.keySet().stream().map(ProxyTarget::proxy).collect(Collectors.toSet());
+        absent.removeIf(target -> !settings.control().health().enabled() && !checked.contains(target.proxy()));
+        absent.removeAll(probes.keySet());
+        CheckResults results = engine.state().checks();
+        updateLocal(probes, absent, results);
+        if (!probes.equals(configured) || !absent.equals(former)) {
+            updateConfigured(probes, absent, snapshot.proxies());
+        }
+        reportForgotten(results);
+        checkReported(results);
+    }
+
+    /** A target that is in several groups of a proxy is checked as the first of them says. */
+    private static Map<ProxyTarget, Probe> probes(List<ProxyStatus> proxies, Settings settings) {
+        Map<ProxyTarget, Probe> probes =
+                new LinkedHashMap<>(); // in order, so that a group gets its first results together
+        for (ProxyStatus proxy : proxies) {
+            if (proxy.proxy().isChecked(settings)) {
+                proxy.allTargets()
+                        .forEach(target -> target.endpoint()
+                                .ifPresent(endpoint -> probes.putIfAbsent(
+                                        new ProxyTarget(proxy.proxy().name(), endpoint),
+                                        Probe.of(
+                                                        target.target(),
+                                                        endpoint,
+                                                        proxy.proxy().healthDefaults(settings))
+                                                .behind(proxy.proxy()))));
+            }
+        }
+        return probes;
+    }
+
+    /** A target that is new, or that any node sees fail, is checked here even if it is the share of peers. */
+    private void updateLocal(Map<ProxyTarget, Probe> probes, Set<ProxyTarget> absent, CheckResults results) {
+        Map<ProxyTarget, Probe> remaining = new LinkedHashMap<>(probes);
+        checkedByPeers.keySet().stream().filter(results::isUndisputed).forEach(remaining::remove);
+        if (!remaining.equals(local) || !absent.equals(former)) {
+            local = remaining;
+            prober.setTargets(remaining, absent, results::status); // reports nothing more about the others
+        }
+    }
+
+    private void updateConfigured(Map<ProxyTarget, Probe> probes, Set<ProxyTarget> absent, List<ProxyStatus> proxies) {
+        OwnListeners listeners = new OwnListeners(proxies);
+        probes.forEach((target, probe) -> {
+            if (!probe.equals(configured.get(target))) {
+                listeners.warning(target, probe).ifPresent(LOG::warn);
+            }
+        });
+        Set<ProxyTarget> dropped = new HashSet<>(configured.keySet());
+        dropped.addAll(former);
+        dropped.removeAll(probes.keySet());
+        dropped.removeAll(absent);
+        configured = Map.copyOf(probes);
+        former = Set.copyOf(absent);
+        if (!dropped.isEmpty()) {
+            engine.tell(new Event.HealthChanged(
+                    dropped.stream().collect(Collectors.toMap(target -> target, _ -> Optional.empty()))));
+        }
+        listener.accept(enabledChecks(probes));
+    }
+
+    /**
+     * Reports the status of targets again that the engine has forgotten. This happens when a target leaves the
+     * configuration and returns before the next update.
+     */
+    private void reportForgotten(CheckResults results) {
+        prober.reportAgain(local.keySet().stream()
+                .filter(target -> results.status(target) == HealthTrack.Status.UNKNOWN)
+                .collect(Collectors.toSet()));
+    }
+
+    /** Checks at once the targets that a peer has newly seen fail. */
+    private void checkReported(CheckResults results) {
+        Map<ProxyTarget, SharedFact.Health> failures = results.awaitingCheck();
+        Set<ProxyTarget> fresh = new HashSet<>(failures.keySet());
+        fresh.removeIf(target -> Objects.equals(failures.get(target), reported.get(target)));
+        reported = failures;
+        prober.checkAnew(fresh);
+    }
+
+    private static Map<ProxyTarget, HealthCheck> enabledChecks(Map<ProxyTarget, Probe> probes) {
+        return probes.entrySet().stream()
+                .filter(entry -> entry.getValue().check().type() != HealthCheck.Type.NONE)
+                .collect(Collectors.toUnmodifiableMap(
+                        Map.Entry::getKey, entry -> entry.getValue().check()));
+    }
+
+    /** Passes the configured checks to this listener, now and after each change. */
+    synchronized void listen(Consumer<Map<ProxyTarget, HealthCheck>> changed) {
+        listener = changed;
+        changed.accept(enabledChecks(configured));
+    }
+
+    /** Sets the targets that peers check. The next {@link #update} applies it. */
+    void setCheckedByPeers(Map<ProxyTarget, Set<NodeId>> targets) {
+        checkedByPeers = Map.copyOf(targets);
+    }
+
+    Set<NodeId> checkedBy(ProxyTarget target) {
+        return checkedByPeers.getOrDefault(target, Set.of());
+    }
+
+    void checkAnew(Set<ProxyTarget> targets) {
+        prober.checkAnew(targets);
+    }
+
+    /** Checks a target now; empty if it is not configured to be checked. */
+    Optional<CompletionStage<CheckResult>> checkNow(ProxyTarget target) {
+        return prober.checkNow(target).or(() -> checkOnce(target));
+    }
+
+    /** Checks a target that peers check. The result does not change its status. */
+    private Optional<CompletionStage<CheckResult>> checkOnce(ProxyTarget target) {
+        return Optional.ofNullable(configured.get(target))
+                .map(probe -> checks.start(probe).minimalCompletionStage());
+    }
+
+    Map<ProxyTarget, HealthProber.Standing> standings() {
+        return prober.standings();
+    }
+
+    CheckLatencies latencies() {
+        return latencies;
+    }
+
+    @Override
+    public void close() {
+        prober.close();
+        checks.close();
+    }
+}

@@ -1,0 +1,236 @@
+package io.weir.node.checks;
+
+import io.weir.admin.metrics.CheckLatencies;
+import io.weir.cluster.facts.LocalChecks;
+import io.weir.engine.RefusedException;
+import io.weir.engine.Snapshot;
+import io.weir.engine.facts.CheckResults;
+import io.weir.engine.loop.Engine;
+import io.weir.model.ControlPlane;
+import io.weir.model.Desired;
+import io.weir.model.HealthCheck;
+import io.weir.model.IpAddress;
+import io.weir.model.NodeId;
+import io.weir.model.ProxyTarget;
+import io.weir.model.Subscription;
+import io.weir.node.operations.Probes;
+import io.weir.probe.CheckResult;
+import io.weir.probe.Detours;
+import io.weir.probe.DnsResolver;
+import io.weir.probe.HealthProber;
+import io.weir.probe.NameResolver;
+import io.weir.probe.NameStatus;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The health checks and name lookups of a node. A thread follows the engine's snapshots, so that both always match the
+ * configured targets.
+ */
+public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(TargetProbes.class);
+    private static final Duration MAX_WAIT = Duration.ofSeconds(1);
+
+    private final Engine engine;
+    private final TargetChecks checks;
+    private final NameLookups names;
+    private final Thread follower =
+            Thread.ofPlatform().name("weir-probing").daemon().unstarted(this::followConfiguration);
+
+    private volatile CheckResults updatedFor;
+    private volatile boolean hasFirstResults;
+
+    /** @param dnsCache the cache file for the last addresses of names, if there is one */
+    public TargetProbes(Engine engine, NameResolver resolver, Optional<Path> dnsCache) {
+        this(engine, resolver, dnsCache, Detours.NONE);
+    }
+
+    private TargetProbes(Engine engine, NameResolver resolver, Optional<Path> dnsCache, Detours detours) {
+        this.engine = engine;
+        this.updatedFor = engine.state().checks();
+        this.checks = new TargetChecks(engine, detours);
+        this.names = new NameLookups(engine, resolver, dnsCache);
+    }
+
+    public static TargetProbes over(Engine engine, ControlPlane settings, Detours detours) {
+        return new TargetProbes(engine, new DnsResolver(), settings.dnsCache(), detours);
+    }
+
+    /**
+     * Resolves the names of the first configuration, then follows the engine's configuration.
+     *
+     * @throws RefusedException if a name has no address, neither from a server nor from the cache file
+     */
+    public TargetProbes start(Desired desired) {
+        return start(desired, Set.of());
+    }
+
+    /** @param optionalHosts host names that may be unresolved at this start */
+    public TargetProbes start(Desired desired, Set<String> optionalHosts) {
+        names.start(desired, optionalHosts);
+        checks.start();
+        follower.start();
+        return this;
+    }
+
+    private void followConfiguration() {
+        Snapshot seen = engine.snapshot();
+        CheckResults results = engine.state().checks();
+        update();
+        try {
+            while (!engine.isClosed()) {
+                Snapshot next = engine.awaitAfter(seen.generation(), MAX_WAIT);
+                CheckResults before = results;
+                results = engine.state().checks();
+                if (!next.hasProxiesOf(seen.proxies())
+                        || !next.settings().equals(seen.settings())
+                        || results != before) {
+                    update();
+                }
+                names.followFiles();
+                seen = next;
+            }
+        } catch (InterruptedException closed) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Reads the latest snapshot under the lock, so that a slow caller cannot bring an old configuration back. */
+    private synchronized void update() {
+        CheckResults results = engine.state().checks();
+        Snapshot snapshot = engine.snapshot();
+        if (snapshot.settings().isEmpty()) {
+            return; // no configuration is applied yet
+        }
+        try {
+            names.update(snapshot.proxies(), snapshot.settings().get());
+            checks.update(snapshot, snapshot.settings().get(), names.remembered(snapshot.proxies()));
+            updatedFor = results;
+        } catch (RuntimeException broken) {
+            LOG.error("checks and names stay as they were", broken);
+        }
+    }
+
+    /** What a starting node still waits for; empty for good once each of its targets has had its first check. */
+    public Optional<String> firstChecks() {
+        if (hasFirstResults) {
+            return Optional.empty();
+        }
+        CheckResults results = engine.state().checks();
+        hasFirstResults = engine.snapshot().proxies().stream()
+                .flatMap(status -> status.endpoints()
+                        .map(endpoint -> new ProxyTarget(status.proxy().name(), endpoint)))
+                .noneMatch(results::awaitsFirstCheck);
+        return hasFirstResults ? Optional.empty() : Optional.of("the first health checks have no results yet");
+    }
+
+    /** Waits until {@link #firstChecks} is empty, for a minute at most, so that silent targets never make a start fail. */
+    public void awaitFirstChecks() {
+        try {
+            long deadline = engine.now() + Duration.ofMinutes(1).toMillis();
+            Snapshot seen = engine.snapshot();
+            while (firstChecks().isPresent() && !engine.isClosed() && engine.now() < deadline) {
+                seen = engine.awaitAfter(seen.generation(), MAX_WAIT);
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Passes the configured checks to the cluster, now and after each change. Peers may then make some of them. */
+    public void shareChecks(Consumer<Map<ProxyTarget, HealthCheck>> listener) {
+        checks.listen(listener);
+    }
+
+    /** This node checks a target at once when its peers stop doing so. The status of a target that they take over stays. */
+    @Override
+    public void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets) {
+        checks.setCheckedByPeers(targets);
+        // On another thread, because the caller holds a lock that the update may wait for.
+        Thread.ofVirtual().name("weir-check-shares").start(this::update);
+    }
+
+    @Override
+    public void checkAnew(Set<ProxyTarget> targets) {
+        checks.checkAnew(targets);
+    }
+
+    @Override
+    public Map<ProxyTarget, HealthProber.Standing> standings() {
+        if (engine.state().checks() != updatedFor) {
+            update(); // a target that was added a moment ago must not look like one without checks
+        }
+        return checks.standings();
+    }
+
+    @Override
+    public Set<NodeId> checkedBy(ProxyTarget target) {
+        return checks.checkedBy(target);
+    }
+
+    @Override
+    public Optional<CompletionStage<CheckResult>> checkNow(ProxyTarget target) {
+        return askTwice(() -> checks.checkNow(target));
+    }
+
+    /** How long checks took. */
+    public CheckLatencies latencies() {
+        return checks.latencies();
+    }
+
+    @Override
+    public List<IpAddress> resolve(String host) {
+        return names.resolve(host);
+    }
+
+    /** Those of some host names that have no known address. Looks up the names that no target has. */
+    public Set<String> unresolved(Set<String> hosts) {
+        return names.unresolved(hosts);
+    }
+
+    /** Whether the last lookup of a name found addresses; empty if no target has the name. */
+    public Optional<Boolean> isResolved(String host) {
+        return names.isResolved(host);
+    }
+
+    @Override
+    public Collection<NameStatus> names() {
+        return names.statuses();
+    }
+
+    @Override
+    public Optional<CompletionStage<NameStatus>> resolveNow(String host) {
+        return askTwice(() -> names.resolveNow(host));
+    }
+
+    @Override
+    public Subscription<NameStatus> subscribe(int capacity) {
+        return names.subscribe(capacity);
+    }
+
+    /** Updates and asks again if there is no answer: the target may have been configured a moment ago. */
+    private <T> Optional<T> askTwice(Supplier<Optional<T>> question) {
+        return question.get().or(() -> {
+            update();
+            return question.get();
+        });
+    }
+
+    @Override
+    public void close() {
+        follower.interrupt();
+        checks.close();
+        names.close();
+    }
+}

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.host;
+
+import io.weir.linux.KernelException;
+import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.RawSocket;
+import io.weir.model.Flow;
+import io.weir.model.Subscription;
+import io.weir.stats.FlowStream;
+import io.weir.stats.ProbeRequest;
+import java.time.Duration;
+import java.util.concurrent.ThreadLocalRandom;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes both endpoints of a TCP connection send a segment, by sending them empty segments with wrong sequence numbers. An endpoint
+ * answers with a correctly numbered ACK if it has the connection (RFC 9293, section 3.10.7.4), and otherwise with an RST. The data path
+ * acts on the answers: see {@code bpf/flow/probe.h} and {@code bpf/deleted.h}. These probes are unrelated to health checks, and to the
+ * guard probes of {@code bpf/mode/proxy_guard.h}.
+ *
+ * <p>Connection tracking in a NAT or a firewall drops an ACK outside the window, but passes what looks like a repeated handshake. So the
+ * client gets a SYN-ACK, and the target of a deleted connection a SYN. Any other target gets an ACK, because a SYN could open a connection
+ * there that has no PROXY header.
+ */
+public final class EndpointProbes implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(EndpointProbes.class);
+
+    /** The data path repeats a request that finds this queue full. */
+    private static final int CAPACITY = 65_536;
+
+    private static final Duration MAX_WAIT = Duration.ofSeconds(10);
+
+    private final Subscription<ProbeRequest> requests;
+    private final Thread thread;
+    private boolean hasWarned;
+
+    /** Must be created before the stream starts, in the node's network namespace. */
+    public EndpointProbes(FlowStream events) {
+        this.requests = events.subscribeToProbes(CAPACITY);
+        this.thread = Thread.ofPlatform().name("weir-probes").daemon().start(this::run);
+    }
+
+    private void run() {
+        try {
+            while (!requests.isClosed()) {
+                requests.next(MAX_WAIT).ifPresent(this::probe);
+            }
+        } catch (InterruptedException closed) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void probe(ProbeRequest request) {
+        request.target()
+                .ifPresent(target -> send(
+                        request.source(),
+                        new Flow.Peer(target.address(), target.port()),
+                        target.zone()
+                                .map(zone -> Interfaces.index(zone).orElse(0))
+                                .orElse(0),
+                        request.isDeleted() ? TcpSegment.SYN : TcpSegment.ACK));
+        send(request.vip(), request.client(), 0, TcpSegment.SYN | TcpSegment.ACK);
+    }
+
+    /** Each segment has its own socket. Segments that wait for the ARP reply of a dead host would fill a shared socket's buffer. */
+    private void send(Flow.Peer from, Flow.Peer to, int zone, int flags) {
+        try (RawSocket socket = new RawSocket(to.address().bytes(), zone)) {
+            socket.send(new TcpSegment(from.address(), from.port(), to.address(), to.port())
+                    .packet(flags, ThreadLocalRandom.current().nextInt()));
+        } catch (KernelException refused) {
+            if (!hasWarned) {
+                hasWarned = true;
+                LOG.warn(
+                        "cannot send an endpoint probe to {}: {}. Idle connections may miss a reset, or stay counted after a failover; check that Weir has"
+                                + " CAP_NET_RAW and a route",
+                        to,
+                        refused.getMessage());
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        requests.close();
+        thread.interrupt();
+    }
+}

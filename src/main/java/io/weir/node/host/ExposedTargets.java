@@ -1,0 +1,140 @@
+package io.weir.node.host;
+
+import io.weir.linux.KernelException;
+import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetfilterChains;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import io.weir.model.Protocol;
+import io.weir.node.host.Obstacles.Service;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/**
+ * Finds targets whose every port clients reach past the listeners, because Weir has this host forward: the data path needs that on its
+ * interfaces. Says only what is certain, or names its doubt.
+ */
+public final class ExposedTargets {
+
+    private static final String LOOPBACK = "lo";
+    private static final int MOST = 3;
+
+    /** The tables of the former iptables in this network namespace. nftables does not know their rules. */
+    private static final List<Path> LEGACY = List.of(
+            Path.of("/proc/thread-self/net/ip_tables_names"), Path.of("/proc/thread-self/net/ip6_tables_names"));
+
+    private final Predicate<FirewallPacket> passes;
+    private final String proviso;
+    private final Predicate<String> interfaces;
+
+    /**
+     * @param passes whether the firewall lets a packet through
+     * @param proviso what the warning says if that is not certain
+     * @param interfaces whether this host has an interface
+     */
+    ExposedTargets(Predicate<FirewallPacket> passes, String proviso, Predicate<String> interfaces) {
+        this.passes = passes;
+        this.proviso = proviso;
+        this.interfaces = interfaces;
+    }
+
+    /**
+     * In the calling thread's network namespace.
+     *
+     * @param firewall empty if nft has not told the rules
+     */
+    static ExposedTargets behind(Optional<Firewall> firewall) {
+        Predicate<String> interfaces = name -> Interfaces.index(name).isPresent();
+        if (!LEGACY.stream().allMatch(ExposedTargets::isEmpty)) {
+            return new ExposedTargets(_ -> false, "", interfaces);
+        }
+        return firewall.map(rules -> new ExposedTargets(rules::passes, "", interfaces))
+                .orElseGet(() -> withoutNft(interfaces));
+    }
+
+    /** The kernel tells the policy of each chain and whether it has rules. On most hosts without nft there is no chain. */
+    private static ExposedTargets withoutNft(Predicate<String> interfaces) {
+        try {
+            List<NetfilterChains.Chain> chains = NetfilterChains.ofForwardedPackets();
+            boolean isOpen = chains.stream().noneMatch(NetfilterChains.Chain::drops);
+            boolean hasRules = chains.stream().anyMatch(NetfilterChains.Chain::hasRules);
+            return new ExposedTargets(
+                    _ -> isOpen,
+                    hasRules ? "unless a firewall rule stops them (nft cannot be asked), " : "",
+                    interfaces);
+        } catch (KernelException notPermitted) {
+            return new ExposedTargets(_ -> false, "", interfaces);
+        }
+    }
+
+    private static boolean isEmpty(Path names) {
+        try {
+            return !Files.exists(names) || Files.readString(names).isBlank();
+        } catch (IOException unreadable) {
+            return false;
+        }
+    }
+
+    /**
+     * A warning if there are such targets.
+     *
+     * @param paths the interface that leads to each target; none for those on this host
+     */
+    public Optional<String> of(List<Service> services, Map<Endpoint, String> paths) {
+        Set<String> from = new TreeSet<>();
+        Set<IpAddress> exposed = new TreeSet<>();
+        for (Service service : services) {
+            for (String name : service.listen().interfaces()) {
+                service.targets().stream()
+                        .filter(target -> isExposed(name, target, paths))
+                        .forEach(target -> {
+                            from.add(name);
+                            exposed.add(target.address());
+                        });
+            }
+        }
+        return exposed.isEmpty() ? Optional.empty() : Optional.of(warning(from, List.copyOf(exposed)));
+    }
+
+    /** A target behind the clients' own interface can be reached without this host. Nobody forwards link-local addresses. */
+    private boolean isExposed(String from, Endpoint target, Map<Endpoint, String> paths) {
+        String to = paths.get(target);
+        return to != null
+                && !to.equals(from)
+                && !from.equals(LOOPBACK)
+                && interfaces.test(from)
+                && !target.address().isLinkLocal()
+                && !target.address().isLoopback()
+                && passes.test(opening(from, to, target));
+    }
+
+    /** The first packet of a connection to any port. */
+    private static FirewallPacket opening(String from, String to, Endpoint target) {
+        return new FirewallPacket(
+                "forward",
+                target.address().family(),
+                Protocol.TCP,
+                from,
+                Optional.of(to),
+                Optional.empty(),
+                Optional.empty(),
+                "new");
+    }
+
+    private String warning(Set<String> from, List<IpAddress> exposed) {
+        String targets = String.join(
+                ", ", exposed.stream().limit(MOST).map(IpAddress::toString).toList());
+        int more = exposed.size() - MOST;
+        return proviso + "hosts on " + String.join(", ", from) + " reach every port of " + targets
+                + (more > 0 ? " and " + more + " more" : "")
+                + " past the listeners, because Weir has this host forward: set :protect-targets true, or use the firewall rules in"
+                + " /usr/share/doc/weir/docs/firewall.md";
+    }
+}

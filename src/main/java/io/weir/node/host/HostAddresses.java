@@ -1,0 +1,70 @@
+package io.weir.node.host;
+
+import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkLink;
+import io.weir.linux.net.OwnAddresses;
+import io.weir.model.Cidr;
+import io.weir.model.IpAddress;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * The addresses of this host at one moment.
+ *
+ * @param all on any interface
+ * @param ethernet the interface of each address on a link with neighbours, so not on {@code lo}, a dummy or a tunnel
+ * @param networks of those addresses
+ */
+public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet, Set<Cidr> networks) {
+
+    /** Reads those of the calling thread's network namespace. */
+    public static HostAddresses read() {
+        Map<Integer, String> names = ethernetLinks();
+        HostAddresses host = new HostAddresses(new HashSet<>(), new HashMap<>(), new HashSet<>());
+        for (OwnAddresses.Held own : OwnAddresses.held()) {
+            IpAddress address = IpAddress.ofBytes(own.address());
+            String name = names.get(own.interfaceIndex());
+            host.all.add(address);
+            if (name != null) {
+                host.ethernet.put(address, name);
+                host.networks.add(new Cidr(address, own.prefixLength()));
+            }
+        }
+        return host;
+    }
+
+    /** The names of the interfaces that have neighbours, by their indices. */
+    static Map<Integer, String> ethernetLinks() {
+        return NetworkLink.all().stream()
+                .filter(link -> link.hardwareType() == Interfaces.ARPHRD_ETHER && !link.isKind("dummy"))
+                .collect(Collectors.toMap(NetworkLink::index, NetworkLink::name, (_, later) -> later));
+    }
+
+    /** Whether packets to the address end here. */
+    public boolean has(IpAddress address) {
+        return address.isLoopback() || all.contains(address);
+    }
+
+    /** The interface whose neighbours ask for this address of the host. */
+    public Optional<String> answering(IpAddress address) {
+        return Optional.ofNullable(ethernet.get(address));
+    }
+
+    /** An interface in whose network the address lies. */
+    Optional<String> linkOf(IpAddress address) {
+        return networks.stream()
+                .filter(network -> network.contains(address))
+                .flatMap(network -> ethernet.keySet().stream().filter(network::contains))
+                .findFirst()
+                .flatMap(this::answering);
+    }
+
+    /** Whether neighbours would ask for the address, because it lies in a network that this host shares with them. */
+    public boolean isOnLink(IpAddress address) {
+        return networks.stream().anyMatch(network -> network.contains(address));
+    }
+}

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.host;
+
+import io.weir.linux.net.OwnAddresses;
+import io.weir.model.Cidr;
+import io.weir.model.Desired;
+import io.weir.model.IpAddress;
+import io.weir.model.Listen;
+import io.weir.model.Proxy;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Listeners as they are on this host at present, for all who examine the host. Each has its interfaces, and at most one VIP. */
+public final class HostListeners {
+    private HostListeners() {}
+
+    /** The networks of the interfaces by which clients can come, by their names. */
+    public static Map<String, Set<Cidr>> networks() {
+        Map<Integer, String> names = HostAddresses.ethernetLinks();
+        Map<String, Set<Cidr>> networks = new HashMap<>();
+        for (OwnAddresses.Held own : OwnAddresses.held()) {
+            IpAddress address = IpAddress.ofBytes(own.address());
+            String name = names.get(own.interfaceIndex());
+            if (name != null && !address.isLinkLocal()) {
+                networks.computeIfAbsent(name, _ -> new HashSet<>()).add(new Cidr(address, own.prefixLength()));
+            }
+        }
+        return networks;
+    }
+
+    /** A proxy with several VIPs becomes one for each. */
+    public static Desired resolved(Desired desired) {
+        return new Desired(resolved(desired.proxies().stream()).toList(), desired.settings());
+    }
+
+    public static Stream<Proxy> resolved(Stream<Proxy> proxies) {
+        List<Proxy> all = proxies.toList();
+        Map<String, Set<Cidr>> networks =
+                all.stream().anyMatch(proxy -> proxy.listen().interfaces().isEmpty()) ? networks() : Map.of();
+        return all.stream()
+                .flatMap(proxy -> resolved(proxy.listen(), networks)
+                        .map(listen -> listen.equals(proxy.listen()) ? proxy : proxy.withListen(listen)));
+    }
+
+    private static Stream<Listen> resolved(Listen listen, Map<String, Set<Cidr>> networks) {
+        if (listen.addresses().size() > 1) {
+            return listen.addresses().stream().flatMap(vip -> resolved(listen.withAddresses(List.of(vip)), networks));
+        }
+        Listen found =
+                new Listen(listen.interfacesAmong(networks), listen.ports(), listen.address(), listen.protocols());
+        return Stream.of(listen.isLocal() ? found.withAddresses(List.of()) : found);
+    }
+
+    /** Of all listeners. */
+    public static Set<String> interfaces(Desired desired) {
+        return resolved(desired.proxies().stream())
+                .flatMap(proxy -> proxy.listen().interfaces().stream())
+                .collect(Collectors.toUnmodifiableSet());
+    }
+}

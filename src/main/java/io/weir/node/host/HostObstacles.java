@@ -1,0 +1,172 @@
+package io.weir.node.host;
+
+import io.weir.dataplane.host.RoutesToTargets;
+import io.weir.engine.Snapshot;
+import io.weir.engine.Snapshot.HookStatus;
+import io.weir.model.Desired;
+import io.weir.model.Destination;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import io.weir.model.IpAddress.Family;
+import io.weir.model.Mode;
+import io.weir.model.Outage;
+import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
+import io.weir.model.Settings;
+import io.weir.node.host.Obstacles.Service;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The settings of this host that stop the traffic of a configuration or of a running node, or let past it what should not be. */
+public final class HostObstacles {
+
+    private HostObstacles() {}
+
+    /** The proxies with their targets, and the host as it is now. */
+    private record Look(Obstacles host, Settings settings, List<Served> proxies, Map<Endpoint, String> paths) {
+
+        static Look at(Settings settings, List<Served> proxies) {
+            return new Look(
+                    Obstacles.ofThisHost(),
+                    settings,
+                    proxies,
+                    HostView.ofKernel().paths(targets(services(proxies.stream()))));
+        }
+
+        /** The services for which this host is a router. */
+        private List<Service> routed() {
+            return services(proxies.stream().filter(served -> served.proxy().option(ProxyOption.MODE) == Mode.NAT));
+        }
+
+        List<String> obstacles(Predicate<String> catchesReplies) {
+            return and(
+                    host.of(services(proxies.stream()), paths, catchesReplies),
+                    ofSources((sources, served) -> sources.of(served.proxy(), served.targets(), catchesReplies)));
+        }
+
+        List<String> forwardingOff(Set<String> attached) {
+            HostAddresses own = HostAddresses.read();
+            Set<Family> families = targets(routed()).stream()
+                    .map(Endpoint::address)
+                    .filter(address -> !own.has(address))
+                    .map(IpAddress::family)
+                    .collect(Collectors.toSet());
+            return Forwarding.ofThisHost().outages(attached, families).stream()
+                    .map(Outage::text)
+                    .toList();
+        }
+
+        /** Warnings if clients reach targets past the listeners, if some cannot be served, or if a failover would end connections. */
+        List<String> risks() {
+            List<String> exposed = settings.guards().protectTargets()
+                    ? List.of()
+                    : host.exposedTargets().of(routed(), paths).stream().toList();
+            return and(
+                    exposed,
+                    ofSources((sources, served) -> sources.risks(served.proxy(), served.targets(), HeldVips::moving)));
+        }
+
+        private List<String> ofSources(BiFunction<SourceObstacles, Served, Stream<String>> finding) {
+            try (RoutesToTargets routes = new RoutesToTargets()) {
+                SourceObstacles sources = new SourceObstacles(settings, HostAddresses.read(), paths, routes::to);
+                return proxies.stream()
+                        .flatMap(served -> finding.apply(sources, served))
+                        .limit(Obstacles.MOST)
+                        .toList();
+            }
+        }
+    }
+
+    private record Served(Proxy proxy, Set<Endpoint> targets) {}
+
+    /** Before a start. Host names are not looked up. */
+    public static List<String> before(Desired desired) {
+        Set<String> listening = HostListeners.interfaces(desired);
+        Predicate<String> catchesReplies = name -> listening.contains(name)
+                || desired.settings()
+                        .replyInterfaces()
+                        .map(names -> names.contains(name))
+                        .orElse(true);
+        Look look = fixed(desired);
+        return and(look.obstacles(catchesReplies), look.risks());
+    }
+
+    /** The lines of {@link #before} that stop no traffic. */
+    public static List<String> exposures(Desired desired) {
+        return fixed(desired).risks();
+    }
+
+    /** Of a pinned data path. Host names are not looked up. */
+    public static List<String> of(Desired desired, Set<String> attached) {
+        Look look = fixed(desired);
+        return and(look.forwardingOff(attached), look.obstacles(attached::contains));
+    }
+
+    /** Of a node that runs, without those that are outages. Never fails. */
+    public static List<String> of(Snapshot snapshot) {
+        return found(snapshot, look -> look.obstacles(attached(snapshot)::contains));
+    }
+
+    /** Of a node that has just started: also what stops no traffic for certain. Never fails. */
+    public static List<String> atStart(Snapshot snapshot) {
+        return found(snapshot, look -> and(look.obstacles(attached(snapshot)::contains), look.risks()));
+    }
+
+    private static List<String> found(Snapshot snapshot, Function<Look, List<String>> finding) {
+        try {
+            return finding.apply(Look.at(snapshot.settings().orElse(Settings.DEFAULT), served(snapshot)));
+        } catch (RuntimeException failed) { // such as too many open files
+            return List.of("cannot look for settings of this host that stop traffic: " + failed.getMessage());
+        }
+    }
+
+    private static List<String> and(List<String> some, List<String> more) {
+        return Stream.concat(some.stream(), more.stream()).toList();
+    }
+
+    private static Set<String> attached(Snapshot snapshot) {
+        return snapshot.hooks().stream()
+                .filter(hook -> hook.attached().isPresent())
+                .map(HookStatus::interfaceName)
+                .collect(Collectors.toSet());
+    }
+
+    private static List<Served> served(Snapshot snapshot) {
+        return snapshot.proxies().stream()
+                .flatMap(status -> HostListeners.resolved(Stream.of(status.proxy()))
+                        .map(proxy -> new Served(proxy, status.endpoints().collect(Collectors.toSet()))))
+                .toList();
+    }
+
+    private static Look fixed(Desired desired) {
+        return Look.at(
+                desired.settings(),
+                HostListeners.resolved(desired.proxies().stream())
+                        .map(proxy -> new Served(proxy, fixedTargets(proxy)))
+                        .toList());
+    }
+
+    private static List<Service> services(Stream<Served> proxies) {
+        return proxies.map(served -> new Service(served.proxy().listen(), served.targets()))
+                .toList();
+    }
+
+    private static Set<Endpoint> targets(List<Service> services) {
+        return services.stream().flatMap(service -> service.targets().stream()).collect(Collectors.toSet());
+    }
+
+    private static Set<Endpoint> fixedTargets(Proxy proxy) {
+        return proxy.groups()
+                .flatMap(group -> group.targets().stream())
+                .flatMap(target -> target.destination() instanceof Destination.Fixed fixed
+                        ? Stream.of(fixed.endpoint())
+                        : Stream.of())
+                .collect(Collectors.toSet());
+    }
+}

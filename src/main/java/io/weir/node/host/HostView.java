@@ -1,0 +1,67 @@
+package io.weir.node.host;
+
+import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.OwnAddresses;
+import io.weir.linux.net.RoutingTable;
+import io.weir.model.Cidr;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Reads the interfaces and routes of this host from the kernel. The methods can fail for a short time. */
+public interface HostView {
+
+    /** All interface indices, by interface name. */
+    Map<String, Integer> interfaces();
+
+    /** See {@link HostListeners#networks}. */
+    default Map<String, Set<Cidr>> networks() {
+        return Map.of();
+    }
+
+    /** The interface that leads to each target. A target without a route is absent. */
+    Map<Endpoint, String> paths(Set<Endpoint> targets);
+
+    /** The addresses of this host's interfaces. */
+    default Set<IpAddress> addresses() {
+        return Set.of();
+    }
+
+    /** Reads from the kernel, in the network namespace of the calling thread. */
+    static HostView ofKernel() {
+        return new HostView() {
+            @Override
+            public Map<String, Integer> interfaces() {
+                return Interfaces.all();
+            }
+
+            @Override
+            public Map<String, Set<Cidr>> networks() {
+                return HostListeners.networks();
+            }
+
+            @Override
+            public Set<IpAddress> addresses() {
+                return OwnAddresses.all().stream().map(IpAddress::ofBytes).collect(Collectors.toSet());
+            }
+
+            @Override
+            public Map<Endpoint, String> paths(Set<Endpoint> targets) {
+                Map<Endpoint, String> paths = new HashMap<>();
+                try (RoutingTable table = new RoutingTable()) {
+                    for (Endpoint target : targets) {
+                        table.interfaceTo(target.address().bytes()).stream()
+                                .mapToObj(Interfaces::name)
+                                .forEach(name -> name.ifPresent(found -> paths.put(target, found)));
+                    }
+                }
+                // The zone of a link-local address names its interface.
+                targets.forEach(target -> target.zone().ifPresent(zone -> paths.put(target, zone)));
+                return paths;
+            }
+        };
+    }
+}

@@ -1,0 +1,164 @@
+package io.weir.node.host;
+
+import io.weir.dataplane.host.Sysctls;
+import io.weir.engine.Snapshot;
+import io.weir.engine.facts.Event;
+import io.weir.engine.loop.Engine;
+import io.weir.linux.net.NetworkChanges;
+import io.weir.model.Cidr;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tells the engine which interfaces exist and which one leads to each target. It does so at the start, when the kernel
+ * reports a change of links, addresses, routes or neighbours, and when the targets change. No other class listens for
+ * network changes.
+ */
+public final class HostWatch implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(HostWatch.class);
+
+    /**
+     * How soon the interface of a new target is known. Until then, its replies are handled where they leave the host,
+     * not where they arrive.
+     */
+    private static final int TARGET_POLL_SECONDS = 1;
+
+    /**
+     * The kernel does not report every change, for example XDP programs of others. So the interfaces are read again
+     * this often.
+     */
+    private static final int INTERFACE_POLL_SECONDS = 30;
+
+    /** Network changes come in bursts. All changes within this time are handled together. */
+    private static final int BURST_MS = 100;
+
+    private final Engine engine;
+    private final HostView host;
+    private final Consumer<Set<Endpoint>> reported;
+    private final NetworkChanges changes = new NetworkChanges();
+    private final CountDownLatch closed = new CountDownLatch(1);
+    private volatile Set<Endpoint> initialTargets = Set.of();
+    private volatile Set<Endpoint> reportedTargets = Set.of();
+    private volatile Map<IpAddress, Set<IpAddress>> reportedServers = Map.of();
+    private volatile boolean mustRetry;
+
+    HostWatch(Engine engine, HostView host) {
+        this(engine, host, _ -> {});
+    }
+
+    /** @param reported called after each report, with the present targets; must not block */
+    public HostWatch(Engine engine, HostView host, Consumer<Set<Endpoint>> reported) {
+        this.engine = engine;
+        this.host = host;
+        this.reported = reported;
+    }
+
+    /** @param targets looked up at once, so that their replies are handled from the first connection on */
+    public HostWatch start(Set<Endpoint> targets) {
+        initialTargets = targets;
+        try {
+            report(targets);
+        } catch (RuntimeException failed) {
+            changes.release(); // because no thread was started that would do it
+            throw failed;
+        }
+        Thread.ofPlatform().name("weir-network").daemon().start(this::followNetwork);
+        Thread.ofPlatform().name("weir-targets").daemon().start(this::followTargets);
+        return this;
+    }
+
+    private void followNetwork() {
+        try {
+            while (changes.await()) {
+                engine.tell(new Event.NetworkChanged());
+                reportAll();
+                closed.await(BURST_MS, TimeUnit.MILLISECONDS);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
+            changes.release();
+        }
+    }
+
+    /**
+     * Can fail because an interface disappears during the lookup, or because no file descriptor is free. The next
+     * attempt follows within a second.
+     */
+    private synchronized void reportAll() {
+        try {
+            mustRetry = false;
+            report(targets());
+        } catch (RuntimeException failed) {
+            mustRetry = true;
+            LOG.warn("cannot read interfaces and routes after a network change, trying again: {}", failed.toString());
+        }
+    }
+
+    private void followTargets() {
+        try {
+            int seconds = 0;
+            do {
+                seconds++;
+                if (mustRetry
+                        || seconds % INTERFACE_POLL_SECONDS == 0
+                        || !targets().equals(reportedTargets)
+                        || !ServerMacs.servers(engine.snapshot()).equals(reportedServers)) {
+                    reportAll();
+                }
+            } while (!closed.await(TARGET_POLL_SECONDS, TimeUnit.SECONDS));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void report(Set<Endpoint> targets) {
+        Map<String, Event.Link> links = new HashMap<>();
+        Map<String, Set<Cidr>> networks = host.networks();
+        host.interfaces()
+                .forEach((name, index) ->
+                        links.put(name, new Event.Link(index, networks.getOrDefault(name, Set.of()))));
+        engine.tell(new Event.LinksChanged(links));
+        engine.tell(new Event.PathsChanged(replyPaths(targets)));
+        reportedTargets = targets;
+        reportedServers = ServerMacs.servers(engine.snapshot());
+        reported.accept(targets);
+    }
+
+    /** A target on a loopback address is left out, because no peer can have a connection to it. */
+    private Map<Endpoint, String> replyPaths(Set<Endpoint> targets) {
+        Map<Endpoint, String> paths = new HashMap<>(host.paths(targets));
+        Set<IpAddress> own = host.addresses();
+        targets.stream()
+                .filter(target ->
+                        own.contains(target.address()) && !target.address().isLoopback())
+                .forEach(target -> paths.putIfAbsent(target, Sysctls.LOOPBACK));
+        return paths;
+    }
+
+    /**
+     * The targets of the engine's configuration. Before the first configuration the engine has none; then these are the
+     * targets of the start, so that their replies are still handled.
+     */
+    private Set<Endpoint> targets() {
+        Snapshot snapshot = engine.snapshot();
+        return snapshot.settings().isEmpty()
+                ? initialTargets
+                : Set.copyOf(snapshot.targets().values());
+    }
+
+    @Override
+    public void close() {
+        closed.countDown();
+        changes.close();
+    }
+}

@@ -1,0 +1,72 @@
+package io.weir.node.host;
+
+import io.weir.linux.files.TrustedProcess;
+import io.weir.node.vip.KeepalivedFile;
+import io.weir.node.vip.VipWatch;
+import io.weir.policy.VipRole.Told;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * Infers the VRRP roles from keepalived's file: this host is the master of each instance of which it has an address. A
+ * fault looks like a backup. It needs no privilege, because it stands in for a FIFO that only root may read.
+ */
+public final class InferredRoles implements VipWatch.Inference {
+
+    @Override
+    public Optional<Map<String, Told>> roles(Path fifo) {
+        if (!HeldVips.speaksVrrp()) {
+            return Optional.empty();
+        }
+        HostAddresses host = HostAddresses.read();
+        Map<String, Told> roles = new TreeMap<>();
+        file(fifo)
+                .ifPresent(file -> file.instances()
+                        .forEach((address, instance) -> roles.merge(
+                                instance,
+                                host.has(address) ? Told.MASTER : Told.BACKUP,
+                                (one, other) -> one == Told.MASTER ? one : other)));
+        return Optional.of(roles);
+    }
+
+    /** The file that names this FIFO. The service sees no processes of others, so the usual file is tried too. */
+    private static Optional<KeepalivedFile> file(Path fifo) {
+        Stream<List<String>> commands = ProcessHandle.allProcesses().flatMap(process -> keepalived(process.pid()));
+        return Stream.concat(commands, Stream.of(List.<String>of()))
+                .map(KeepalivedFile::namedBy)
+                .distinct()
+                .filter(Files::isRegularFile)
+                .flatMap(InferredRoles::read)
+                .filter(file -> file.fifos().contains(fifo))
+                .findFirst();
+    }
+
+    /** The command line, if it is that of a keepalived. */
+    private static Stream<List<String>> keepalived(long pid) {
+        try {
+            String line = Files.readString(Path.of("/proc/" + pid + "/cmdline"), StandardCharsets.ISO_8859_1);
+            List<String> words = List.of(line.split("\0", -1));
+            return words.getFirst().matches("(.*/)?keepalived") && TrustedProcess.is(pid)
+                    ? Stream.of(words)
+                    : Stream.empty();
+        } catch (IOException ended) {
+            return Stream.empty();
+        }
+    }
+
+    private static Stream<KeepalivedFile> read(Path path) {
+        try {
+            return Stream.of(new KeepalivedFile(path));
+        } catch (UncheckedIOException unreadable) { // a file with a password is often for root alone
+            return Stream.empty();
+        }
+    }
+}

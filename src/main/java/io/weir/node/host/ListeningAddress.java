@@ -1,0 +1,72 @@
+package io.weir.node.host;
+
+import io.weir.model.ControlPlane;
+import io.weir.model.IpAddress;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
+import java.nio.channels.SocketChannel;
+import java.nio.channels.UnsupportedAddressTypeException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * An address where the process itself listens.
+ *
+ * @param section of the settings, as in {@code :metrics}
+ * @param addressKey the key of the address there
+ * @param portKey the key of the port
+ */
+public record ListeningAddress(String section, String addressKey, String portKey, IpAddress address, int port) {
+
+    /** Those that are switched on. */
+    public static List<ListeningAddress> of(ControlPlane control) {
+        List<ListeningAddress> all = new ArrayList<>();
+        if (control.adminApi().enabled()) {
+            all.add(new ListeningAddress(
+                    ":admin-api",
+                    ":bind",
+                    ":port",
+                    control.adminApi().bind(),
+                    control.adminApi().port()));
+        }
+        if (control.metrics().enabled()) {
+            all.add(new ListeningAddress(
+                    ":metrics",
+                    ":bind",
+                    ":port",
+                    control.metrics().bind(),
+                    control.metrics().port()));
+        }
+        if (control.cluster().enabled()) {
+            all.add(new ListeningAddress(
+                    ":cluster",
+                    ":bind-address",
+                    ":bind-port",
+                    control.cluster().bindAddress(),
+                    control.cluster().bindPort()));
+        }
+        return all;
+    }
+
+    /** Whether this host has the address, or allows binding to foreign ones ({@code ip_nonlocal_bind}). */
+    public boolean isOfThisHost() {
+        return binds(0);
+    }
+
+    /** Whether this user could listen there now. */
+    public boolean isFree() {
+        return binds(port);
+    }
+
+    /** With SO_REUSEADDR, a socket that does not listen is in nobody's way. */
+    private boolean binds(int to) {
+        try (SocketChannel socket = SocketChannel.open()) {
+            socket.setOption(StandardSocketOptions.SO_REUSEADDR, true)
+                    .bind(new InetSocketAddress(address.toInetAddress(), to));
+            return true;
+        } catch (IOException | UnsupportedAddressTypeException refused) {
+            return false;
+        }
+    }
+}

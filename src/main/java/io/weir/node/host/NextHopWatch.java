@@ -1,0 +1,102 @@
+package io.weir.node.host;
+
+import io.weir.dataplane.host.NextHopNeighbours;
+import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.NetworkLink;
+import io.weir.linux.net.Routes;
+import io.weir.model.Endpoint;
+import java.nio.file.Path;
+import java.util.Set;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the MAC addresses of all next hops known: of the targets or the gateways to them, and of the gateways to
+ * clients. It looks at the routes at the start, after changes, and four times a minute.
+ */
+public final class NextHopWatch implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(NextHopWatch.class);
+
+    private static final int POLL_SECONDS = 15;
+
+    /** Routers can have a million routes that change all the time. Reading them may take this part of the time. */
+    private static final int REST_FACTOR = 20;
+
+    private static final long LEAST_REST_MS = 200;
+
+    private final NextHopNeighbours neighbours;
+    private final Semaphore changes = new Semaphore(0);
+    private final Thread thread =
+            Thread.ofPlatform().name("weir-next-hops").daemon().unstarted(this::follow);
+    private volatile Set<Endpoint> targets = Set.of();
+
+    /** @param pinPath of the data path */
+    public NextHopWatch(Path pinPath) {
+        this.neighbours = new NextHopNeighbours(pinPath);
+    }
+
+    /** Starts looking after the first call of {@link #changed}, on a thread that ends with {@link #close}. */
+    public NextHopWatch start() {
+        thread.start();
+        return this;
+    }
+
+    /** Targets, links, routes or neighbours have changed. */
+    public void changed(Set<Endpoint> presentTargets) {
+        targets = presentTargets;
+        changes.release();
+    }
+
+    private void follow() {
+        try {
+            changes.acquire();
+            while (true) {
+                changes.drainPermits();
+                long start = System.nanoTime();
+                look();
+                long spent = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
+                Thread.sleep(Math.max(LEAST_REST_MS, spent * REST_FACTOR));
+                changes.tryAcquire(POLL_SECONDS, TimeUnit.SECONDS);
+            }
+        } catch (InterruptedException closed) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void look() {
+        try {
+            NextHops hops = new NextHops(targets, Interfaces.all());
+            Routes.forEach(hops::add);
+            Set<Integer> links = NetworkLink.all().stream()
+                    .filter(link -> link.isUp() && link.hardwareType() == Interfaces.ARPHRD_ETHER)
+                    .map(NetworkLink::index)
+                    .collect(Collectors.toSet());
+            neighbours.keep(hops.all().stream()
+                    .filter(hop -> links.contains(hop.interfaceIndex()))
+                    .collect(Collectors.toSet()));
+        } catch (RuntimeException failed) {
+            LOG.warn("cannot keep the MAC addresses of next hops known, trying again: {}", failed.toString());
+        }
+    }
+
+    /** Ends the watch. The kernel keeps the MAC addresses known without it. */
+    @Override
+    public void close() {
+        thread.interrupt();
+        boolean interrupted = false;
+        while (thread.isAlive()) {
+            try {
+                thread.join(); // a detach must not find it at work
+            } catch (InterruptedException e) {
+                interrupted = true;
+            }
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,97 @@
+package io.weir.node.host;
+
+import io.weir.dataplane.host.NextHop;
+import io.weir.linux.net.Routes.Hop;
+import io.weir.linux.net.Routes.Route;
+import io.weir.model.Cidr;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/**
+ * Finds the next hops of a host: the gateways of all its routes, which lead to clients and targets, and the targets on
+ * its own links. It looks at each routing table, because policy rules can send packets by any of them.
+ */
+final class NextHops {
+
+    private final NavigableSet<IpAddress> targets;
+    private final Set<NextHop> found = new HashSet<>();
+    private final Set<IpAddress> local = new HashSet<>();
+    private final Map<Lookup, Best> ways = new HashMap<>();
+
+    private record Lookup(int table, IpAddress target) {}
+
+    /** The most specific route to a target so far; of two, the one with the lower metric. */
+    private record Best(int prefixLength, int priority, List<Hop> hops) {
+
+        boolean isWorseThan(Route route) {
+            return route.prefixLength() > prefixLength
+                    || route.prefixLength() == prefixLength && Integer.compareUnsigned(route.priority(), priority) < 0;
+        }
+
+        boolean isAsGoodAs(Route route) {
+            return route.prefixLength() == prefixLength && route.priority() == priority;
+        }
+    }
+
+    /** @param interfaces indices by name, for link-local targets */
+    NextHops(Set<Endpoint> targets, Map<String, Integer> interfaces) {
+        this.targets = targets.stream()
+                .filter(target -> target.zone().isEmpty())
+                .map(Endpoint::address)
+                .collect(Collectors.toCollection(TreeSet::new));
+        for (Endpoint target : targets) {
+            target.zone().map(interfaces::get).ifPresent(index -> found.add(new NextHop(index, target.address())));
+        }
+    }
+
+    /** Takes a route into account. The order of the routes does not matter. */
+    void add(Route route) {
+        for (Hop hop : route.hops()) {
+            if (hop.gateway().length > 0) {
+                found.add(new NextHop(hop.interfaceIndex(), IpAddress.ofBytes(hop.gateway())));
+            }
+        }
+        Cidr prefix = new Cidr(IpAddress.ofBytes(route.destination()), route.prefixLength());
+        for (IpAddress target : targets.tailSet(prefix.address(), true)) {
+            if (!prefix.contains(target)) {
+                break;
+            }
+            if (route.isLocal()) {
+                local.add(target);
+            } else {
+                ways.merge(
+                        new Lookup(route.table(), target),
+                        new Best(route.prefixLength(), route.priority(), route.hops()),
+                        (best, _) -> better(best, route));
+            }
+        }
+    }
+
+    /** IPv6 lists each path of a route with several as a route of its own. */
+    private static Best better(Best best, Route route) {
+        if (best.isAsGoodAs(route)) {
+            List<Hop> all = new ArrayList<>(best.hops());
+            all.addAll(route.hops());
+            return new Best(best.prefixLength(), best.priority(), all);
+        }
+        return best.isWorseThan(route) ? new Best(route.prefixLength(), route.priority(), route.hops()) : best;
+    }
+
+    /** All next hops, after the last route. */
+    Set<NextHop> all() {
+        Set<NextHop> all = new HashSet<>(found);
+        ways.forEach((lookup, best) -> best.hops().stream()
+                .filter(hop -> hop.gateway().length == 0 && !local.contains(lookup.target()))
+                .forEach(hop -> all.add(new NextHop(hop.interfaceIndex(), lookup.target()))));
+        return all;
+    }
+}

@@ -1,0 +1,109 @@
+package io.weir.node.host;
+
+import io.weir.linux.bpf.Pins;
+import io.weir.linux.files.LockFile;
+import io.weir.linux.files.OwnFiles;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.zip.CRC32;
+
+/**
+ * The lock that lets only one process write to a pinned data path. A BPF file system has no files that can be locked.
+ * So each pin path has one byte in a lock file under /run.
+ */
+public final class PinLock implements AutoCloseable {
+
+    private static final Path DIRECTORY = OwnFiles.RUN;
+    private static final LockFile FILE = new LockFile(DIRECTORY.resolve("pins.lock"), DIRECTORY.resolve("lock"));
+
+    private final LockFile.Held lock;
+
+    private PinLock(LockFile.Held lock) {
+        this.lock = lock;
+    }
+
+    /**
+     * @throws IllegalStateException if another process has the lock (the message names it), if this process has it, or
+     *     if the lock file cannot be used
+     */
+    public static PinLock acquire(Path pinPath) {
+        requireOwn(pinPath);
+        long position = position(pinPath);
+        try {
+            OwnFiles.closeAll(DIRECTORY);
+            Optional<LockFile.Held> lock = FILE.tryLock(position);
+            if (lock.isEmpty()) {
+                throw new IllegalStateException("another weir runs on " + pinPath
+                        + FILE.holder(position)
+                                .map(pid -> " (process " + pid + ")")
+                                .orElse("") + ": stop it first");
+            }
+            return new PinLock(lock.get());
+        } catch (OverlappingFileLockException e) {
+            throw new IllegalStateException(
+                    "a load balancer of this process runs on " + pinPath + ": close it first", e);
+        } catch (AccessDeniedException e) {
+            throw new IllegalStateException(
+                    "cannot write " + e.getMessage()
+                            + ": run it as root, or give this user the directory with its files" + " (chown -R USER "
+                            + DIRECTORY + ")",
+                    e);
+        } catch (IOException e) {
+            throw new IllegalStateException(
+                    "cannot lock " + pinPath + ": " + e.getMessage() + "; weir needs to write to " + DIRECTORY, e);
+        }
+    }
+
+    /** Before its links are followed: every user may make them in a BPF file system. */
+    private static void requireOwn(Path pinPath) {
+        try {
+            OwnFiles.close(pinPath);
+            OwnFiles.require(pinPath);
+        } catch (AccessDeniedException e) {
+            throw new IllegalStateException(
+                    "this user cannot reach the pin path " + pinPath
+                            + ": run it as root, or let this user through (chmod" + " go+x " + pinPath.getParent()
+                            + ")",
+                    e);
+        } catch (IOException e) {
+            throw new IllegalStateException("cannot use the pin path " + pinPath + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** The directory where nodes leave files for other processes. */
+    public static Path directory() {
+        return DIRECTORY;
+    }
+
+    /** The id of the process that has the lock; empty if none has it. */
+    public static Optional<Long> holder(Path pinPath) {
+        try {
+            return FILE.holder(position(pinPath));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /**
+     * The number that stands for a pin path: the byte in the lock file, and part of the names in {@link #directory}.
+     */
+    public static long position(Path pinPath) {
+        CRC32 hash = new CRC32();
+        hash.update(Pins.canonical(pinPath).toString().getBytes(StandardCharsets.UTF_8));
+        return hash.getValue();
+    }
+
+    @Override
+    public void close() {
+        try {
+            lock.close();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

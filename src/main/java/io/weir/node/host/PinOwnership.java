@@ -1,0 +1,63 @@
+package io.weir.node.host;
+
+import io.weir.dataplane.attach.Detach;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+
+/** Exclusive use of the pinned data path by one node, from its start until it stops. */
+public final class PinOwnership {
+
+    private final Path path;
+    private final PinLock lock;
+    private final boolean isNew;
+
+    private PinOwnership(Path path, PinLock lock) {
+        this.path = path;
+        this.lock = lock;
+        this.isNew = isEmpty(path);
+    }
+
+    /** Whether nothing is pinned there. The directory can exist: root may have made it for the service's user. */
+    public static boolean isEmpty(Path path) {
+        if (!Files.isDirectory(path)) {
+            return !Files.exists(path);
+        }
+        try (Stream<Path> pins = Files.list(path)) {
+            return pins.findAny().isEmpty();
+        } catch (IOException unreadable) {
+            return false;
+        }
+    }
+
+    /** @throws IllegalStateException if another node uses the pins */
+    public static PinOwnership acquire(Path path) {
+        return new PinOwnership(path, PinLock.acquire(path));
+    }
+
+    /** Whether a data path was pinned already. */
+    public boolean isAdopted() {
+        return !isNew;
+    }
+
+    /**
+     * Ends the use.
+     *
+     * @param detach whether to remove the data path; otherwise it keeps forwarding
+     */
+    public void release(boolean detach) {
+        try {
+            if (detach && Files.exists(path)) {
+                Detach.everythingUnder(path);
+            }
+        } finally {
+            lock.close();
+        }
+    }
+
+    /** Ends the use after a failed start: removes the data path if it did not exist before. */
+    public void undoStart() {
+        release(isNew);
+    }
+}

@@ -1,0 +1,40 @@
+package io.weir.node.host;
+
+import io.weir.model.Endpoint;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.UnknownHostException;
+import java.util.Optional;
+import jdk.net.ExtendedSocketOptions;
+
+/** Whether somebody answers on a TCP port. */
+public final class Reachability {
+
+    private static final int TIMEOUT_MS = 1500;
+
+    private Reachability() {}
+
+    /** Why a target does not answer; empty if it does. */
+    public static Optional<String> of(Endpoint target) {
+        try {
+            // With the zone: a link-local address alone leads nowhere.
+            return connect(new InetSocketAddress(InetAddress.getByName(target.scopedAddress()), target.port()));
+        } catch (UnknownHostException noInterface) {
+            return Optional.of("there is no interface " + target.zone().orElse("for it"));
+        }
+    }
+
+    private static Optional<String> connect(InetSocketAddress to) {
+        try (Socket socket = new Socket()) {
+            // A reset replaces the last ACK of the handshake, or MySQL would count a failed login against this host.
+            socket.setOption(ExtendedSocketOptions.TCP_QUICKACK, false);
+            socket.setSoLinger(true, 0);
+            socket.connect(to, TIMEOUT_MS);
+            return Optional.empty();
+        } catch (IOException e) {
+            return Optional.of(Optional.ofNullable(e.getMessage()).orElse(e.toString()));
+        }
+    }
+}

@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.host;
+
+import io.weir.dataplane.host.RoutesToTargets;
+import io.weir.model.DirectReturn;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import io.weir.model.Proxy;
+import io.weir.model.Settings;
+import io.weir.model.SourceUse;
+import io.weir.model.SourceUse.Origin;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * Finds what is wrong with the source addresses of a proxy on this host, and where a proxy needs them and has none.
+ *
+ * @param paths the interface that leads to each target
+ */
+record SourceObstacles(
+        Settings settings,
+        HostAddresses host,
+        Map<Endpoint, String> paths,
+        Function<Endpoint, Optional<RoutesToTargets.Route>> routes) {
+
+    /** If a listener takes more ports than this, its VIP has too few left for source ports. */
+    private static final int MOST_PORTS = 32_768;
+
+    /** What stops traffic, one line each. */
+    Stream<String> of(Proxy proxy, Set<Endpoint> targets, Predicate<String> catchesReplies) {
+        Stream<String> unseen = targets.stream()
+                .filter(target -> proxy.translatesSource() && paths.containsKey(target))
+                .map(paths::get)
+                .filter(catchesReplies.negate())
+                .sorted()
+                .distinct()
+                .map(name -> "the targets of " + proxy.name() + " answer its source addresses on " + name
+                        + ", where the data path is not attached: add it to :reply-interfaces");
+        return Stream.of(
+                        unseen,
+                        offLink(proxy, targets),
+                        askedFromVip(proxy, targets),
+                        foreignTunnelSources(proxy),
+                        uses(proxy, targets).flatMap(use -> unusable(use, proxy, targets).stream()))
+                .flatMap(lines -> lines);
+    }
+
+    /** A target that has the VIP itself cannot answer it, and takes a packet from it for a forged one. */
+    private Stream<String> askedFromVip(Proxy proxy, Set<Endpoint> targets) {
+        return proxy.listen().address().stream()
+                .filter(vip -> proxy.directReturn().isPresent()
+                        && targets.stream()
+                                .flatMap(target -> routes.apply(target).stream())
+                                .anyMatch(route -> route.source().equals(vip)))
+                .map(vip -> "this host reaches the targets of " + proxy.name() + " from the VIP " + vip
+                        + ", which is theirs too, so checks and tunnels fail: give it another address there"
+                        + (vip.family() == IpAddress.Family.V6 ? ", and add the VIP with preferred_lft 0" : ""));
+    }
+
+    /** Checks come from the host's own address, so they would not notice that these are filtered, or that errors for them are lost. */
+    private Stream<String> foreignTunnelSources(Proxy proxy) {
+        return proxy.sourceAddresses(settings).stream()
+                .filter(source -> proxy.hasTunnel() && !host.has(source))
+                .map(source -> "the tunnels of " + proxy.name() + " come from " + source
+                        + ", which is no address of this host: add it, or take it out of :source-addresses");
+    }
+
+    /** A router would send a packet that is addressed by MAC alone back to the VIP. */
+    private Stream<String> offLink(Proxy proxy, Set<Endpoint> targets) {
+        return targets.stream()
+                .filter(target -> proxy.directReturn().equals(Optional.of(DirectReturn.BY_MAC))
+                        && target.zone().isEmpty()
+                        && routes.apply(target)
+                                .filter(route -> route.network().isEmpty())
+                                .isPresent())
+                .sorted()
+                .limit(1)
+                .map(target -> "the target " + target + " of " + proxy.name()
+                        + " is behind a router, so its MAC address does not reach it: write :encapsulation :ipip");
+    }
+
+    private Stream<SourceUse> uses(Proxy proxy, Set<Endpoint> targets) {
+        return SourceUses.of(proxy, settings, new TreeSet<>(targets), host, routes).stream()
+                .filter(use -> use.address().isPresent());
+    }
+
+    private Optional<String> unusable(SourceUse use, Proxy proxy, Set<Endpoint> targets) {
+        IpAddress address = use.address().orElseThrow();
+        if (!host.has(address) && targets.stream().map(Endpoint::address).anyMatch(address::equals)) {
+            return Optional.of("the source address " + address + " of " + proxy.name()
+                    + " is that of a target: write one that belongs to this host");
+        }
+        int listening = proxy.listen().ports().stream()
+                .mapToInt(ports -> ports.last() - ports.first() + 1)
+                .sum();
+        if (proxy.listen().address().equals(use.address()) && listening > MOST_PORTS) {
+            return Optional.of(proxy.name() + " listens on most ports of " + address
+                    + ", and leaves few for source ports: write :source-addresses with another address");
+        }
+        // A backup has neither the VIP nor the source addresses that move with it.
+        boolean serves = settings.bgp().enabled()
+                || proxy.listen()
+                        .address()
+                        .map(host::has)
+                        .orElse(settings.control().vrrpNotifyFifo().isEmpty());
+        return Optional.of(address)
+                .filter(_ -> use.origin() == Origin.LISTED && serves && !host.has(address))
+                .flatMap(host::linkOf)
+                .map(name -> "the source address " + address + " of " + proxy.name()
+                        + " is no address of this host, so its targets cannot answer: ip address add " + address + "/"
+                        + address.family().bits() + " dev " + name
+                        + ", or in a pair add it to keepalived's virtual_ipaddress");
+    }
+
+    /**
+     * What fails only for some clients, or at a failover.
+     *
+     * @param moving the addresses that keepalived moves, if its file is known
+     */
+    Stream<String> risks(Proxy proxy, Set<Endpoint> targets, Supplier<Optional<Set<IpAddress>>> moving) {
+        boolean hasPeer = settings.control().cluster().enabled()
+                || settings.control().vrrpNotifyFifo().isPresent();
+        boolean isRouted = settings.bgp().enabled();
+        Stream<String> unshared = uses(proxy, targets)
+                .filter(use -> hasPeer && isRouted && use.origin() != Origin.LISTED)
+                .map(
+                        use -> "connections of " + proxy.name()
+                                + " end when routers send them to another node: write :source-addresses with an address that only this node has");
+        Stream<String> fixed = uses(proxy, targets)
+                .filter(use -> hasPeer
+                        && !isRouted
+                        && !proxy.listen().address().equals(use.address())
+                        && stays(use, targets, moving.get()))
+                .map(
+                        use -> "the source address " + use.address().orElseThrow() + " of " + proxy.name()
+                                + " does not move with the VIP, so its connections end at a failover: write :source-addresses with an address that keepalived moves");
+        return Stream.of(fixed, unshared, missingHairpin(proxy, targets).stream())
+                .flatMap(lines -> lines);
+    }
+
+    private boolean stays(SourceUse use, Set<Endpoint> targets, Optional<Set<IpAddress>> moving) {
+        IpAddress address = use.address().orElseThrow();
+        return use.origin() == Origin.HOST
+                || moving.map(all -> !all.contains(address))
+                        .orElseGet(() -> targets.stream()
+                                .flatMap(target -> routes.apply(target).stream())
+                                .anyMatch(route -> route.source().equals(address)));
+    }
+
+    /** Clients that come in by a target's own link are its neighbours, and it answers them directly. */
+    private Optional<String> missingHairpin(Proxy proxy, Set<Endpoint> targets) {
+        return targets.stream()
+                .filter(target -> !proxy.translatesSource()
+                        && proxy.directReturn().isEmpty()
+                        && proxy.listen().interfaces().contains(paths.getOrDefault(target, "")))
+                .sorted()
+                .flatMap(
+                        target -> routes
+                                .apply(target)
+                                .flatMap(RoutesToTargets.Route::network)
+                                .filter(_ -> target.zone().isEmpty())
+                                .stream())
+                .findFirst()
+                .map(network -> "clients in " + network + " are not served by " + proxy.name()
+                        + ", because its targets there answer them directly: write :hairpin true");
+    }
+}

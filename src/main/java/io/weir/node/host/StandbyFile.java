@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.host;
+
+import io.weir.linux.files.OwnFiles;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/**
+ * The file whose presence keeps a node in standby, also after a reboot. It is empty, so that a full disk has room for it.
+ *
+ * @param untilReboot the fallback in the runtime directory, used if {@code path} cannot be created
+ */
+public record StandbyFile(Path path, Path untilReboot) {
+
+    public static final String REASON = "this node is in standby, and takes no VIP until 'weir standby --off'";
+
+    public static StandbyFile of(Path pinPath) {
+        return new StandbyFile(
+                StateDirectory.file("standby", pinPath),
+                PinLock.directory().resolve("standby-%08x".formatted(PinLock.position(pinPath))));
+    }
+
+    public boolean exists() {
+        return Files.exists(path) || Files.exists(untilReboot);
+    }
+
+    public void setUntilReboot() throws IOException {
+        OwnFiles.replace(untilReboot, "", OwnFiles.FOR_ALL);
+    }
+
+    /** Returns when the disk has the change, because a reboot may follow at once. */
+    public void set(boolean standby) throws IOException {
+        if (!standby && Files.exists(untilReboot)) {
+            OwnFiles.remove(untilReboot);
+        }
+        if (standby) {
+            OwnFiles.replace(path, "", OwnFiles.FOR_ALL);
+        } else if (exists()) {
+            OwnFiles.remove(path);
+        } else {
+            return;
+        }
+        try (FileChannel directory = FileChannel.open(path.resolveSibling("."))) {
+            directory.force(true);
+        }
+    }
+}

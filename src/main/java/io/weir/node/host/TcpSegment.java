@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.host;
+
+import io.weir.model.IpAddress;
+import io.weir.model.IpAddress.Family;
+import java.nio.ByteBuffer;
+
+/** A TCP segment without options or data, with its IP header, for a raw socket. */
+public record TcpSegment(IpAddress source, int sourcePort, IpAddress destination, int destinationPort) {
+    public static final int SYN = 2;
+    public static final int RST = 4;
+    public static final int ACK = 16;
+
+    private static final int TCP_BYTES = 20;
+    private static final int CHECKSUM = 16;
+    private static final byte TCP = 6;
+    private static final byte HOPS = 64;
+
+    public static int ipHeaderBytes(Family family) {
+        return family == Family.V4 ? 20 : 40;
+    }
+
+    public byte[] packet(int flags, int sequence) {
+        int header = ipHeaderBytes(source.family());
+        ByteBuffer packet = ByteBuffer.allocate(header + TCP_BYTES);
+        if (source.family() == Family.V4) { // RFC 791, 3.1
+            packet.putInt(0x45 << 24 | packet.capacity())
+                    .putInt(0)
+                    .put(HOPS)
+                    .put(TCP)
+                    .putShort((short) 0);
+        } else { // RFC 8200, 3
+            packet.putInt(6 << 28).putShort((short) TCP_BYTES).put(TCP).put(HOPS);
+        }
+        int addresses = packet.position();
+        packet.put(source.bytes()).put(destination.bytes());
+        packet.putShort((short) sourcePort)
+                .putShort((short) destinationPort)
+                .putInt(sequence)
+                .putInt(0);
+        packet.putShort((short) ((TCP_BYTES / 4) << 12 | flags)).putShort(Short.MAX_VALUE);
+        int sum = TCP + TCP_BYTES; // with the addresses, the pseudo-header of RFC 9293, 3.1
+        for (int at = addresses; at < packet.capacity(); at += 2) {
+            sum += packet.getChar(at);
+            sum = (sum & 0xffff) + (sum >> 16);
+        }
+        return packet.putShort(header + CHECKSUM, (short) ~sum).array();
+    }
+}

@@ -1,0 +1,52 @@
+package io.weir.node.host;
+
+import io.weir.linux.net.Interfaces;
+import io.weir.linux.net.Neighbours;
+import io.weir.model.IpAddress;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** Finds VIPs that no host has, by ARP and neighbour discovery. That needs no knowledge of who should have them. */
+public final class UnansweredAddresses {
+
+    private UnansweredAddresses() {}
+
+    /**
+     * Asks for those of the addresses that lie in a network of this host and are not its own. Does not wait.
+     *
+     * @return those for which an earlier call has got no answer yet
+     */
+    public static Set<IpAddress> ask(Set<IpAddress> addresses, HostAddresses host) {
+        Map<IpAddress, Integer> links = new HashMap<>();
+        addresses.stream()
+                .filter(address -> !host.has(address))
+                .forEach(address -> host.linkOf(address)
+                        .ifPresent(name -> Interfaces.index(name).ifPresent(index -> links.put(address, index))));
+        Set<IpAddress> unanswered = new TreeSet<>();
+        if (links.isEmpty()) {
+            return unanswered;
+        }
+        try (Neighbours neighbours = new Neighbours()) {
+            for (Neighbours.Entry entry : neighbours.all()) {
+                IpAddress address = IpAddress.ofBytes(entry.address());
+                if (links.getOrDefault(address, 0) == entry.interfaceIndex()) {
+                    if (entry.isUnresolved()) {
+                        unanswered.add(address);
+                    }
+                    if (entry.isFixed() || entry.isManaged() || entry.isLearned()) {
+                        links.remove(address);
+                    }
+                }
+            }
+            links.forEach((address, index) -> neighbours.use(index, address.bytes()));
+        }
+        return unanswered;
+    }
+
+    public static String text(IpAddress vip) {
+        return "neither this host nor a neighbour answers for the VIP " + vip
+                + ": add it where it belongs, or restart keepalived on the master. If routers lead it here, add it to lo";
+    }
+}

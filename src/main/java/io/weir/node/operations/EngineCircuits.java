@@ -1,0 +1,83 @@
+package io.weir.node.operations;
+
+import io.weir.api.CircuitReport;
+import io.weir.api.Circuits;
+import io.weir.engine.CircuitStatus;
+import io.weir.engine.Notice.CircuitNotice;
+import io.weir.engine.Snapshot;
+import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.engine.facts.Event;
+import io.weir.engine.facts.Event.CircuitAction;
+import io.weir.engine.loop.Engine;
+import io.weir.model.CircuitBreaker;
+import io.weir.model.Endpoint;
+import io.weir.model.ProxyTarget;
+import io.weir.model.Subscription;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Circuit breakers, from the engine's snapshots. */
+final class EngineCircuits implements Circuits {
+
+    private final Engine engine;
+    private final Commands commands;
+    private final EngineClock clock;
+
+    EngineCircuits(Commands commands) {
+        this.engine = commands.engine();
+        this.commands = commands;
+        this.clock = new EngineClock(engine);
+    }
+
+    @Override
+    public List<CircuitReport> list() {
+        Snapshot snapshot = engine.snapshot();
+        return snapshot.proxies().stream()
+                .flatMap(proxy -> reports(proxy, snapshot))
+                .toList();
+    }
+
+    private Stream<CircuitReport> reports(ProxyStatus proxy, Snapshot snapshot) {
+        boolean enabled = proxy.proxy()
+                .circuitBreaker()
+                .or(() -> snapshot.settings()
+                        .flatMap(settings -> settings.control().circuitBreaker()))
+                .map(CircuitBreaker::enabled)
+                .orElse(false);
+        return proxy.endpoints()
+                .map(endpoint -> new ProxyTarget(proxy.proxy().name(), endpoint))
+                .map(target -> report(target, enabled, snapshot.conditions().circuit(target)));
+    }
+
+    private CircuitReport report(ProxyTarget target, boolean enabled, CircuitStatus status) {
+        return new CircuitReport(
+                target,
+                enabled,
+                status.state(),
+                status.errorRate(),
+                status.why(),
+                clock.at(status.since()),
+                status.isHeld());
+    }
+
+    @Override
+    public void open(Optional<String> proxy, Endpoint target) {
+        commands.decide(new Event.ForceCircuit(proxy, target, CircuitAction.OPEN));
+    }
+
+    @Override
+    public void close(Optional<String> proxy, Endpoint target) {
+        commands.decide(new Event.ForceCircuit(proxy, target, CircuitAction.CLOSE));
+    }
+
+    @Override
+    public void reset(Optional<String> proxy, Endpoint target) {
+        commands.decide(new Event.ForceCircuit(proxy, target, CircuitAction.RESET));
+    }
+
+    @Override
+    public Subscription<CircuitNotice> subscribe(int capacity) {
+        return engine.subscribe(capacity, CircuitNotice.class);
+    }
+}

@@ -1,0 +1,159 @@
+package io.weir.node.operations;
+
+import io.weir.api.DrainReport;
+import io.weir.api.Drains;
+import io.weir.api.InterruptedWaitException;
+import io.weir.engine.Conditions;
+import io.weir.engine.DrainStatus;
+import io.weir.engine.Notice.DrainNotice;
+import io.weir.engine.RefusedException;
+import io.weir.engine.RefusedException.Reason;
+import io.weir.engine.Snapshot;
+import io.weir.engine.facts.Event;
+import io.weir.engine.loop.Engine;
+import io.weir.model.Endpoint;
+import io.weir.model.ProxyTarget;
+import io.weir.model.Subscription;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+
+/** Drains, from the engine's snapshots. A waiting caller checks each new snapshot. */
+final class EngineDrains implements Drains {
+
+    private static final Duration LOOK = Duration.ofSeconds(1);
+
+    private final Engine engine;
+    private final Commands commands;
+    private final EngineClock clock;
+
+    EngineDrains(Commands commands) {
+        this.engine = commands.engine();
+        this.commands = commands;
+        this.clock = new EngineClock(engine);
+    }
+
+    @Override
+    public CompletionStage<List<DrainReport>> start(
+            Optional<String> proxy, Endpoint target, Optional<Duration> timeout) {
+        Snapshot begun = commands.decide(new Event.StartDrain(proxy, target, timeout.map(EngineDrains::aboveZero)));
+        Map<ProxyTarget, DrainStatus> drains = new HashMap<>();
+        of(target, begun)
+                .filter(status ->
+                        proxy.isEmpty() || proxy.get().equals(status.target().proxy()))
+                .forEach(status -> drains.put(status.target(), status));
+        CompletableFuture<List<DrainReport>> ended = new CompletableFuture<>();
+        Thread.ofVirtual().name("drain of " + target).start(() -> follow(drains, begun, ended));
+        return ended.minimalCompletionStage();
+    }
+
+    /** A drain without a timeout is a failover's. */
+    private static Duration aboveZero(Duration timeout) {
+        return timeout.toMillis() < 1 ? Duration.ofMillis(1) : timeout;
+    }
+
+    private void follow(
+            Map<ProxyTarget, DrainStatus> drains, Snapshot begun, CompletableFuture<List<DrainReport>> ended) {
+        Snapshot snapshot = begun;
+        try {
+            while (true) {
+                Conditions conditions = snapshot.conditions();
+                drains.replaceAll((target, last) -> now(last, conditions));
+                if (drains.values().stream().noneMatch(EngineDrains::isUnderWay)) {
+                    ended.complete(reports(drains.values().stream()));
+                    return;
+                }
+                if (engine.isClosed()) {
+                    throw new RefusedException(Reason.CLOSED, "the load balancer was closed during the drain");
+                }
+                snapshot = engine.awaitAfter(snapshot.generation(), LOOK);
+            }
+        } catch (InterruptedException | RuntimeException failed) {
+            ended.completeExceptionally(failed);
+        }
+    }
+
+    /** A drain that the engine no longer has counts as cancelled: its target was removed or drained again. */
+    private DrainStatus now(DrainStatus last, Conditions conditions) {
+        if (!isUnderWay(last)) {
+            return last;
+        }
+        return conditions
+                .drain(last.target())
+                .filter(status -> status.since() == last.since())
+                .orElseGet(() -> last.cancelled(engine.now()));
+    }
+
+    @Override
+    public List<DrainReport> await(Endpoint target, Duration patience) {
+        long deadline = System.nanoTime() + patience.toNanos();
+        Snapshot snapshot = engine.snapshot();
+        try {
+            while (of(target, snapshot).anyMatch(EngineDrains::isUnderWay) && !engine.isClosed()) {
+                Duration left = Duration.ofNanos(deadline - System.nanoTime());
+                if (left.isNegative()) {
+                    break;
+                }
+                snapshot = engine.awaitAfter(snapshot.generation(), left.compareTo(LOOK) < 0 ? left : LOOK);
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedWaitException("interrupted before the drain was over", interrupted);
+        }
+        return reports(of(target, snapshot));
+    }
+
+    @Override
+    public void undrain(Optional<String> proxy, Endpoint target) {
+        commands.decide(new Event.Undrain(proxy, target));
+    }
+
+    @Override
+    public List<DrainReport> find(Endpoint target) {
+        return reports(of(target, engine.snapshot()));
+    }
+
+    @Override
+    public List<DrainReport> list() {
+        return reports(statuses(engine.snapshot().conditions()));
+    }
+
+    @Override
+    public Subscription<DrainNotice> subscribe(int capacity) {
+        return engine.subscribe(capacity, DrainNotice.class);
+    }
+
+    private static Stream<DrainStatus> of(Endpoint target, Snapshot snapshot) {
+        return statuses(snapshot.conditions())
+                .filter(status -> status.target().endpoint().equals(target));
+    }
+
+    private static Stream<DrainStatus> statuses(Conditions conditions) {
+        return conditions.drains().keySet().stream().sorted().flatMap(target -> conditions.drain(target).stream());
+    }
+
+    private List<DrainReport> reports(Stream<DrainStatus> statuses) {
+        return statuses.map(this::report).toList();
+    }
+
+    private DrainReport report(DrainStatus status) {
+        return new DrainReport(
+                status.target(),
+                status.state(),
+                clock.at(status.since()),
+                clock.at(status.endedAt()),
+                status.timeout(),
+                status.current(),
+                status.initial(),
+                status.uncounted());
+    }
+
+    private static boolean isUnderWay(DrainStatus status) {
+        return status.state() == DrainStatus.State.DRAINING;
+    }
+}

@@ -1,0 +1,376 @@
+package io.weir.node.operations;
+
+import io.weir.api.Circuits;
+import io.weir.api.Dns;
+import io.weir.api.Drains;
+import io.weir.api.Health;
+import io.weir.api.Interfaces;
+import io.weir.api.Operations;
+import io.weir.api.Proxies;
+import io.weir.api.RateLimiting;
+import io.weir.api.Routes;
+import io.weir.api.SniRoutes;
+import io.weir.engine.Notice.WeightsNotice;
+import io.weir.engine.RefusedException;
+import io.weir.engine.RefusedException.Reason;
+import io.weir.engine.RouteChange;
+import io.weir.engine.Snapshot;
+import io.weir.engine.Snapshot.HookStatus;
+import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.engine.Snapshot.RouteStatus;
+import io.weir.engine.Snapshot.SniRouteStatus;
+import io.weir.engine.facts.Event;
+import io.weir.engine.facts.Fold;
+import io.weir.engine.loop.Engine;
+import io.weir.model.ControlPlane.Rate;
+import io.weir.model.ControlPlane.RateLimits;
+import io.weir.model.Desired;
+import io.weir.model.Destination;
+import io.weir.model.Group;
+import io.weir.model.IpAddress;
+import io.weir.model.Proxy;
+import io.weir.model.SniRoute;
+import io.weir.model.SourceRoute;
+import io.weir.model.SourceRoute.Source;
+import io.weir.model.Subscription;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The Java API: each call becomes a command of the engine, and waits for its answer. */
+public final class EngineOperations implements Operations {
+
+    private final Engine engine;
+    private final Probes probes;
+    private final Commands commands;
+    private final Optional<Consumer<UnaryOperator<Desired>>> reviser;
+
+    /** @param store returns when the engine's state is on the disk */
+    public EngineOperations(Engine engine, Probes probes, Runnable store) {
+        this(new Commands(engine, store), probes, Optional.empty());
+    }
+
+    private EngineOperations(Commands commands, Probes probes, Optional<Consumer<UnaryOperator<Desired>>> reviser) {
+        this.engine = commands.engine();
+        this.probes = probes;
+        this.commands = commands;
+        this.reviser = reviser;
+    }
+
+    /** The same, but changes of proxies, routes and rate limits go to a reviser, as functions of the present configuration. */
+    public EngineOperations revisedBy(Consumer<UnaryOperator<Desired>> other) {
+        return new EngineOperations(commands, probes, Optional.of(other));
+    }
+
+    /**
+     * What {@link #replace} would make of a configuration. Nothing changes.
+     *
+     * @throws RefusedException if it contradicts the present state
+     */
+    public Desired trial(Desired desired) {
+        return outcome(resolve(desired.proxies().stream().flatMap(Proxy::hosts)), new Event.Replace(desired));
+    }
+
+    /** Changes one weight in one step, so that a concurrent change of the same group is not undone. See {@link Event.SetWeight}. */
+    public void setWeight(String proxy, Optional<Source> source, Optional<String> hostname, String target, int weight) {
+        change(Stream.empty(), new Event.SetWeight(proxy, source, hostname, target, weight));
+    }
+
+    /** Accepts source routes with these host names from now on, even if no address is known. Such a route matches no client. */
+    public void allowUnresolved(Set<String> hosts) {
+        engine.tell(withoutAddresses(hosts));
+    }
+
+    /** As {@link #trial(Desired)} after {@link #allowUnresolved} for all its names. Makes no DNS lookup. */
+    public Desired trialWithoutDns(Desired desired) {
+        return outcome(
+                withoutAddresses(
+                        desired.proxies().stream().flatMap(Proxy::hosts).collect(Collectors.toSet())),
+                new Event.Replace(desired));
+    }
+
+    private Event.NamesResolved withoutAddresses(Set<String> hosts) {
+        Set<String> known = engine.state().observed().names().keySet();
+        return new Event.NamesResolved(hosts.stream()
+                .filter(host -> !known.contains(host))
+                .collect(Collectors.toMap(host -> host, _ -> List.of())));
+    }
+
+    private void change(Stream<String> hosts, Event.Command command) {
+        Event.NamesResolved names = resolve(hosts);
+        reviser.ifPresentOrElse(
+                present -> present.accept(_ -> outcome(names, command)), () -> commands.carryOut(command));
+    }
+
+    private Desired outcome(Event.NamesResolved names, Event.Command command) {
+        return Fold.fold(Fold.fold(engine.state(), names, engine.now()), command, engine.now())
+                .desired()
+                .orElseThrow();
+    }
+
+    @Override
+    public void apply(Desired desired) {
+        resolve(desired.proxies().stream().flatMap(Proxy::hosts));
+        commands.carryOut(new Event.Apply(desired));
+    }
+
+    @Override
+    public void replace(Desired desired) {
+        resolve(desired.proxies().stream().flatMap(Proxy::hosts));
+        commands.carryOut(new Event.Replace(desired));
+    }
+
+    @Override
+    public Proxies proxies() {
+        return new EngineProxies();
+    }
+
+    @Override
+    public Routes routes(String proxy) {
+        return new EngineRoutes(proxy);
+    }
+
+    @Override
+    public SniRoutes sniRoutes(String proxy) {
+        return new EngineSniRoutes(proxy);
+    }
+
+    @Override
+    public Interfaces interfaces() {
+        return new EngineInterfaces();
+    }
+
+    @Override
+    public Health health() {
+        return new EngineHealth(commands, probes);
+    }
+
+    @Override
+    public Drains drains() {
+        return new EngineDrains(commands);
+    }
+
+    @Override
+    public Circuits circuits() {
+        return new EngineCircuits(commands);
+    }
+
+    @Override
+    public Dns dns() {
+        return new EngineDns(engine, probes);
+    }
+
+    @Override
+    public RateLimiting rateLimits() {
+        return new EngineRateLimits();
+    }
+
+    @Override
+    public void enableStatistics(boolean enabled) {
+        commands.carryOut(new Event.EnableStatistics(enabled));
+    }
+
+    @Override
+    public void rebalance() {
+        // The data path compares the present connections for each new one.
+    }
+
+    @Override
+    public Snapshot status() {
+        return engine.snapshot();
+    }
+
+    @Override
+    public void close() {
+        engine.close();
+    }
+
+    /**
+     * Resolves host names in the caller's thread, so that a slow DNS server does not block the engine. Known names keep their
+     * addresses.
+     */
+    private Event.NamesResolved resolve(Stream<String> hosts) {
+        Map<String, CompletableFuture<List<IpAddress>>> answers = new HashMap<>();
+        hosts.forEach(host -> answers.computeIfAbsent(
+                host,
+                name -> CompletableFuture.supplyAsync(
+                        () -> List.copyOf(probes.resolve(name)),
+                        task -> Thread.ofVirtual().start(task))));
+        Map<String, List<IpAddress>> addresses = new HashMap<>();
+        answers.forEach((host, answer) -> addresses.put(host, answer.join()));
+        addresses.values().removeIf(List::isEmpty);
+        Event.NamesResolved names = new Event.NamesResolved(addresses);
+        if (!addresses.isEmpty()) {
+            engine.tell(names);
+        }
+        return names;
+    }
+
+    private static Stream<String> names(Group group) {
+        return group.targets().stream()
+                .flatMap(target -> target.destination() instanceof Destination.Named named
+                        ? Stream.of(named.host())
+                        : Stream.of());
+    }
+
+    private static Stream<String> sourceName(SourceRoute route) {
+        return route.source() instanceof Source.Host host ? Stream.of(host.name()) : Stream.of();
+    }
+
+    private final class EngineProxies implements Proxies {
+
+        @Override
+        public void add(Proxy proxy) {
+            change(proxy.hosts(), new Event.AddProxy(proxy));
+        }
+
+        @Override
+        public void remove(String name) {
+            change(Stream.empty(), new Event.RemoveProxy(name));
+        }
+
+        @Override
+        public void replaceTargets(String name, Group group) {
+            change(names(group), new Event.ReplaceTargets(name, Optional.empty(), group));
+        }
+
+        @Override
+        public List<ProxyStatus> list() {
+            return engine.snapshot().proxies();
+        }
+
+        @Override
+        public Optional<ProxyStatus> find(String name) {
+            return engine.snapshot().proxy(name);
+        }
+
+        @Override
+        public Subscription<WeightsNotice> subscribe(int capacity) {
+            return engine.subscribe(capacity, WeightsNotice.class);
+        }
+
+        @Override
+        public Subscription<List<RouteChange>> subscribeRoutes(int capacity) {
+            return engine.subscribeRoutes(capacity);
+        }
+    }
+
+    private final class EngineRoutes implements Routes {
+
+        private final String proxy;
+
+        EngineRoutes(String proxy) {
+            this.proxy = proxy;
+        }
+
+        @Override
+        public void add(SourceRoute route) {
+            change(Stream.concat(sourceName(route), names(route.group())), new Event.AddRoute(proxy, route));
+        }
+
+        @Override
+        public void remove(Source source) {
+            change(Stream.empty(), new Event.RemoveRoute(proxy, source));
+        }
+
+        @Override
+        public void replaceTargets(Source source, Group group) {
+            change(names(group), new Event.ReplaceTargets(proxy, Optional.of(source), group));
+        }
+
+        @Override
+        public List<RouteStatus> list() {
+            return require(proxy).routes();
+        }
+    }
+
+    private ProxyStatus require(String proxy) {
+        return engine.snapshot()
+                .proxy(proxy)
+                .orElseThrow(() -> new RefusedException(Reason.UNKNOWN_PROXY, "there is no proxy '" + proxy + "'"));
+    }
+
+    private final class EngineSniRoutes implements SniRoutes {
+        private final String proxy;
+
+        EngineSniRoutes(String proxy) {
+            this.proxy = proxy;
+        }
+
+        @Override
+        public void add(SniRoute route) {
+            change(names(route.group()), new Event.AddSniRoute(proxy, route));
+        }
+
+        @Override
+        public void replace(SniRoute route) {
+            change(names(route.group()), new Event.ReplaceSniRoute(proxy, route));
+        }
+
+        @Override
+        public void replaceTargets(String hostname, Group group) {
+            change(names(group), new Event.ReplaceSniTargets(proxy, SniRoute.normalised(hostname), group));
+        }
+
+        @Override
+        public void remove(String hostname) {
+            change(Stream.empty(), new Event.RemoveSniRoute(proxy, SniRoute.normalised(hostname)));
+        }
+
+        @Override
+        public List<SniRouteStatus> list() {
+            return require(proxy).sniRoutes();
+        }
+    }
+
+    private final class EngineRateLimits implements RateLimiting {
+
+        @Override
+        public RateLimits current() {
+            return engine.snapshot()
+                    .settings()
+                    .map(settings -> settings.control().rateLimits())
+                    .orElse(RateLimits.NONE);
+        }
+
+        @Override
+        public void limitSources(Rate rate) {
+            change(Stream.empty(), new Event.LimitRates(RateLimits.ofSources(rate)));
+        }
+
+        @Override
+        public void limitTargets(Rate rate) {
+            change(Stream.empty(), new Event.LimitRates(RateLimits.ofTargets(rate)));
+        }
+
+        @Override
+        public void clear() {
+            change(Stream.empty(), new Event.ClearRateLimits());
+        }
+    }
+
+    private final class EngineInterfaces implements Interfaces {
+
+        @Override
+        public void attach(List<String> names) {
+            commands.decide(new Event.AttachInterfaces(names));
+        }
+
+        @Override
+        public void detach(List<String> names) {
+            commands.decide(new Event.DetachInterfaces(names));
+        }
+
+        @Override
+        public List<HookStatus> list() {
+            return engine.snapshot().hooks();
+        }
+    }
+}

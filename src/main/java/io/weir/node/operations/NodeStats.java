@@ -1,0 +1,134 @@
+package io.weir.node.operations;
+
+import io.weir.api.Connections;
+import io.weir.api.Operations;
+import io.weir.api.Stats;
+import io.weir.engine.Snapshot;
+import io.weir.model.Endpoint;
+import io.weir.model.Flow;
+import io.weir.model.ProxyTarget;
+import io.weir.model.Subscription;
+import io.weir.stats.ConnectionFilter;
+import io.weir.stats.Connections.Totals;
+import io.weir.stats.DataPathCounts;
+import io.weir.stats.DataPathCounts.Place;
+import io.weir.stats.DataPathCounts.Table;
+import io.weir.stats.DataPathCounts.Traffic;
+import io.weir.stats.DataPathCounts.Verdict;
+import io.weir.stats.FlowEvent;
+import io.weir.stats.FlowStatistics;
+import io.weir.stats.HelloOutcome;
+import io.weir.stats.Latencies.TargetLatencies;
+import io.weir.stats.Sourced;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+
+/**
+ * Statistics of connections, from the data path's counters and events.
+ *
+ * @param operations switches statistics on and off
+ * @param table the connections in the flow table
+ */
+public record NodeStats(Operations operations, FlowStatistics statistics, Connections table, DataPathCounts counts)
+        implements Stats {
+
+    @Override
+    public void enable(boolean enabled) {
+        operations.enableStatistics(enabled);
+    }
+
+    @Override
+    public ConnectionStats connections() {
+        Totals totals = table.totals(ConnectionFilter.ALL);
+        Flow.Totals traffic = totals.traffic();
+        return new ConnectionStats(
+                totals.byState().getOrDefault(Flow.State.ESTABLISHED, 0L),
+                traffic.packetsToTarget(),
+                traffic.bytesToTarget(),
+                traffic.packetsToClient(),
+                traffic.bytesToClient());
+    }
+
+    @Override
+    public TargetTraffic traffic() {
+        return TargetTraffic.read(operations::status, counts);
+    }
+
+    @Override
+    public Map<ProxyTarget, Traffic> trafficByProxy() {
+        return trafficByProxy(operations::status, counts);
+    }
+
+    /** The data path's counts under the names of proxies and targets, as {@link Stats#trafficByProxy} has them. */
+    public static Map<ProxyTarget, Traffic> trafficByProxy(Supplier<Snapshot> snapshots, DataPathCounts counts) {
+        Snapshot snapshot = snapshots.get();
+        Map<Place, Traffic> counted = counts.trafficByProxy(snapshot.targets().keySet());
+        Map<Integer, Endpoint> after = snapshots.get().targets(); // an index may have been reused meanwhile
+        Map<ProxyTarget, Traffic> named = new HashMap<>();
+        counted.forEach((place, traffic) -> {
+            String proxy = snapshot.proxyNames().get(place.proxy());
+            Endpoint target = snapshot.targets().get(place.target());
+            if (proxy != null && target != null && target.equals(after.get(place.target()))) {
+                named.put(new ProxyTarget(proxy, target), traffic);
+            }
+        });
+        return Collections.unmodifiableMap(named);
+    }
+
+    @Override
+    public List<Verdict> verdicts() {
+        return counts.verdicts();
+    }
+
+    @Override
+    public Map<String, Map<HelloOutcome, Long>> hellos() {
+        return hellos(operations.status(), counts);
+    }
+
+    /** The data path's counts under the names of the proxies, as {@link Stats#hellos} has them. */
+    public static Map<String, Map<HelloOutcome, Long>> hellos(Snapshot snapshot, DataPathCounts counts) {
+        Map<Integer, Map<HelloOutcome, Long>> counted = counts.hellos();
+        Map<String, Map<HelloOutcome, Long>> named = new LinkedHashMap<>();
+        for (Snapshot.ProxyStatus status : snapshot.proxies()) {
+            if (!status.sniRoutes().isEmpty()) {
+                Map<HelloOutcome, Long> outcomes = new EnumMap<>(HelloOutcome.class);
+                for (HelloOutcome outcome : HelloOutcome.values()) {
+                    outcomes.put(outcome, 0L);
+                }
+                outcomes.putAll(counted.getOrDefault(status.number(), Map.of()));
+                named.put(status.proxy().name(), Collections.unmodifiableMap(outcomes));
+            }
+        }
+        return Collections.unmodifiableMap(named);
+    }
+
+    @Override
+    public Map<String, Table> tables() {
+        return counts.tables();
+    }
+
+    @Override
+    public Map<Endpoint, TargetLatencies> latencies() {
+        return statistics.latencies().all();
+    }
+
+    @Override
+    public Subscription<FlowEvent> subscribe(int capacity) {
+        return statistics.stream().subscribe(capacity);
+    }
+
+    @Override
+    public Subscription<Sourced<FlowEvent>> subscribeWithSources(int capacity) {
+        return statistics.stream().subscribeWithSources(capacity);
+    }
+
+    @Override
+    public long lostEvents() {
+        return counts.eventsLost();
+    }
+}

@@ -1,0 +1,54 @@
+package io.weir.node.operations;
+
+import io.weir.model.Feed;
+import io.weir.model.IpAddress;
+import io.weir.model.NodeId;
+import io.weir.model.ProxyTarget;
+import io.weir.model.Subscription;
+import io.weir.probe.CheckResult;
+import io.weir.probe.HealthProber;
+import io.weir.probe.NameStatus;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+
+/** Port: health checks and host names. The defaults are those of a node without checks. */
+@FunctionalInterface
+public interface Probes {
+
+    /** Resolves a host name; may wait for a DNS server. Empty: no address is known. */
+    List<IpAddress> resolve(String host);
+
+    /** The results of all checked targets. */
+    default Map<ProxyTarget, HealthProber.Standing> standings() {
+        return Map.of();
+    }
+
+    /** Other nodes that check a target instead of this one. */
+    default Set<NodeId> checkedBy(ProxyTarget target) {
+        return Set.of();
+    }
+
+    /** Checks a target now, even if other nodes check it. Empty if the target is not checked at all. */
+    default Optional<CompletionStage<CheckResult>> checkNow(ProxyTarget target) {
+        return Optional.empty();
+    }
+
+    /** All names of targets, in order. */
+    default Collection<NameStatus> names() {
+        return List.of();
+    }
+
+    /** Resolves a name now. Empty if no target has it. */
+    default Optional<CompletionStage<NameStatus>> resolveNow(String host) {
+        return Optional.empty();
+    }
+
+    /** Subscribes to finished lookups. */
+    default Subscription<NameStatus> subscribe(int capacity) {
+        return new Feed<NameStatus>().subscribe(capacity);
+    }
+}

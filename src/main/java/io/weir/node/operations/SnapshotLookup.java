@@ -1,0 +1,21 @@
+package io.weir.node.operations;
+
+import io.weir.engine.Snapshot;
+import io.weir.model.Endpoint;
+import io.weir.stats.IndexLookup;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** Finds proxies and targets by the numbers in the latest snapshot of the engine. */
+public record SnapshotLookup(Supplier<Snapshot> snapshot) implements IndexLookup {
+
+    @Override
+    public Optional<String> proxy(int number) {
+        return Optional.ofNullable(snapshot.get().proxyNames().get(number));
+    }
+
+    @Override
+    public Optional<Endpoint> target(int index) {
+        return Optional.ofNullable(snapshot.get().targets().get(index));
+    }
+}

@@ -1,0 +1,96 @@
+package io.weir.node.operations;
+
+import io.weir.api.Connections;
+import io.weir.model.Flow;
+import io.weir.stats.ConnectionFilter;
+import io.weir.stats.Connections.Entry;
+import io.weir.stats.Connections.Page;
+import io.weir.stats.Connections.Totals;
+import io.weir.stats.Cursor;
+import io.weir.stats.IndexLookup;
+import io.weir.stats.TrackedFlows;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The connections in the flow table. Silent flows that are not open are neither shown nor counted, but they end
+ * with the others.
+ */
+public final class TrackedConnections implements Connections {
+
+    /** Flows ended at a time. */
+    private static final int BATCH = 1024;
+
+    private final TrackedFlows flows;
+    private final IndexLookup names;
+    private final ConnectionPages pages;
+
+    public TrackedConnections(TrackedFlows flows, IndexLookup names) {
+        this.flows = flows;
+        this.names = names;
+        this.pages = new ConnectionPages(flows, names);
+    }
+
+    @Override
+    public Page list(ConnectionFilter filter, Optional<Cursor> after, int limit) {
+        if (limit < 1) {
+            throw new IllegalArgumentException("a page of " + limit + " connections: ask for 1 or more");
+        }
+        return pages.page(filter, after, limit);
+    }
+
+    @Override
+    public Totals totals(ConnectionFilter filter) {
+        Map<Flow.State, Long> states = new EnumMap<>(Flow.State.class);
+        long[] traffic = new long[4];
+        each(filter, (entry, silent) -> {
+            if (silent) {
+                return;
+            }
+            states.merge(entry.flow().state(), 1L, Long::sum);
+            entry.flow().totals().ifPresent(totals -> {
+                traffic[0] += totals.packetsToTarget();
+                traffic[1] += totals.bytesToTarget();
+                traffic[2] += totals.packetsToClient();
+                traffic[3] += totals.bytesToClient();
+            });
+        });
+        return new Totals(
+                states.values().stream().mapToLong(Long::longValue).sum(),
+                states,
+                new Flow.Totals(traffic[0], traffic[1], traffic[2], traffic[3]));
+    }
+
+    @Override
+    public long end(ConnectionFilter filter) {
+        List<Flow> batch = new ArrayList<>();
+        long[] ended = {0};
+        each(filter, (entry, silent) -> {
+            batch.add(entry.flow());
+            ended[0]++;
+            if (batch.size() == BATCH) {
+                flows.end(batch);
+                batch.clear();
+            }
+        });
+        flows.end(batch);
+        return ended[0];
+    }
+
+    private interface Visitor {
+        void visit(Entry entry, boolean silent);
+    }
+
+    private void each(ConnectionFilter filter, Visitor visitor) {
+        flows.walk(tracked -> {
+            Entry entry = new Entry(tracked.flow(), names.proxy(tracked.proxy()), names.target(tracked.target()));
+            if (filter.matches(entry)) {
+                visitor.visit(entry, tracked.silent());
+            }
+            return true;
+        });
+    }
+}

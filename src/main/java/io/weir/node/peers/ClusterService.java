@@ -1,0 +1,344 @@
+package io.weir.node.peers;
+
+import io.weir.cluster.AdvertisedAddress;
+import io.weir.cluster.Membership;
+import io.weir.cluster.NodeIdFile;
+import io.weir.cluster.NodeNames;
+import io.weir.cluster.SharedFacts;
+import io.weir.cluster.link.Identity.Standing;
+import io.weir.cluster.link.Keyring;
+import io.weir.cluster.link.LinkSecurity;
+import io.weir.dataplane.KernelDataplane;
+import io.weir.dataplane.flows.ShadowTable;
+import io.weir.engine.Snapshot;
+import io.weir.engine.loop.Engine;
+import io.weir.flow.DisabledReplication;
+import io.weir.flow.ReplicationStatus;
+import io.weir.flow.ReplicationThread;
+import io.weir.model.Change;
+import io.weir.model.Cluster;
+import io.weir.model.Endpoint;
+import io.weir.model.NodeId;
+import io.weir.model.Plural;
+import io.weir.model.Settings;
+import io.weir.node.checks.TargetProbes;
+import io.weir.node.host.HostAddresses;
+import io.weir.node.host.OpenResources;
+import io.weir.node.host.ReadyFile;
+import io.weir.node.host.StateDirectory;
+import io.weir.stats.FlowStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/** This node's part in the cluster, if one is configured: membership, shared facts and replicated flows. */
+public final class ClusterService implements AutoCloseable {
+
+    private static final Duration LOOK = Duration.ofSeconds(1);
+
+    private final Membership membership;
+    private final SharedFacts facts;
+    private volatile Cluster settings;
+    private final AtomicBoolean closed = new AtomicBoolean();
+    private volatile Optional<ReplicationThread> flows = Optional.empty();
+
+    /** Number of this node's connections if flows are not replicated. */
+    private volatile LongSupplier unshared = () -> 0;
+
+    private volatile Keyring keys;
+    private volatile BooleanSupplier isOut = () -> true;
+    private final InitialSync initialSync;
+    private Optional<Thread> configurationWatch = Optional.empty();
+    private volatile Supplier<Optional<String>> revisions = Optional::empty;
+
+    private final OrphanWait orphans = new OrphanWait(this::askForOrphans);
+
+    private ClusterService(NodeId self, Cluster settings, boolean resumed) {
+        this.settings = settings;
+        this.keys = keyring(settings);
+        boolean isGenerated = settings.nodeId().isEmpty() && NodeIdFile.isGenerated(self);
+        this.membership = new Membership(self, NodeNames.ofThisHost().filter(_ -> isGenerated), settings, keys);
+        this.facts = new SharedFacts(self, settings);
+        this.initialSync = new InitialSync(resumed, System::nanoTime, this::exclusion, this::missing, this::progress);
+        reportOutWhen(() -> true);
+    }
+
+    /**
+     * Opens the port for peers.
+     *
+     * @throws IllegalStateException if the port, the keyring or the node-id file cannot be used
+     */
+    public static Optional<ClusterService> of(Settings settings) {
+        Cluster wanted = settings.control().cluster();
+        return wanted.enabled()
+                ? Optional.of(new ClusterService(
+                        wanted.nodeId().map(NodeId::new).orElseGet(() -> NodeIdFile.of(nodeIdFile(settings.pinPath()))),
+                        AdvertisedAddress.bound(wanted),
+                        ReadyFile.saysReady(settings.pinPath())))
+                : Optional.empty();
+    }
+
+    static Path nodeIdFile(Path pinPath) {
+        return StateDirectory.file("node-id", pinPath);
+    }
+
+    private static Keyring keyring(Cluster settings) {
+        return settings.keyringFile().map(Keyring::read).orElseGet(Keyring::none);
+    }
+
+    /**
+     * Checks that a node with these settings can read its keyring.
+     *
+     * @throws IllegalStateException if it cannot
+     */
+    public static void requireKeyring(Cluster settings) {
+        if (settings.enabled()) {
+            keyring(settings);
+        }
+    }
+
+    public Membership membership() {
+        return membership;
+    }
+
+    /** Takes the engine's decisions for the peers, and gives it theirs. */
+    public SharedFacts facts() {
+        return facts;
+    }
+
+    Cluster settings() {
+        return settings;
+    }
+
+    /** Number of keys; 0: connections are not encrypted. */
+    int keys() {
+        return keys.size();
+    }
+
+    /**
+     * Starts replication of flows if the settings want it; otherwise tells the peers that this node does not replicate.
+     *
+     * @param parts receives what must be closed later
+     * @param proxyNames names by number; a new map after each change
+     */
+    public void replicate(KernelDataplane dataplane, Supplier<Map<Integer, String>> proxyNames, OpenResources parts) {
+        if (settings.sharesFlows()) {
+            ShadowTable shadows = parts.add(dataplane.shadows(proxyNames), ShadowTable::close);
+            ReplicationThread thread = parts.add(
+                    ReplicationThread.start(
+                            membership.self(),
+                            dataplane.ownFlows(proxyNames),
+                            shadows,
+                            settings.gossip().pushPull()),
+                    ReplicationThread::close);
+            flows = Optional.of(thread);
+            networkChanged();
+            facts.unclaimedFlows(peer -> thread.status().shadowsOf(peer) > 0);
+            membership.replicateFlows(thread);
+        } else {
+            unshared = () -> dataplane.counters().expiry().flows();
+            membership.replicateFlows(new DisabledReplication());
+        }
+    }
+
+    /** Reads this host's addresses again, so that idle connections move with their VIP. */
+    public synchronized void networkChanged() {
+        flows.ifPresent(thread -> thread.addresses(HostAddresses.read().ethernet().keySet().stream()
+                .filter(address -> !address.isLinkLocal())
+                .collect(Collectors.toUnmodifiableSet())));
+    }
+
+    /** Receives each flow that opens or closes; empty if flows are not replicated. */
+    public Optional<FlowStream.Observer> observer() {
+        return flows.map(FlowEventAdapter::new);
+    }
+
+    /** The status of flow replication. */
+    ReplicationStatus replication() {
+        return flows.map(ReplicationThread::status).orElseGet(() -> ReplicationStatus.unshared(unshared.getAsLong()));
+    }
+
+    /**
+     * Compares flows with all peers now. Completes when the comparison has started, or at once if flows are not
+     * replicated.
+     */
+    CompletableFuture<Void> compareFlows() {
+        return flows.map(ReplicationThread::compareNow).orElseGet(() -> CompletableFuture.completedFuture(null));
+    }
+
+    /** Asks each peer whether it can take the VIPs. */
+    public boolean hasPeerInService() {
+        return !askPeers().inService().isEmpty();
+    }
+
+    /** Why the peers in service could not carry all of this node's connections on; empty if they could. */
+    public Optional<String> unheld() {
+        PeerStandings peers = askPeers();
+        return peers.inService().stream()
+                .flatMap(peer -> unheld(peer).stream())
+                .findFirst()
+                .or(
+                        () -> peers.lacking(membership.self())
+                                .map(
+                                        peer -> membership.nameOf(peer)
+                                                + " lacks some of this node's connections: it needs the same targets, and room in :max-connections"));
+    }
+
+    private PeerStandings askPeers() {
+        return PeerStandings.ask(
+                membership, settings.bindAddress(), new LinkSecurity(keys, settings.requireForwardSecrecy()));
+    }
+
+    /** @param out whether this node could take no VIP now; must not block */
+    public void reportOutWhen(BooleanSupplier out) {
+        isOut = out;
+        membership.reportStanding(() -> new Standing(
+                out.getAsBoolean(),
+                owners(),
+                flows.stream()
+                        .flatMap(thread -> thread.incomplete().stream())
+                        .map(Standing::mark)
+                        .toList()));
+    }
+
+    boolean isOut() {
+        return isOut.getAsBoolean();
+    }
+
+    private List<Integer> owners() {
+        return flows.stream()
+                .flatMap(thread -> thread.status().peers().entrySet().stream())
+                .filter(peer -> peer.getValue().shadows() > 0)
+                .map(peer -> Standing.mark(peer.getKey()))
+                .toList();
+    }
+
+    private Optional<String> unheld(NodeId peer) {
+        Optional<Long> unheld = flows.flatMap(thread -> thread.unheld(peer)
+                .completeOnTimeout(Optional.empty(), 1, TimeUnit.SECONDS)
+                .join());
+        if (unheld.isEmpty()) {
+            return Optional.of(membership.nameOf(peer)
+                    + " does not hold this node's connections: both need :sync-conntrack, see 'weir cluster'");
+        }
+        return unheld.filter(count -> count > 0)
+                .map(count -> membership.nameOf(peer) + " cannot hold " + Plural.of(count, "connection")
+                        + " of this node: upgrade it, or give full NAT :source-addresses");
+    }
+
+    /** @param unfetched what a starting node still lacks of its peers' revisions */
+    void awaitRevisions(Supplier<Optional<String>> unfetched) {
+        revisions = unfetched;
+    }
+
+    /** Joins the cluster. */
+    public void start(Engine engine, TargetProbes probes) {
+        facts.start(membership, engine, probes);
+        probes.shareChecks(facts::checks);
+        configurationWatch = flows.map(replication ->
+                Thread.ofVirtual().name("weir-clustering").start(() -> watchConfiguration(engine, replication)));
+        membership.start();
+    }
+
+    /** After a change of the configuration, requests flows of peers again whose target or proxy was unknown. */
+    private void watchConfiguration(Engine engine, ReplicationThread replication) {
+        Snapshot snapshot = engine.snapshot();
+        Map<Integer, Endpoint> targets = Map.of();
+        Map<Integer, String> proxies = Map.of();
+        try {
+            while (!engine.isClosed()) {
+                if (!snapshot.targets().equals(targets)
+                        || !snapshot.proxyNames().equals(proxies)) {
+                    targets = snapshot.targets();
+                    proxies = snapshot.proxyNames();
+                    replication.configured();
+                }
+                snapshot = engine.awaitAfter(snapshot.generation(), LOOK);
+            }
+        } catch (InterruptedException closing) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Which state of the peers is still missing; empty once the initial sync is complete or has stalled. */
+    public Optional<String> behind() {
+        return initialSync.behind();
+    }
+
+    /** Why this node is excluded from the cluster; empty if it is not. */
+    Optional<String> exclusion() {
+        return membership
+                .olderNamesake()
+                .map(where -> "the node at " + where + " has this node's name and was there before it");
+    }
+
+    private long progress() {
+        return flows.map(ReplicationThread::progress).orElse(0L);
+    }
+
+    private Optional<String> missing() {
+        if (!facts.isReady()) {
+            return Optional.of("what peers know of targets is not drawn yet");
+        }
+        Optional<String> unfetched = revisions.get();
+        if (unfetched.isPresent()) {
+            return unfetched;
+        }
+        Map<NodeId, ReplicationStatus.Peer> peers = replication().peers();
+        return membership.present().stream()
+                .filter(peer -> flows.isPresent()
+                        && !peer.equals(membership.self())
+                        && !Optional.ofNullable(peers.get(peer))
+                                .map(known -> known.linked() && known.inSync())
+                                .orElse(false))
+                .findFirst()
+                .map(peer -> "the connections of " + membership.nameOf(peer) + " are not drawn yet")
+                .or(() -> flows.isPresent() && membership.present().size() > 1 ? orphans.obstacle() : Optional.empty());
+    }
+
+    private Optional<String> askForOrphans() {
+        return askPeers()
+                .holderOfOrphans(membership.self(), replication())
+                .map(peer ->
+                        membership.nameOf(peer) + " holds connections of an absent node, which are not divided yet");
+    }
+
+    /**
+     * Reads the keyring again. The result applies it together with the new seeds, shared kinds of facts and division of
+     * checks. It also reports, by the names of the keys, if the keys or their order have changed.
+     *
+     * @throws IllegalStateException if the keyring cannot be used; nothing has changed then
+     */
+    public ClusterReload reload(Cluster wanted) {
+        Keyring reloaded = keyring(wanted);
+        Optional<Change> change = Optional.of(
+                        new Change("settings.cluster.keyring", keys.names(), reloaded.names(), false))
+                .filter(names -> !names.before().equals(names.after()));
+        return new ClusterReload(change, () -> {
+            membership.use(reloaded, wanted);
+            membership.seeds(wanted.seeds());
+            facts.share(wanted.sync());
+            keys = reloaded;
+            settings = wanted.withBindAddress(Optional.of(settings.bindAddress()));
+        });
+    }
+
+    /** Leaves the cluster. */
+    @Override
+    public void close() {
+        if (closed.compareAndSet(false, true)) {
+            configurationWatch.ifPresent(Thread::interrupt);
+            facts.close();
+            membership.close();
+        }
+    }
+}

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.peers;
+
+import io.weir.cluster.ConfigLinks;
+import io.weir.cluster.revision.ConfigFrame;
+import io.weir.cluster.revision.Fingerprint;
+import io.weir.config.ServedText;
+import io.weir.model.Change;
+import io.weir.model.Desired;
+import io.weir.model.NodeId;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Compares what this node serves with what its peers do. A fingerprint travels each second, and the whole text when somebody asks. */
+final class Comparison implements AutoCloseable {
+
+    private static final long PATIENCE_SECONDS = 10;
+
+    private final ConfigLinks links;
+    private final Supplier<Desired> configuration;
+    private final Map<NodeId, ConfigFrame.Serves> heard = new ConcurrentHashMap<>();
+    private final Map<NodeId, CompletableFuture<String>> asked = new ConcurrentHashMap<>();
+    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
+            Thread.ofVirtual().name("weir-comparison").factory());
+    private Optional<Desired> described = Optional.empty();
+    private volatile String fingerprint = "";
+
+    Comparison(ConfigLinks links, Supplier<Desired> configuration) {
+        this.links = links;
+        this.configuration = configuration;
+        var _ = thread.scheduleWithFixedDelay(this::tell, 0, 1, TimeUnit.SECONDS);
+    }
+
+    private void tell() {
+        Set<NodeId> peers = links.peers();
+        heard.keySet().retainAll(peers);
+        Desired present = configuration.get();
+        if (!peers.isEmpty() && !described.equals(Optional.of(present))) {
+            fingerprint = Fingerprint.of(text(present));
+            described = Optional.of(present);
+        }
+        peers.forEach(peer -> links.send(
+                peer, new ConfigFrame.Serves(fingerprint, present.settings().revisions()).bytes()));
+    }
+
+    private static Stream<String> text(Desired desired) {
+        return ServedText.of(desired, secret -> Fingerprint.of(Stream.of(secret)));
+    }
+
+    private String text() {
+        return text(configuration.get()).collect(Collectors.joining());
+    }
+
+    void received(NodeId from, ConfigFrame frame) {
+        switch (frame) {
+            case ConfigFrame.Serves serves -> heard.put(from, serves);
+            case ConfigFrame.Show _ -> links.send(from, new ConfigFrame.Served(text()).bytes());
+            case ConfigFrame.Served(String text) ->
+                Optional.ofNullable(asked.remove(from)).ifPresent(waiting -> waiting.complete(text));
+            default -> {}
+        }
+    }
+
+    boolean lacksRevisions(NodeId peer) {
+        return Optional.ofNullable(heard.get(peer))
+                .filter(serves -> !serves.hasRevisions())
+                .isPresent();
+    }
+
+    Stream<NodeId> differing() {
+        return heard.entrySet().stream()
+                .filter(peer ->
+                        !fingerprint.isEmpty() && !peer.getValue().fingerprint().equals(fingerprint))
+                .map(Map.Entry::getKey)
+                .sorted();
+    }
+
+    /** From here to the peer; empty if that does not tell. */
+    Optional<List<Change>> difference(NodeId peer) {
+        CompletableFuture<String> answer = asked.computeIfAbsent(peer, _ -> new CompletableFuture<>());
+        String there = links.send(peer, new ConfigFrame.Show().bytes())
+                ? answer.completeOnTimeout("", PATIENCE_SECONDS, TimeUnit.SECONDS)
+                        .join()
+                : "";
+        asked.remove(peer, answer);
+        return there.isEmpty() ? Optional.empty() : Optional.of(ServedText.between(text(), there));
+    }
+
+    @Override
+    public void close() {
+        thread.shutdownNow();
+    }
+}

@@ -1,0 +1,64 @@
+package io.weir.node.peers;
+
+import io.weir.flow.CloseFlags;
+import io.weir.flow.FlowListener;
+import io.weir.flow.FlowRecord;
+import io.weir.model.Endpoint;
+import io.weir.model.Protocol;
+import io.weir.stats.FlowEvent;
+import io.weir.stats.FlowStream;
+import io.weir.stats.RawEvent;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * Passes the data path's flow events to replication. Events of flows whose target is no longer known are skipped; the
+ * next walk over the flow table finds those flows.
+ */
+public record FlowEventAdapter(FlowListener listener) implements FlowStream.Observer {
+
+    @Override
+    public void seen(FlowEvent event, RawEvent raw) {
+        switch (event) {
+            case FlowEvent.Opened opened ->
+                record(opened.connection(), raw, opened.age(), Duration.ZERO, CloseFlags.NONE)
+                        .ifPresent(flow -> listener.opened(flow, raw.nanos()));
+            case FlowEvent.Closed closed -> {
+                boolean isDeleted = closed.ending() == FlowEvent.Ending.DELETED && raw.protocol() == Protocol.TCP;
+                record(
+                                closed.connection(),
+                                raw,
+                                closed.duration(),
+                                Duration.ZERO,
+                                isDeleted ? new CloseFlags(CloseFlags.DELETED) : CloseFlags.NONE)
+                        .ifPresent(flow -> listener.closed(flow, raw.nanos()));
+            }
+        }
+    }
+
+    @Override
+    public void flagsChanged(FlowEvent.Connection connection, RawEvent raw, RawEvent.FlagsChanged change) {
+        record(connection, raw, change.age(), change.idle(), CloseFlags.among(change.flags()))
+                .ifPresent(flow -> listener.closeFlagsChanged(flow, raw.nanos()));
+    }
+
+    private static Optional<FlowRecord> record(
+            FlowEvent.Connection connection, RawEvent raw, Duration age, Duration idle, CloseFlags closeFlags) {
+        return connection
+                .place()
+                .map(target -> new FlowRecord(
+                        connection.protocol(),
+                        connection.client(),
+                        connection.vip(),
+                        // without the zone, as in the flow table
+                        new Endpoint(target.address(), Optional.empty(), target.port()),
+                        connection.proxy().orElse(""),
+                        age,
+                        idle,
+                        connection.splice(),
+                        raw.source(),
+                        raw.directReturn(),
+                        closeFlags))
+                .filter(FlowRecord::isReplicated);
+    }
+}

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.peers;
+
+import io.weir.config.ConfigError;
+import io.weir.config.ConfigException;
+import io.weir.config.SharedText;
+import io.weir.config.StoredList;
+import io.weir.config.keys.PrefixFiles;
+import io.weir.model.Plural;
+import io.weir.model.Prefixes;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/**
+ * The lists of clients whose files on this node differ from the active lists. Only the node on which a list is maintained needs its file,
+ * so a reload on another node ignores a file that is stale there. A missing file never stops a reload: a host that was replaced or
+ * restored from a backup has the list only in its revisions.
+ *
+ * @param changed the new content, by file
+ * @param ignored a warning for each file that differs and is not used, or that this node has loaded and no longer has
+ */
+public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
+
+    /** No changed list. Applying it creates a revision only if the running revision does not store all active lists. */
+    public static final ListUpdate NONE = new ListUpdate(Map.of(), List.of());
+
+    /**
+     * @param text the text of the running revision
+     * @param directory the only directory from which files may be read
+     * @param self the name of this node
+     * @throws ConfigException if a file that is not stale cannot be read or has an invalid line
+     */
+    static ListUpdate read(String text, Map<Path, Prefixes> inForce, Optional<Path> directory, String self) {
+        Map<Path, StoredList> stored = StoredList.in(text, "");
+        Map<Path, Prefixes> changed = new TreeMap<>();
+        List<String> ignored = new ArrayList<>();
+        List<ConfigError> errors = new ArrayList<>();
+        inForce.forEach((file, present) -> {
+            Optional<StoredList> foreign = Optional.ofNullable(stored.get(file))
+                    .filter(list -> !list.node().equals(self));
+            if (!SharedText.mayRead(file.toString(), directory)) {
+                return;
+            }
+            if (stored.containsKey(file) && Files.notExists(file)) {
+                if (foreign.isEmpty()) {
+                    ignored.add(file + " does not exist, so the stored list stays in force");
+                }
+                return;
+            }
+            boolean isStale =
+                    foreign.filter(list -> isOlder(file, list.readAt())).isPresent();
+            try {
+                Prefixes read = PrefixFiles.read(file);
+                if (read.equals(present)) {
+                    return;
+                }
+                if (!isStale) {
+                    changed.put(file, read);
+                    return;
+                }
+            } catch (IllegalArgumentException wrong) {
+                if (!isStale) {
+                    errors.add(new ConfigError("", 0, String.valueOf(wrong.getMessage())));
+                    return;
+                }
+            }
+            ignored.add(file + " is not used, because " + foreign.orElseThrow().node()
+                    + " has loaded a newer one: to use this file, touch it and reload");
+        });
+        if (!errors.isEmpty()) {
+            throw new ConfigException("", errors);
+        }
+        return new ListUpdate(changed, ignored);
+    }
+
+    /** Compares the ctime, because copying tools preserve the modification time. */
+    private static boolean isOlder(Path file, long time) {
+        try {
+            return ((FileTime) Files.getAttribute(file, "unix:ctime")).toMillis() < time;
+        } catch (IOException unreadable) {
+            return false; // reading it reports the cause
+        }
+    }
+
+    /** One line, for the history. */
+    String summary() {
+        if (changed.isEmpty()) {
+            return "the lists in force are stored";
+        }
+        return changed.entrySet().stream()
+                .map(list -> list.getKey() + " has "
+                        + Plural.of(list.getValue().all().size(), "prefix", "prefixes"))
+                .collect(Collectors.joining(", "));
+    }
+}

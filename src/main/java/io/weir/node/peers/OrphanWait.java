@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.peers;
+
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/** A starting node's wait for connections that its peers hold for an absent node. It asks them in the background. For one thread at a time. */
+final class OrphanWait {
+
+    private static final long ASK_AGAIN_MILLIS = 250;
+    private static final Optional<String> UNASKED =
+            Optional.of("the peers have not yet said whose connections they hold");
+
+    private final Supplier<Optional<String>> ask;
+    private CompletableFuture<Optional<String>> question = CompletableFuture.completedFuture(UNASKED);
+    private Optional<String> lastAnswer = UNASKED;
+
+    /** @param ask says what is to be waited for, and may take seconds */
+    OrphanWait(Supplier<Optional<String>> ask) {
+        this.ask = ask;
+    }
+
+    /** Never blocks. Once empty, it stays so. */
+    Optional<String> obstacle() {
+        if (question.isDone() && question.join().isPresent()) {
+            lastAnswer = question.join();
+            long delay = lastAnswer.equals(UNASKED) ? 0 : ASK_AGAIN_MILLIS;
+            question = CompletableFuture.supplyAsync(
+                            ask,
+                            CompletableFuture.delayedExecutor(delay, TimeUnit.MILLISECONDS, Thread.ofVirtual()::start))
+                    .exceptionally(failed -> Optional.of("the peers cannot be asked: " + failed));
+        }
+        return question.getNow(lastAnswer);
+    }
+}

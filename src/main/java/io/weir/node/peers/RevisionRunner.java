@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.peers;
+
+import io.weir.cluster.revision.ConfigFrame.Verdict;
+import io.weir.cluster.revision.Revision;
+import io.weir.cluster.revision.RevisionFiles;
+import io.weir.cluster.revision.Runner;
+import io.weir.config.Changes;
+import io.weir.config.SharedText;
+import io.weir.config.StoredList;
+import io.weir.engine.RefusedException;
+import io.weir.engine.Snapshot;
+import io.weir.engine.plan.TrialPlan;
+import io.weir.model.Desired;
+import io.weir.model.Destination;
+import io.weir.model.Prefixes;
+import io.weir.model.Proxy;
+import io.weir.model.Settings;
+import io.weir.model.Target;
+import io.weir.node.operations.EngineOperations;
+import io.weir.stats.DataPathCounts;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Checks revisions and gives them to the engine. For one thread at a time. */
+final class RevisionRunner implements Runner {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RevisionRunner.class);
+    private static final int LOGGED_CHANGES = 50;
+
+    private final EngineOperations engine;
+    private final UnaryOperator<Set<String>> unresolved;
+    private final DataPathCounts counts;
+    private final Optional<Path> lists;
+    private final RevisionFiles files;
+    private Optional<Revision> running;
+
+    /** Host names that a rollback has restored and that may stay unresolved. */
+    private Set<String> optionalHosts;
+
+    private Optional<Checked> checked = Optional.empty();
+
+    private record Checked(String id, Settings own, Desired desired) {}
+
+    RevisionRunner(
+            StoredRevisions start,
+            EngineOperations engine,
+            UnaryOperator<Set<String>> unresolved,
+            DataPathCounts counts) {
+        this.engine = engine;
+        this.unresolved = unresolved;
+        this.counts = counts;
+        this.lists = start.lists();
+        this.files = start.files();
+        this.running = start.revision();
+        this.optionalHosts = start.optionalHosts();
+        running.ifPresent(revision -> record(revision, start.desired()));
+    }
+
+    /** Records the revision, its unresolved names and the lists that it does not store, for the next start. */
+    private void record(Revision revision, Desired desired) {
+        Map<Path, Prefixes> unstored = StoredList.usedBy(desired);
+        unstored.keySet().removeAll(StoredList.in(revision.text(), "").keySet());
+        KeptLists.of(desired.settings().pinPath()).write(unstored.values());
+        Set<String> hosts = hosts(desired);
+        hosts.retainAll(optionalHosts);
+        optionalHosts = unresolved.apply(hosts);
+        optionalHosts.forEach(host -> LOG.warn(
+                "revision {} runs although DNS has no address for {}",
+                revision.header().number(),
+                host));
+        files.markRunning(revision, optionalHosts);
+    }
+
+    private static Set<String> hosts(Desired desired) {
+        return desired.proxies().stream().flatMap(Proxy::requiredHosts).collect(Collectors.toCollection(HashSet::new));
+    }
+
+    /** @throws RefusedException if the revision exceeds {@link Revision#MAX_BYTES} */
+    static void requireSendable(Revision revision) {
+        if (revision.stored().getBytes(StandardCharsets.UTF_8).length > Revision.MAX_BYTES) {
+            throw new RefusedException(
+                    RefusedException.Reason.NO_ROOM,
+                    "the revision exceeds the limit of 16 MiB, including its lists of clients: shorten the lists");
+        }
+    }
+
+    Desired present() {
+        return engine.status().desired().orElseThrow();
+    }
+
+    Optional<Revision> running() {
+        return running;
+    }
+
+    /** @throws ConfigException with all errors */
+    Desired read(String text, String name) {
+        return read(text, name, present().settings());
+    }
+
+    Desired read(String text, String name, Settings own) {
+        return SharedText.read(text, name, own, lists, StoredList.usedBy(present()))
+                .runnable();
+    }
+
+    private Desired read(Revision revision, Settings own) {
+        return StoredRevisions.read(revision, own, lists, StoredList.usedBy(present()));
+    }
+
+    /** @throws io.weir.config.ConfigException if a file has errors */
+    ListUpdate readLists(String self) {
+        return ListUpdate.read(running.map(Revision::text).orElse(""), StoredList.usedBy(present()), lists, self);
+    }
+
+    /** The error that keeps a revision from being stored, if any. Thread-safe. */
+    Optional<String> storageError() {
+        return files.storageError();
+    }
+
+    /** Gives the node other settings of its own. */
+    void runWith(Desired own) {
+        engine.replace(completed(own));
+    }
+
+    Desired completed(Desired own) {
+        return running.map(revision -> read(revision, own.settings())).orElse(new Desired(List.of(), own.settings()));
+    }
+
+    @Override
+    public Verdict check(Revision revision, boolean isDryRun) {
+        try {
+            Desired before = present();
+            Desired desired = read(revision, before.settings());
+            // A rollback must not depend on DNS. The engine keeps the last addresses of all names.
+            Optional<String> refusal = files.history().isRollback(revision.header())
+                    ? TrialPlan.shortage(engine.trialWithoutDns(desired))
+                    : unresolved.apply(newHosts(before, desired)).stream()
+                            .sorted()
+                            .findFirst()
+                            .map(host -> "no address is known for " + host
+                                    + ": correct the name, or tell a DNS server of it")
+                            .or(() -> TrialPlan.shortage(engine.trial(desired)));
+            checked = Optional.of(new Checked(revision.id(), before.settings(), desired));
+            return new Verdict(revision.id(), refusal.orElse(""), isDryRun ? stranded(desired) : Map.of());
+        } catch (RuntimeException refused) {
+            return new Verdict(revision.id(), firstLine(refused), Map.of());
+        }
+    }
+
+    private static Set<String> newHosts(Desired before, Desired after) {
+        Set<String> hosts = hosts(after);
+        hosts.removeAll(hosts(before));
+        return hosts;
+    }
+
+    private Map<String, Long> stranded(Desired next) {
+        Map<String, Proxy> young = next.proxies().stream().collect(Collectors.toMap(Proxy::name, proxy -> proxy));
+        Map<DataPathCounts.Place, DataPathCounts.Connections> connections = counts.connections();
+        Map<String, Long> stranded = new HashMap<>();
+        for (Snapshot.ProxyStatus status : engine.status().proxies()) {
+            Set<Destination> kept = Stream.ofNullable(young.get(status.proxy().name()))
+                    .flatMap(Proxy::groups)
+                    .flatMap(group -> group.targets().stream())
+                    .map(Target::destination)
+                    .collect(Collectors.toSet());
+            status.allTargets()
+                    .filter(target -> !kept.contains(target.target().destination()))
+                    .map(target -> new DataPathCounts.Place(status.number(), target.index()))
+                    .distinct()
+                    .flatMap(place -> Stream.ofNullable(connections.get(place)))
+                    .forEach(count -> stranded.merge(status.proxy().name(), count.active(), Long::sum));
+        }
+        return stranded;
+    }
+
+    @Override
+    public Optional<String> run(Revision revision) {
+        try {
+            Desired before = present();
+            Desired desired = checked.filter(known ->
+                            known.id().equals(revision.id()) && known.own().equals(before.settings()))
+                    .map(Checked::desired)
+                    .orElseGet(() -> read(revision, before.settings()));
+            checked = Optional.empty();
+            Set<String> returning =
+                    files.history().isRollback(revision.header()) ? newHosts(before, desired) : Set.of();
+            engine.allowUnresolved(returning);
+            engine.replace(desired);
+            running = Optional.of(revision);
+            optionalHosts =
+                    Stream.concat(optionalHosts.stream(), returning.stream()).collect(Collectors.toSet());
+            record(revision, desired);
+            Revision.Origin origin = revision.header().origin();
+            LOG.info("revision {} by {} is in force: {}", revision.header().number(), origin.author(), origin.note());
+            Changes.between(before, desired).stream()
+                    .limit(LOGGED_CHANGES)
+                    .forEach(change -> LOG.info("  {}", change.detailedLine()));
+            return Optional.empty();
+        } catch (RuntimeException refused) {
+            return Optional.of(firstLine(refused));
+        }
+    }
+
+    private static String firstLine(RuntimeException refused) {
+        return String.valueOf(refused.getMessage()).lines().findFirst().orElse(refused.toString());
+    }
+}

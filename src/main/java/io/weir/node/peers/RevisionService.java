@@ -1,0 +1,398 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.peers;
+
+import io.weir.cluster.revision.Agreement;
+import io.weir.cluster.revision.Author;
+import io.weir.cluster.revision.ConfigFrame;
+import io.weir.cluster.revision.Effects;
+import io.weir.cluster.revision.History;
+import io.weir.cluster.revision.Replica;
+import io.weir.cluster.revision.Revision;
+import io.weir.cluster.revision.Revision.Header;
+import io.weir.cluster.revision.Revision.Origin;
+import io.weir.cluster.revision.Revisions;
+import io.weir.config.Changes;
+import io.weir.config.StoredList;
+import io.weir.engine.RefusedException;
+import io.weir.engine.RefusedException.Reason;
+import io.weir.model.Change;
+import io.weir.model.Desired;
+import io.weir.model.NodeId;
+import io.weir.model.Plural;
+import io.weir.probe.NameResolver.Result;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Turns what operators and programs ask for into revisions, and gives the {@link Agreement} its thread and its clock. */
+public final class RevisionService implements Revisions, AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RevisionService.class);
+    private static final long STEP_MS = 100;
+
+    /** The author of a rollback after a change has failed on a node. */
+    private static final String AUTOMATIC = "(weir)";
+
+    private final RevisionRunner runner;
+    private final RevisionTexts texts;
+    private final Agreement agreement;
+    private final Replica replica;
+    private final String self;
+    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
+            Thread.ofPlatform().name("weir-revisions").daemon().factory());
+
+    /** This node's callers take turns, so that they do not refuse each other. */
+    private final ReentrantLock proposalLock = new ReentrantLock(true);
+
+    private volatile Agreement.View view;
+
+    /** @param self what people call this node */
+    RevisionService(StoredRevisions start, RevisionRunner runner, Agreement.Peers peers, String self) {
+        this.runner = runner;
+        this.self = self;
+        this.texts = new RevisionTexts(runner, self);
+        this.replica = new Replica(
+                start.files(),
+                runner,
+                start.revision().map(Revision::id).orElse(""),
+                now(),
+                System.currentTimeMillis());
+        this.agreement = new Agreement(replica, peers);
+        this.view = agreement.view();
+        var _ = thread.scheduleWithFixedDelay(
+                () -> act(() -> agreement.step(now())), 0, STEP_MS, TimeUnit.MILLISECONDS);
+    }
+
+    private static long now() {
+        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+    }
+
+    void received(NodeId from, ConfigFrame frame) {
+        try {
+            thread.execute(() -> act(() -> agreement.received(from, frame, now())));
+        } catch (RejectedExecutionException closed) {
+            LOG.debug("a frame of {} came after the stop", from);
+        }
+    }
+
+    private synchronized void act(Runnable work) {
+        try {
+            work.run();
+            view = agreement.view();
+        } catch (RuntimeException failed) {
+            LOG.error("a step of the revisions has failed, and is tried again", failed);
+        }
+    }
+
+    @Override
+    public Agreement.View view() {
+        return view;
+    }
+
+    @Override
+    public Optional<Long> secondsLeft() {
+        return view.deadline().map(end -> Math.ceilDiv(Math.max(0, end - now()), 1000));
+    }
+
+    @Override
+    public synchronized Revision read(Optional<String> name) {
+        Header header = view.history()
+                .called(name.orElse(view.running()))
+                .orElseThrow(() -> refused("there is no revision " + name.orElse("yet") + ": see 'weir history'"));
+        return replica.read(header.id())
+                .orElseThrow(() -> refused(
+                        "the file of revision " + header.number() + " is damaged: restart weir to fetch it again"));
+    }
+
+    @Override
+    public Parts partsOf(Revision revision) {
+        return new Parts(
+                StoredList.strip(revision.text()),
+                StoredList.attach("", StoredList.in(revision.text(), "").values()));
+    }
+
+    @Override
+    public Result apply(Draft draft, boolean isDryRun) {
+        return propose(isDryRun, () -> {
+            requireConfirmed();
+            History history = view.history();
+            if (draft.parent()
+                    .filter(parent -> !parent.isEmpty() || history.head().isPresent())
+                    .filter(parent -> history.called(parent).isEmpty()
+                            || !history.called(parent).equals(history.head()))
+                    .isPresent()) {
+                throw refused(
+                        draft.name() + " was made from an earlier revision than "
+                                + history.head().map(Header::number).orElse(0)
+                                + ": see 'weir history', and make the change again; 'weir apply --restore' replaces the later changes");
+            }
+            if (draft.confirmSeconds() > 0) {
+                // The way back must be readable.
+                read(Optional.of(history.head()
+                        .orElseThrow(() -> refused("the first revision has nothing to go back to: leave --confirm out"))
+                        .id()));
+            }
+            RevisionTexts.Made made =
+                    texts.written(draft.text(), draft.name(), history.head().flatMap(head -> replica.read(head.id())));
+            return new Request(
+                    made.text(),
+                    made.desired(),
+                    draft.name() + ": " + summary(made.desired()),
+                    draft.confirmSeconds(),
+                    Purpose.CHANGE);
+        });
+    }
+
+    @Override
+    public Result rollback(Optional<String> name, boolean isDryRun) {
+        return rollback(name, isDryRun, 0);
+    }
+
+    private Result rollback(Optional<String> name, boolean isDryRun, int confirmSeconds) {
+        return propose(isDryRun, () -> {
+            Revision earlier = read(name.or(() -> Optional.of(previous().id())));
+            String called = "revision " + earlier.header().number();
+            return new Request(
+                    earlier.text(),
+                    runner.read(earlier.text(), called),
+                    "back to " + called,
+                    confirmSeconds,
+                    view.history().lost().contains(earlier.header()) ? Purpose.SETTLEMENT : Purpose.ROLLBACK);
+        });
+    }
+
+    /** An operator who comes a second after the timer must not get the bad change again. */
+    private Header previous() {
+        List<Header> chain = view.history().chain();
+        if (!chain.isEmpty()
+                && (chain.getFirst().isByTimer()
+                        || chain.getFirst().origin().author().equals(AUTOMATIC))) {
+            throw refused(
+                    "the last change has been taken back already: to go further, name a revision of 'weir history'");
+        }
+        return chain.stream()
+                .filter(header -> !header.content().equals(chain.getFirst().content()))
+                .findFirst()
+                .orElseThrow(() -> refused("there is no earlier revision to go back to"));
+    }
+
+    private String summary(Desired next) {
+        List<Change> changes = Changes.between(runner.present(), next);
+        return changes.size() == 1 ? changes.getFirst().line() : Plural.of(changes.size(), "change");
+    }
+
+    @Override
+    public Result confirm() {
+        return propose(false, () -> {
+            if (view.deadline().isEmpty() && view.history().lost().isEmpty()) {
+                throw refused("nothing waits for a confirmation"
+                        + view.history()
+                                .head()
+                                .filter(Header::isByTimer)
+                                .map(head -> " any more: " + head.origin().note() + " in time")
+                                .orElse(""));
+            }
+            Revision head = read(view.history().head().map(Header::id));
+            return new Request(
+                    head.text(),
+                    runner.present(),
+                    "revision " + head.header().number() + " is confirmed",
+                    0,
+                    Purpose.SETTLEMENT);
+        });
+    }
+
+    @Override
+    public Result change(UnaryOperator<Desired> change) {
+        return propose(false, () -> {
+            requireChangeable();
+            RevisionTexts.Made made = texts.changed(change.apply(runner.present()));
+            return new Request(made.text(), made.desired(), summary(made.desired()), 0, Purpose.CHANGE);
+        });
+    }
+
+    private void requireChangeable() {
+        requireConfirmed();
+        if (!view.running().equals(view.history().head().map(Header::id).orElse(""))) {
+            throw refused(
+                    "this node does not run the newest revision: make the change on another one, or see 'weir status'");
+        }
+    }
+
+    private void requireConfirmed() {
+        secondsLeft().ifPresent(seconds -> {
+            throw refused("revision " + view.history().head().orElseThrow().number() + " takes itself back in "
+                    + seconds + " s: run 'weir confirm' or 'weir rollback' first");
+        });
+    }
+
+    private enum Purpose {
+        CHANGE,
+        ROLLBACK,
+        /** Its author has looked at what a split has left aside. */
+        SETTLEMENT
+    }
+
+    private record Request(String text, Desired desired, String note, int confirmSeconds, Purpose purpose) {}
+
+    private Result propose(boolean isDryRun, Supplier<Request> making) {
+        proposalLock.lock();
+        try {
+            Desired before;
+            Request request;
+            CompletableFuture<Agreement.Outcome> outcome;
+            synchronized (this) {
+                before = runner.present();
+                request = making.get();
+                Revision revision = revision(request);
+                RevisionRunner.requireSendable(revision);
+                if (request.purpose() != Purpose.SETTLEMENT
+                        && view.history()
+                                .head()
+                                .filter(head ->
+                                        head.content().equals(revision.header().content()))
+                                .isPresent()) {
+                    return new Result("nothing has changed", revision.header().parent(), List.of(), List.of(), false);
+                }
+                outcome = agreement.propose(revision, isDryRun, now());
+                view = agreement.view();
+            }
+            return result(await(outcome), before, request, isDryRun);
+        } finally {
+            proposalLock.unlock();
+        }
+    }
+
+    private Revision revision(Request request) {
+        History history = view.history();
+        return Revision.of(
+                history.head(),
+                new Origin(Author.present(), self, System.currentTimeMillis(), request.note()),
+                request.confirmSeconds(),
+                history.lost().stream()
+                        .filter(_ -> request.purpose() == Purpose.SETTLEMENT)
+                        .map(Header::id)
+                        .toList(),
+                request.text());
+    }
+
+    private Agreement.Outcome await(CompletableFuture<Agreement.Outcome> outcome) {
+        try {
+            Agreement.Outcome done = outcome.get(1, TimeUnit.MINUTES);
+            act(() -> {}); // the view must have it before the caller goes on
+            return done;
+        } catch (ExecutionException failed) {
+            throw failed.getCause() instanceof RefusedException refused ? refused : new IllegalStateException(failed);
+        } catch (TimeoutException | InterruptedException stopped) {
+            throw new RefusedException(
+                    Reason.CLOSED, "the node has stopped before the change was on all nodes: see 'weir history'");
+        }
+    }
+
+    private Result result(Agreement.Outcome outcome, Desired before, Request request, boolean isDryRun) {
+        Header revision = outcome.revision();
+        if (!outcome.failures().isEmpty() && !revision.origin().author().equals(AUTOMATIC)) {
+            view.history()
+                    .get(revision.parent())
+                    .filter(parent -> !parent.content().equals(revision.content()))
+                    .ifPresent(parent -> revert(revision, parent, String.join("; ", outcome.failures())));
+        }
+        String nodes = Plural.of(
+                outcome.nodes() - outcome.silent().size() - outcome.failures().size(), "node");
+        String message = isDryRun
+                ? nodes + " can run it"
+                : "revision " + revision.number() + " is in force on " + nodes
+                        + outcome.silent().stream()
+                                .map(peer -> "; " + peer + " has not answered")
+                                .collect(Collectors.joining())
+                        + outcome.failures().stream()
+                                .map(failure -> "; it has failed on " + failure)
+                                .collect(Collectors.joining())
+                        + (revision.confirmSeconds() > 0
+                                ? "; it takes itself back in " + revision.confirmSeconds()
+                                        + " s unless 'weir confirm' follows"
+                                : "");
+        if (!outcome.failures().isEmpty()) {
+            throw refused(message);
+        }
+        return new Result(
+                message,
+                revision.parent(),
+                Changes.between(before, request.desired()),
+                Effects.between(before, request.desired(), outcome.stranded()),
+                true);
+    }
+
+    /** Restores the parent on all nodes, and throws. A parent that was unconfirmed gets its timer again. */
+    private void revert(Header failed, Header parent, String failures) {
+        try {
+            Author.as(AUTOMATIC, () -> rollback(Optional.of(parent.id()), false, parent.confirmSeconds()));
+        } catch (RefusedException failure) {
+            throw refused("revision " + failed.number() + " has failed on " + failures
+                    + ", and reverting it has failed too: " + failure.getMessage());
+        }
+        throw refused("revision " + failed.number() + " was reverted, because it failed on " + failures);
+    }
+
+    /** @throws io.weir.config.ConfigException if this node's file of a list has errors */
+    public synchronized ListUpdate readLists() {
+        return runner.readLists(self);
+    }
+
+    /** Combines the node's own settings, the running revision and the changed lists. */
+    public synchronized Desired completed(Desired own, ListUpdate lists) {
+        return lists.changed().isEmpty()
+                ? runner.completed(own)
+                : runner.read(texts.withLists(lists.changed()), "the running revision", own.settings());
+    }
+
+    /** Creates a revision with the changed lists. */
+    public Result replaceLists(ListUpdate lists) {
+        return propose(false, () -> {
+            requireChangeable();
+            String text = texts.withLists(lists.changed());
+            return new Request(text, runner.read(text, "the running revision"), lists.summary(), 0, Purpose.CHANGE);
+        });
+    }
+
+    /** The error that keeps a revision from being stored, if any. */
+    public Optional<String> storageError() {
+        return runner.storageError();
+    }
+
+    /** Takes only the node's own settings from a configuration. */
+    public synchronized void replaceOwn(Desired own) {
+        runner.runWith(own);
+    }
+
+    /** Why this node leaves the VIPs to others. */
+    public Optional<String> yields() {
+        Agreement.View seen = view;
+        return seen.running().isEmpty()
+                ? Optional.of("this node has no revision yet: it waits for a peer, or for 'weir apply'")
+                : seen.refusal()
+                        .filter(_ -> seen.hasFitPeer())
+                        .map(refusal -> "a peer runs what this node cannot, " + refusal.text());
+    }
+
+    private static RefusedException refused(String why) {
+        return new RefusedException(Reason.NOT_NOW, why);
+    }
+
+    @Override
+    public void close() {
+        thread.close();
+    }
+}

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.peers;
+
+import io.weir.cluster.revision.Revision;
+import io.weir.config.ConfigError;
+import io.weir.config.ConfigException;
+import io.weir.config.SharedText;
+import io.weir.config.StoredList;
+import io.weir.model.Desired;
+import io.weir.model.Prefixes;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Makes the text of a new revision, with the content of each list of clients that it uses. A list keeps its content unless the request supplies new content.
+ *
+ * @param self the name of this node
+ */
+record RevisionTexts(RevisionRunner runner, String self) {
+
+    /** A text and the configuration that it results in. */
+    record Made(String text, Desired desired) {}
+
+    /**
+     * Completes a text that an operator wrote. A list's file is read only if neither the text nor the head stores the list.
+     *
+     * @throws ConfigException with all errors
+     */
+    Made written(String text, String name, Optional<Revision> head) {
+        Map<Path, StoredList> lists = StoredList.in(head.map(Revision::text).orElse(""), name);
+        StoredList.in(text, name).forEach((file, list) -> {
+            requireIntact(list, name);
+            lists.merge(file, list, (present, given) -> present.checksum() == given.checksum() ? present : given);
+        });
+        Desired desired = runner.read(StoredList.attach(text, lists.values()), name);
+        return new Made(StoredList.attach(SharedText.of(StoredList.strip(text)), used(desired, lists)), desired);
+    }
+
+    /** Nodes do not decode a list that has the same checksum as the active list, so damage would show only at their next start. */
+    private static void requireIntact(StoredList list, String name) {
+        try {
+            var _ = list.prefixes();
+        } catch (IllegalArgumentException damaged) {
+            throw new ConfigException(name, List.of(new ConfigError("", 0, String.valueOf(damaged.getMessage()))));
+        }
+    }
+
+    /** Edits the running text so that it yields the given configuration. */
+    Made changed(Desired after) {
+        String text = running();
+        List<StoredList> lists = used(after, StoredList.in(text, ""));
+        String patched = SharedText.changed(
+                StoredList.strip(text),
+                runner.present(),
+                after,
+                candidate -> runner.read(StoredList.attach(candidate, lists), ""));
+        return new Made(StoredList.attach(patched, lists), after);
+    }
+
+    /** The running text with new content for the given lists. */
+    String withLists(Map<Path, Prefixes> changed) {
+        Map<Path, Prefixes> lists = StoredList.usedBy(runner.present());
+        lists.replaceAll(changed::getOrDefault);
+        return StoredList.attach(running(), lines(lists.values(), StoredList.in(running(), "")));
+    }
+
+    private String running() {
+        return runner.running().map(Revision::text).orElse("{:proxies []}\n");
+    }
+
+    private List<StoredList> used(Desired desired, Map<Path, StoredList> stored) {
+        return lines(StoredList.usedBy(desired).values(), stored);
+    }
+
+    private List<StoredList> lines(Collection<Prefixes> lists, Map<Path, StoredList> stored) {
+        Collection<Prefixes> inForce = StoredList.usedBy(runner.present()).values();
+        return lists.stream()
+                .map(list -> list.file()
+                        .map(stored::get)
+                        .filter(line -> line.checksum() == list.checksum())
+                        .orElseGet(() -> inForce.contains(list)
+                                ? StoredList.of(list)
+                                : StoredList.of(list, self, System.currentTimeMillis())))
+                .toList();
+    }
+}

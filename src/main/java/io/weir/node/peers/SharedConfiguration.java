@@ -1,0 +1,209 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.peers;
+
+import io.weir.cluster.Membership;
+import io.weir.cluster.NodeNames;
+import io.weir.cluster.link.PeerAddress;
+import io.weir.cluster.revision.Agreement;
+import io.weir.cluster.revision.ConfigFrame;
+import io.weir.config.ConfigFile;
+import io.weir.config.SharedText;
+import io.weir.config.keys.PrefixFiles;
+import io.weir.engine.RefusedException;
+import io.weir.model.Change;
+import io.weir.model.Cluster;
+import io.weir.model.Desired;
+import io.weir.model.NodeId;
+import io.weir.model.Outage;
+import io.weir.model.Outage.Kind;
+import io.weir.model.Settings;
+import io.weir.node.operations.EngineOperations;
+import io.weir.stats.DataPathCounts;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Connects the revisions and the comparison of configurations to a node and its peers. */
+public final class SharedConfiguration implements AutoCloseable {
+
+    /** Where {@code weir setup} writes it. */
+    private static final Path KEYRING = Path.of("/etc/weir/keyring");
+
+    private final Optional<ClusterService> cluster;
+    private final Optional<Membership> membership;
+    private final EngineOperations engine;
+    private final Optional<Comparison> comparison;
+    private final Optional<RevisionService> revisions;
+
+    /**
+     * Call this when the first configuration is in force, and before the node joins its cluster.
+     *
+     * @param own the node's file
+     * @param engine makes changes on this node alone
+     */
+    public SharedConfiguration(
+            Desired own,
+            Optional<StoredRevisions> start,
+            Optional<ClusterService> cluster,
+            EngineOperations engine,
+            UnaryOperator<Set<String>> unresolved,
+            DataPathCounts counts) {
+        start.ifPresent(stored -> stored.keep(own));
+        this.cluster = cluster;
+        this.membership = cluster.map(ClusterService::membership);
+        this.engine = engine;
+        this.comparison = membership.map(members -> new Comparison(
+                members.configs(), () -> engine.status().desired().orElseThrow()));
+        String self = membership
+                .map(members -> members.nameOf(members.self()))
+                .or(NodeNames::ofThisHost)
+                .orElse("");
+        this.revisions = start.map(stored ->
+                new RevisionService(stored, new RevisionRunner(stored, engine, unresolved, counts), new Peers(), self));
+        membership.ifPresent(members -> members.configs().onFrame(this::received));
+        revisions.ifPresent(service -> cluster.ifPresent(peers -> peers.awaitRevisions(() -> unfetched(service))));
+    }
+
+    private void received(NodeId from, byte[] bytes) {
+        ConfigFrame.read(bytes).ifPresent(frame -> {
+            if (frame instanceof ConfigFrame.Forget(NodeId dead)) {
+                membership.ifPresent(members -> members.forget(dead));
+            }
+            comparison.ifPresent(present -> present.received(from, frame));
+            revisions.ifPresent(present -> present.received(from, frame));
+        });
+    }
+
+    private Optional<String> unfetched(RevisionService service) {
+        Agreement.View view = service.view();
+        return view.peers().containsAll(new Peers().living())
+                ? view.behind()
+                : Optional.of("the revisions of a peer are not known yet");
+    }
+
+    private final class Peers implements Agreement.Peers {
+
+        @Override
+        public Set<NodeId> living() {
+            return membership.stream()
+                    .flatMap(members -> members.configs().peers().stream())
+                    .filter(peer -> !comparison.orElseThrow().lacksRevisions(peer))
+                    .collect(Collectors.toSet());
+        }
+
+        @Override
+        public boolean send(NodeId peer, ConfigFrame frame) {
+            return membership.orElseThrow().configs().send(peer, frame.bytes());
+        }
+
+        @Override
+        public String nameOf(NodeId peer) {
+            return membership.orElseThrow().nameOf(peer);
+        }
+
+        @Override
+        public boolean isSelfOut() {
+            return cluster.filter(ClusterService::isOut).isPresent();
+        }
+    }
+
+    /** Empty without {@code :revisions true}. */
+    public Optional<RevisionService> revisions() {
+        return revisions;
+    }
+
+    /** From this node to each living peer, by its name. Empty for a peer that does not tell. */
+    public Map<String, Optional<List<Change>>> differences() {
+        Map<String, Optional<List<Change>>> found = new TreeMap<>();
+        membership.ifPresent(members -> members.present().stream()
+                .filter(peer -> !peer.equals(members.self()))
+                .forEach(peer ->
+                        found.put(members.nameOf(peer), comparison.orElseThrow().difference(peer))));
+        return found;
+    }
+
+    /** What is wrong at present, of one kind. */
+    public List<Outage> outages(Kind kind) {
+        Stream<Agreement.View> view = revisions.stream().map(RevisionService::view);
+        return (switch (kind) {
+                    case CONFIG_DIFFERS ->
+                        comparison.stream()
+                                .flatMap(Comparison::differing)
+                                .map(
+                                        peer -> new Outage(
+                                                kind,
+                                                peer.name(),
+                                                membership.orElseThrow().nameOf(peer)
+                                                        + " serves something else than this node, so a failover would change the service: 'weir cluster diff' says where"));
+                    case REVISION_REFUSED ->
+                        view.flatMap(seen -> seen.refusal().stream())
+                                .map(refusal -> new Outage(
+                                        kind,
+                                        "",
+                                        "this node goes on with an earlier revision, because it cannot take "
+                                                + refusal.text()));
+                    case REVISION_FORK ->
+                        view.filter(seen -> !seen.isCatchingUp())
+                                .map(seen -> seen.history().lost())
+                                .filter(lost -> !lost.isEmpty())
+                                .map(lost -> new Outage(
+                                        kind,
+                                        "",
+                                        "nodes were changed while they were apart, and what "
+                                                + lost.getFirst().origin().node() + " had is not in force ("
+                                                + lost.getFirst().id()
+                                                + "): see 'weir history', then 'weir confirm' or 'weir rollback'"));
+                    case REVISION_UNCONFIRMED ->
+                        view.filter(seen ->
+                                        !seen.isCatchingUp() && seen.deadline().isPresent())
+                                .flatMap(_ -> revisions.flatMap(RevisionService::secondsLeft).stream())
+                                .map(seconds -> new Outage(
+                                        kind,
+                                        "",
+                                        "the newest revision takes itself back in " + seconds
+                                                + " s, unless 'weir confirm' follows"));
+                    default -> Stream.<Outage>empty();
+                })
+                .toList();
+    }
+
+    /**
+     * Offers the keyring and the node's file to one new node, and returns the options of {@code weir setup} that fetch them.
+     *
+     * @throws RefusedException if this node has no keys to give
+     */
+    public String invite(Path file) {
+        Settings settings = engine.status().settings().orElseThrow();
+        Path keyring = settings.control()
+                .cluster()
+                .keyringFile()
+                .filter(_ -> membership.isPresent())
+                .orElseThrow(() -> new RefusedException(
+                        RefusedException.Reason.NOT_NOW,
+                        "only a node with a :cluster and a :keyring-file can invite another"));
+        PeerAddress self = membership.orElseThrow().address();
+        String text = ConfigFile.text(file);
+        String welcome = ConfigFile.text(keyring) + "\0"
+                + SharedText.forPeer(
+                        text,
+                        PrefixFiles.unread(() -> ConfigFile.parse(text, file.toString()))
+                                .settings(),
+                        new Cluster.Seed(self.host(), self.port()),
+                        KEYRING);
+        return "--join " + (self.port() == Cluster.DEFAULT.bindPort() ? self.host() : "'" + self + "'") + " --token "
+                + membership.orElseThrow().configs().invite(welcome.getBytes(StandardCharsets.UTF_8));
+    }
+
+    @Override
+    public void close() {
+        revisions.ifPresent(RevisionService::close);
+        comparison.ifPresent(Comparison::close);
+    }
+}

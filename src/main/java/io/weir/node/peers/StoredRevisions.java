@@ -1,0 +1,234 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.peers;
+
+import io.weir.cluster.NodeNames;
+import io.weir.cluster.revision.Author;
+import io.weir.cluster.revision.Revision;
+import io.weir.cluster.revision.Revision.Header;
+import io.weir.cluster.revision.Revision.Origin;
+import io.weir.cluster.revision.RevisionFiles;
+import io.weir.cluster.revision.RunRecord;
+import io.weir.config.ConfigException;
+import io.weir.config.ConfigFile;
+import io.weir.config.SharedText;
+import io.weir.config.StoredList;
+import io.weir.config.keys.PrefixFiles;
+import io.weir.linux.files.OwnFiles;
+import io.weir.model.Desired;
+import io.weir.model.Prefixes;
+import io.weir.model.Proxy;
+import io.weir.model.Settings;
+import io.weir.node.host.PinLock;
+import io.weir.node.host.PinOwnership;
+import io.weir.node.host.StateDirectory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What a node with revisions starts with.
+ *
+ * @param lists the directory of the node's file
+ * @param revision empty if neither the disk nor the file has proxies
+ * @param optionalHosts host names that may be unresolved at this start, because a rollback has restored them
+ */
+public record StoredRevisions(
+        RevisionFiles files,
+        Optional<Path> lists,
+        Optional<Revision> revision,
+        Desired desired,
+        Set<String> optionalHosts) {
+
+    private static final Logger LOG = LoggerFactory.getLogger(StoredRevisions.class);
+
+    private static Path directory(Path pinPath) {
+        return StateDirectory.file("revisions", pinPath);
+    }
+
+    private static RunRecord record(Path pinPath) {
+        return new RunRecord(
+                StateDirectory.file("running", pinPath),
+                PinLock.directory().resolve("running-%08x".formatted(PinLock.position(pinPath))),
+                !PinOwnership.isEmpty(pinPath));
+    }
+
+    /** Removes the copy of the running revision, which belongs to one pinned data path of a node with revisions. */
+    public static void removeCopy(Path pinPath) {
+        try {
+            OwnFiles.remove(record(pinPath).runtimeCopy());
+        } catch (IOException failure) {
+            LOG.warn("cannot remove the copy of the running revision: {}", failure.getMessage());
+        }
+    }
+
+    /** Whether the node has had a revision, so that the proxies of its file have no effect. */
+    public static boolean exist(Path pinPath) {
+        return Files.isDirectory(directory(pinPath)) || !record(pinPath).files().isEmpty();
+    }
+
+    /**
+     * Finds the revision that this node starts with. If it has never had one, the file's proxies become the first revision. Nothing is written.
+     *
+     * @throws ConfigException if it cannot run that revision
+     * @throws IllegalStateException if that revision is lost or cannot be read
+     */
+    public static StoredRevisions of(Desired own, Optional<Path> file) {
+        Path pinPath = own.settings().pinPath();
+        return of(own, file, directory(pinPath), record(pinPath), KeptLists.of(pinPath));
+    }
+
+    static StoredRevisions of(Desired own, Optional<Path> file, Path directory, RunRecord record, KeptLists kept) {
+        Optional<Path> lists =
+                file.map(path -> path.toAbsolutePath().normalize().getParent());
+        try {
+            RevisionFiles files = new RevisionFiles(directory, record);
+            List<Header> candidates = files.candidates(System.currentTimeMillis());
+            requireNoLoss(files, candidates.stream().findFirst(), directory, record);
+            List<ConfigException> refusals = new ArrayList<>();
+            for (Header header : candidates) {
+                try {
+                    Revision revision = files.read(header);
+                    Desired desired = read(revision, own.settings(), lists, kept.read());
+                    return new StoredRevisions(
+                            files, lists, Optional.of(revision), desired, optionalHosts(files, header, desired));
+                } catch (ConfigException unusable) {
+                    refusals.add(unusable);
+                }
+            }
+            if (!refusals.isEmpty()) {
+                throw refusals.getFirst();
+            }
+            Optional<Revision> first =
+                    Optional.of(own).filter(_ -> !own.proxies().isEmpty()).map(_ -> first(own, file));
+            Desired desired = first.map(revision -> read(revision, own.settings(), lists, Map.of()))
+                    .orElse(own);
+            // Nodes with equal files must make equal first revisions, so the lists name no node.
+            List<StoredList> stored = StoredList.usedBy(desired).values().stream()
+                    .map(StoredList::of)
+                    .toList();
+            first = first.map(plain -> Revision.of(
+                    Optional.empty(), plain.header().origin(), 0, List.of(), StoredList.attach(plain.text(), stored)));
+            first.ifPresent(RevisionRunner::requireSendable);
+            return new StoredRevisions(files, lists, first, desired, Set.of());
+        } catch (IOException unreadable) {
+            throw new IllegalStateException(
+                    "cannot read the revisions in " + directory + " (" + unreadable.getMessage()
+                            + "): run it as root or as the node's user",
+                    unreadable);
+        }
+    }
+
+    /**
+     * Refuses to start with a revision older than the last one that ran. Without a run record, any damaged file may be that revision,
+     * and a damaged record still shows that the node has had one.
+     */
+    private static void requireNoLoss(RevisionFiles files, Optional<Header> start, Path directory, RunRecord record) {
+        int number = start.map(Header::number).orElse(0);
+        List<Path> damaged = files.unreadableAfter(number);
+        Optional<RunRecord.Entry> lost = files.last()
+                .filter(last -> last.number() >= number
+                        && files.history().get(last.id()).isEmpty());
+        if (start.isEmpty()
+                && files.last().isEmpty()
+                && damaged.isEmpty()
+                && !record.files().isEmpty()) {
+            throw new IllegalStateException("this node does not start with an older configuration than it had, and "
+                    + directory
+                    + " has no revision: copy that directory from a peer or a backup. To start with the node's"
+                    + " file and fetch the rest from the peers, remove "
+                    + record.files().stream().map(Path::toString).collect(Collectors.joining(" ")));
+        }
+        if (lost.isEmpty() && (files.last().isPresent() || damaged.isEmpty())) {
+            return;
+        }
+        Path needed = lost.map(last -> directory.resolve(last.id())).orElseGet(damaged::getLast);
+        throw new IllegalStateException(
+                "this node does not start with an older configuration than it had, and " + needed
+                        + (Files.exists(needed) ? " is damaged or of a later version" : " is missing")
+                        + ": copy that file from a peer or a backup. To start with "
+                        + (number > 0 ? "revision " + number : "the node's file")
+                        + " and fetch the rest from the peers, remove "
+                        + Stream.concat(damaged.stream(), record.files().stream())
+                                .map(Path::toString)
+                                .collect(Collectors.joining(" ")));
+    }
+
+    private static Set<String> optionalHosts(RevisionFiles files, Header start, Desired desired) {
+        boolean isRollback = files.history()
+                .head()
+                .filter(head -> files.isOverdue(head, System.currentTimeMillis())
+                        ? head.parent().equals(start.id())
+                        : head.equals(start) && files.history().isRollback(head))
+                .filter(_ -> !files.lastRun().equals(Optional.of(start.id())))
+                .isPresent();
+        return isRollback
+                ? desired.proxies().stream().flatMap(Proxy::hosts).collect(Collectors.toSet())
+                : files.last().map(RunRecord.Entry::unresolved).orElse(Set.of());
+    }
+
+    private static Revision first(Desired own, Optional<Path> file) {
+        String text = file.filter(Files::isRegularFile)
+                .map(ConfigFile::text)
+                .map(SharedText::of)
+                .orElseGet(() -> SharedText.of(own));
+        Origin origin = new Origin(
+                file.map(Path::toString).orElseGet(Author::present),
+                NodeNames.ofThisHost().orElse(""),
+                System.currentTimeMillis(),
+                "the first start");
+        return Revision.of(Optional.empty(), origin, 0, List.of(), text);
+    }
+
+    /** @param known lists that need not be read or decoded again, by file */
+    static Desired read(Revision revision, Settings own, Optional<Path> lists, Map<Path, Prefixes> known) {
+        return SharedText.read(revision.text(), "revision " + revision.header().number(), own, lists, known)
+                .runnable();
+    }
+
+    /** Warnings about files of lists that differ from what the revision stores. */
+    public List<String> listWarnings() {
+        List<String> warnings = new ArrayList<>();
+        StoredList.usedBy(desired).forEach((file, stored) -> {
+            try {
+                if (SharedText.mayRead(file.toString(), lists)
+                        && Files.exists(file)
+                        && !PrefixFiles.read(file).equals(stored)) {
+                    warnings.add(file + " differs from the stored list, which a start uses: 'weir reload' reads it");
+                }
+            } catch (IllegalArgumentException wrong) {
+                warnings.add(
+                        wrong.getMessage() + "; 'weir reload' refuses such a file, and a start uses the stored list");
+            }
+        });
+        return warnings;
+    }
+
+    /** Stores a first revision. That waits until the node runs it, so that a file with which it cannot start can be corrected. */
+    void keep(Desired own) {
+        try {
+            if (revision.isPresent() && files.list().isEmpty()) {
+                files.stage(revision.get());
+                files.add(revision.get());
+                LOG.info("this node has no stored revisions, so the proxies of its file become revision 1");
+            } else if (!own.proxies().isEmpty() && !SharedText.isSame(own, desired)) {
+                LOG.info(
+                        "the proxies and common settings of the node's file are not used: revision {} has others, see 'weir history'",
+                        revision.orElseThrow().header().number());
+            }
+        } catch (IOException full) {
+            throw new IllegalStateException(
+                    "cannot store the first revision (" + full.getMessage()
+                            + "): let this user write to its state directory",
+                    full);
+        }
+    }
+}

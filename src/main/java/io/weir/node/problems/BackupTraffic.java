@@ -1,0 +1,127 @@
+package io.weir.node.problems;
+
+import io.weir.engine.Snapshot;
+import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.model.IpAddress;
+import io.weir.model.Outage;
+import io.weir.model.Outage.Kind;
+import io.weir.node.host.HostAddresses;
+import io.weir.policy.VipRole;
+import io.weir.stats.DataPathCounts;
+import io.weir.stats.DataPathCounts.Connections;
+import io.weir.stats.DataPathCounts.Place;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * Finds traffic of a VIP that passes this node although another one has the VIP. After two masters, neighbours may keep
+ * the MAC address of the one that gave way. All looks well then, until this node is switched off.
+ */
+public final class BackupTraffic {
+
+    /** Packets are still under way after a failover, and keepalived's announcements take a moment. */
+    private static final long SETTLING_MS = 3_000;
+
+    /** Traffic has pauses. The outage ends after so long without any. */
+    private static final long QUIET_MS = 10_000;
+
+    private final DataPathCounts counts;
+
+    /** When each VIP had traffic last. */
+    private final Map<IpAddress, Long> lastTraffic = new TreeMap<>();
+
+    private Map<Place, Long> opened = Map.of();
+    private Map<Integer, Long> packets = Map.of();
+    private Set<Integer> watched = Set.of();
+
+    public BackupTraffic(DataPathCounts counts) {
+        this.counts = counts;
+    }
+
+    /**
+     * @param roles by VRRP instance
+     * @param now milliseconds since 1970, as in the roles
+     */
+    public List<Outage> find(Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host, long now) {
+        boolean hasSettled = roles.values().stream().allMatch(role -> Math.abs(now - role.since()) >= SETTLING_MS);
+        Map<Integer, IpAddress> foreign = hasSettled ? foreignVips(snapshot, roles, host) : Map.of();
+        if (!foreign.isEmpty()) {
+            busy(foreign).forEach(vip -> lastTraffic.put(vip, now));
+        }
+        watched = foreign.keySet();
+        lastTraffic.keySet().retainAll(new HashSet<>(foreign.values()));
+        lastTraffic.values().removeIf(last -> Math.abs(now - last) >= QUIET_MS);
+        return lastTraffic.keySet().stream()
+                .map(vip -> new Outage(
+                        Kind.TRAFFIC_ON_BACKUP,
+                        vip.toString(),
+                        "this backup carries traffic of the VIP " + vip + ", which would stop with it: neighbours have"
+                                + " kept its MAC address; set garp_master_refresh in keepalived's file on each node"))
+                .toList();
+    }
+
+    /**
+     * The VIPs of other nodes, by the number of the proxy. Routers lead a routed VIP to an address that moves, so it is
+     * this node's as long as the node is master of any instance.
+     */
+    private static Map<Integer, IpAddress> foreignVips(
+            Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host) {
+        long masters =
+                roles.values().stream().filter(VipRole.Master.class::isInstance).count();
+        Map<Integer, IpAddress> foreign = new HashMap<>();
+        if (masters < roles.size()) {
+            for (ProxyStatus status : snapshot.proxies()) {
+                status.proxy()
+                        .listen()
+                        .address()
+                        .filter(vip ->
+                                status.proxy().listen().addresses().stream().noneMatch(host::has)
+                                        && (masters == 0 || host.isOnLink(vip)))
+                        .ifPresent(vip -> foreign.put(status.number(), vip));
+            }
+        }
+        return foreign;
+    }
+
+    /**
+     * The VIPs with new connections or packets since the last look. Packets are counted by target, so they tell nothing
+     * if the target also has connections of a proxy that is rightly served here.
+     */
+    private Set<IpAddress> busy(Map<Integer, IpAddress> foreign) {
+        Map<Place, Connections> connections = counts.connections();
+        Set<Integer> targets = new HashSet<>();
+        Set<Integer> shared = new HashSet<>();
+        connections.forEach((place, count) -> {
+            if (foreign.containsKey(place.proxy()) && count.active() > 0) {
+                targets.add(place.target());
+            } else if (count.active() > 0 || count.opened() > opened.getOrDefault(place, 0L)) {
+                shared.add(place.target());
+            }
+        });
+        targets.removeAll(shared);
+        Map<Integer, Long> packetsNow = new HashMap<>();
+        counts.targets(targets)
+                .forEach((target, traffic) -> packetsNow.put(
+                        target, traffic.forward().packets() + traffic.reverse().packets()));
+        Map<Place, Long> openedNow = new HashMap<>();
+        Set<IpAddress> busy = new HashSet<>();
+        connections.forEach((place, count) -> {
+            openedNow.put(place, count.opened());
+            IpAddress vip = foreign.get(place.proxy());
+            boolean hasNew = count.opened() > opened.getOrDefault(place, 0L);
+            boolean hasPackets = count.active() > 0
+                    && packetsNow.getOrDefault(place.target(), 0L)
+                            > packets.getOrDefault(place.target(), Long.MAX_VALUE);
+            if (vip != null && watched.contains(place.proxy()) && (hasNew || hasPackets)) {
+                busy.add(vip);
+            }
+        });
+        opened = openedNow;
+        packets = packetsNow;
+        return busy;
+    }
+}

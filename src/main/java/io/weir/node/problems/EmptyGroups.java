@@ -1,0 +1,69 @@
+package io.weir.node.problems;
+
+import io.weir.engine.Snapshot;
+import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.engine.Snapshot.TargetStatus;
+import io.weir.model.IpAddress;
+import io.weir.model.Outage;
+import io.weir.model.ProxyTarget;
+import io.weir.policy.Weights.Reason;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Finds the groups that have no usable target left. A proxy has one outage for all of its groups, of which it may have thousands. */
+public final class EmptyGroups {
+
+    private EmptyGroups() {}
+
+    /** @param localFaults the targets to which this host has no route or link */
+    public static List<Outage> find(Snapshot snapshot, Set<ProxyTarget> localFaults) {
+        return snapshot.proxies().stream()
+                .filter(proxy -> proxy.groups().anyMatch(group -> hasNoneLeft(proxy, group)))
+                .map(proxy -> outage(proxy, localFaults))
+                .toList();
+    }
+
+    /** A host name may bring targets of a family for which the proxy has no clients. */
+    private static boolean hasNoneLeft(ProxyStatus proxy, List<TargetStatus> group) {
+        List<IpAddress> vips = proxy.proxy().listen().addresses();
+        return group.stream()
+                .filter(target -> vips.isEmpty()
+                        || target.endpoint().stream()
+                                .allMatch(endpoint -> vips.stream()
+                                        .anyMatch(vip -> vip.family()
+                                                == endpoint.address().family())))
+                .map(TargetStatus::reason)
+                .anyMatch(reason ->
+                        reason instanceof Reason.AllFailed || (reason instanceof Reason.Excluded out && out.isLast()));
+    }
+
+    private static Outage outage(ProxyStatus proxy, Set<ProxyTarget> localFaults) {
+        String name = proxy.proxy().name();
+        Map<String, List<TargetStatus>> groups = new LinkedHashMap<>();
+        groups.put(name, proxy.targets());
+        proxy.routes()
+                .forEach(route ->
+                        groups.put(name + " from " + route.route().source().text(), route.targets()));
+        proxy.sniRoutes()
+                .forEach(route -> groups.put(name + " for " + route.route().hostname(), route.targets()));
+        groups.values().removeIf(group -> !hasNoneLeft(proxy, group));
+        Map.Entry<String, List<TargetStatus>> first =
+                groups.entrySet().iterator().next();
+        String where =
+                first.getKey() + (groups.size() > 1 ? " (and " + (groups.size() - 1) + " more of its groups)" : "");
+        boolean isCutOff = first.getValue().stream()
+                .allMatch(target -> target.endpoint()
+                        .filter(endpoint -> localFaults.contains(new ProxyTarget(name, endpoint)))
+                        .isPresent());
+        return new Outage(
+                Outage.Kind.NO_TARGET,
+                name,
+                isCutOff
+                        ? "this host has no route or link to any target of " + where
+                                + ": see 'ip route' and 'ip link' here"
+                        : "every target of " + where + " has failed or is taken out: 'weir health " + name
+                                + "' says why");
+    }
+}

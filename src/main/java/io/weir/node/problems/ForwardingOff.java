@@ -1,0 +1,62 @@
+package io.weir.node.problems;
+
+import io.weir.engine.Snapshot;
+import io.weir.engine.Snapshot.HookStatus;
+import io.weir.engine.Snapshot.Purpose;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import io.weir.model.IpAddress.Family;
+import io.weir.model.Mode;
+import io.weir.model.Outage;
+import io.weir.model.ProxyOption;
+import io.weir.node.host.Forwarding;
+import io.weir.node.host.HostAddresses;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Finds forwarding that is switched off where the proxies need it. Targets on this host need none, and neither do the modes other than NAT. */
+public final class ForwardingOff {
+
+    private volatile Optional<String> standstill = Optional.empty();
+
+    public List<Outage> find(Snapshot snapshot, Forwarding forwarding, HostAddresses host) {
+        long others = snapshot.proxies().stream()
+                .filter(status -> status.proxy().option(ProxyOption.MODE) != Mode.NAT)
+                .count();
+        List<IpAddress> targets = others == snapshot.proxies().size()
+                ? List.of()
+                : snapshot.targets().values().stream().map(Endpoint::address).toList();
+        Set<Family> families = targets.stream()
+                .filter(address -> !host.has(address))
+                .map(IpAddress::family)
+                .collect(Collectors.toSet());
+        List<String> listening = attached(snapshot, Purpose.LISTEN);
+        List<String> replying = attached(snapshot, Purpose.REPLY);
+        List<Outage> outages = forwarding.outages(
+                Stream.concat(listening.stream(), replying.stream()).toList(), families);
+        boolean stopsAll = others == 0
+                && targets.stream().noneMatch(host::has)
+                && families.stream()
+                        .allMatch(family -> listening.stream().allMatch(name -> forwarding.isOff(name, family)));
+        standstill = outages.stream().filter(_ -> stopsAll).map(Outage::text).findFirst();
+        return outages;
+    }
+
+    /**
+     * Why no client can be served, as of the last look. Only then does the node give the VIPs up: whatever changed the
+     * setting may do the same on the peer, and a pair that serves a part is better than one without a master.
+     */
+    public Optional<String> standstill() {
+        return standstill;
+    }
+
+    private static List<String> attached(Snapshot snapshot, Purpose purpose) {
+        return snapshot.hooks().stream()
+                .filter(hook -> hook.attached().isPresent() && hook.purposes().contains(purpose))
+                .map(HookStatus::interfaceName)
+                .toList();
+    }
+}

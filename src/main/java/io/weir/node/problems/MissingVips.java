@@ -1,0 +1,160 @@
+package io.weir.node.problems;
+
+import io.weir.engine.Snapshot;
+import io.weir.model.IpAddress;
+import io.weir.model.Outage;
+import io.weir.model.Outage.Kind;
+import io.weir.model.Proxy;
+import io.weir.model.Settings;
+import io.weir.node.host.HostAddresses;
+import io.weir.node.host.HostListeners;
+import io.weir.node.host.UnansweredAddresses;
+import io.weir.node.problems.VipHoldings.Holding;
+import io.weir.policy.VipRole;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+
+/**
+ * Finds the VIPs that this host should have and does not. The data path needs no address, but neighbours ask for the MAC
+ * address of one. A VIP that routers lead here needs none, and that of a backup is rightly elsewhere.
+ *
+ * <pre>
+ * the host            had the VIP in its present role   never had it, and is in its network   else
+ * is alone or master  lost; not ready                   missing                               routed
+ * knows no role       missing if no host answers for it missing if no host answers for it     routed
+ * is anything else    elsewhere                         elsewhere                             elsewhere
+ * </pre>
+ */
+public final class MissingVips {
+
+    private final BooleanSupplier speaksVrrp;
+    private final BiFunction<Set<IpAddress>, HostAddresses, Set<IpAddress>> unanswered;
+    private final VipHoldings stored;
+    private final Map<IpAddress, Holding> held;
+
+    /** Stays set, because keepalived takes its addresses away when it stops. */
+    private boolean hasSpokenVrrp;
+
+    private boolean areRolesStale;
+
+    /**
+     * @param speaksVrrp whether a VRRP daemon runs on this host
+     * @param unanswered those of some addresses for which no neighbour answers
+     */
+    public MissingVips(
+            BooleanSupplier speaksVrrp,
+            BiFunction<Set<IpAddress>, HostAddresses, Set<IpAddress>> unanswered,
+            VipHoldings stored) {
+        this.speaksVrrp = speaksVrrp;
+        this.unanswered = unanswered;
+        this.stored = stored;
+        this.held = new TreeMap<>(stored.read());
+    }
+
+    /** @param reported the roles by VRRP instance */
+    public List<Outage> find(Snapshot snapshot, Map<String, VipRole> reported, HostAddresses host) {
+        if (reported.isEmpty()
+                && snapshot.settings()
+                        .filter(settings -> settings.bgp().enabled())
+                        .isPresent()) {
+            return List.of(); // routers lead all of them here
+        }
+        boolean speaks = speaksVrrp.getAsBoolean();
+        hasSpokenVrrp |= speaks;
+        areRolesStale = hasSpokenVrrp
+                && !speaks
+                && reported.values().stream()
+                        .anyMatch(role -> role instanceof VipRole.Master || role instanceof VipRole.Backup);
+        Map<String, VipRole> roles = areRolesStale ? Map.of() : reported;
+        Set<String> masters = roles.entrySet().stream()
+                .filter(role -> role.getValue() instanceof VipRole.Master)
+                .map(role -> role.getValue().since() + " " + role.getKey())
+                .collect(Collectors.toSet());
+        boolean isAlone = roles.isEmpty() && isAlone(snapshot.settings().orElse(Settings.DEFAULT));
+        boolean needsAll = isAlone || (!roles.isEmpty() && masters.size() == roles.size());
+        Map<IpAddress, String> vips = vips(snapshot);
+        held.keySet().retainAll(vips.keySet());
+        List<Outage> outages = new ArrayList<>();
+        vips.forEach((vip, listening) -> {
+            if (host.has(vip)) {
+                held.remove(vip);
+                host.answering(vip).ifPresent(name -> held.put(vip, new Holding(name, masters)));
+                return;
+            }
+            Optional<Holding> lost = Optional.ofNullable(held.get(vip))
+                    .filter(last -> isAlone || (!last.masters().isEmpty() && masters.containsAll(last.masters())));
+            if (lost.isPresent()) {
+                outages.add(lost(vip, lost.get().interfaceName(), isAlone));
+            } else if (needsAll && host.isOnLink(vip)) {
+                outages.add(missing(vip, listening, isAlone));
+            }
+        });
+        if (roles.isEmpty() && !isAlone) {
+            unanswered
+                    .apply(vips.keySet(), host)
+                    .forEach(vip ->
+                            outages.add(new Outage(Kind.VIP_MISSING, vip.toString(), UnansweredAddresses.text(vip))));
+        }
+        Map<IpAddress, Holding> lasting = new TreeMap<>(held);
+        lasting.keySet().removeIf(vip -> !host.isOnLink(vip)); // it may be routed by now
+        stored.write(lasting);
+        return outages;
+    }
+
+    /** Whether keepalived was gone at the last look, without having reported that it stops. */
+    public Optional<String> silentEnd() {
+        return Optional.of("keepalived has ended without a report, so the roles are out of date"
+                        + " and this host neither takes nor gives up a VIP: systemctl restart keepalived")
+                .filter(_ -> areRolesStale);
+    }
+
+    /** Whether there is no sign of another host to which the VIPs could move. */
+    private boolean isAlone(Settings settings) {
+        return !hasSpokenVrrp
+                && settings.control().vrrpNotifyFifo().isEmpty()
+                && !settings.control().cluster().enabled();
+    }
+
+    /** Each with an interface of its listener. */
+    private static Map<IpAddress, String> vips(Snapshot snapshot) {
+        Map<IpAddress, String> vips = new TreeMap<>();
+        HostListeners.resolved(snapshot.proxies().stream().map(Snapshot.ProxyStatus::proxy))
+                .map(Proxy::listen)
+                .filter(listen -> !listen.interfaces().isEmpty())
+                .forEach(listen -> listen.address()
+                        .ifPresent(
+                                vip -> vips.putIfAbsent(vip, listen.interfaces().getFirst())));
+        return vips;
+    }
+
+    private static Outage lost(IpAddress vip, String from, boolean isAlone) {
+        return new Outage(
+                Kind.VIP_MISSING,
+                vip.toString(),
+                "the VIP " + vip + " was removed from " + from + ", as systemd-networkd does at its restart: "
+                        + (isAlone ? add(vip, from) : "systemctl restart keepalived"),
+                true);
+    }
+
+    private static Outage missing(IpAddress vip, String listening, boolean isAlone) {
+        return new Outage(
+                Kind.VIP_MISSING,
+                vip.toString(),
+                isAlone
+                        ? "this host lacks the VIP " + vip + ", so its neighbours get no answer for it: "
+                                + add(vip, listening)
+                        : "this host is the master and lacks the VIP " + vip
+                                + ": see that keepalived's virtual_ipaddress has it, then systemctl restart keepalived");
+    }
+
+    private static String add(IpAddress vip, String interfaceName) {
+        return "ip address add " + vip + "/" + vip.family().bits() + " dev " + interfaceName;
+    }
+}

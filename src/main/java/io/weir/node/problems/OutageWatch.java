@@ -1,0 +1,140 @@
+package io.weir.node.problems;
+
+import io.weir.model.LogPause;
+import io.weir.model.Outage;
+import io.weir.model.Outage.Kind;
+import io.weir.model.Outage.Ongoing;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Asks each source once a second what is wrong now. An outage begins when its source has named it for the patience of
+ * its kind, and ends when the source no longer does. Both are logged.
+ */
+public final class OutageWatch implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(OutageWatch.class);
+    private static final Duration INTERVAL = Duration.ofSeconds(1);
+
+    private final LongSupplier clock;
+    private final LogPause failures;
+    private final Map<Kind, Source> sources = new EnumMap<>(Kind.class);
+    private final CountDownLatch closed = new CountDownLatch(1);
+    private final Thread thread =
+            Thread.ofPlatform().name("weir-outages").daemon().unstarted(this::run);
+    private volatile List<Seen> begun = List.of();
+    private Consumer<List<Outage>> listener = _ -> {};
+
+    /** @param seen the last answer, by subject */
+    private record Source(Supplier<List<Outage>> outages, Map<String, Seen> seen) {}
+
+    /** @param first when its source named it first */
+    private record Seen(Outage outage, long first, boolean hasBegun) {}
+
+    /** @param clock nanoseconds */
+    public OutageWatch(LongSupplier clock) {
+        this.clock = clock;
+        this.failures = new LogPause(Duration.ofMinutes(1), clock);
+    }
+
+    /** @param outages all present outages of the kind; must not block, and is called by one thread at a time */
+    public synchronized OutageWatch add(Kind kind, Supplier<List<Outage>> outages) {
+        sources.put(kind, new Source(outages, new LinkedHashMap<>()));
+        return this;
+    }
+
+    /** For a kind of which there can be only one outage. */
+    public OutageWatch addSingle(Kind kind, Supplier<Optional<String>> text) {
+        return add(
+                kind,
+                () -> text.get().map(line -> new Outage(kind, "", line)).stream()
+                        .toList());
+    }
+
+    /** @param consumer gets the present outages after each look */
+    public synchronized void afterLook(Consumer<List<Outage>> consumer) {
+        listener = consumer;
+    }
+
+    public void start() {
+        thread.start();
+    }
+
+    /** The present outages, in the order of their kinds. Never waits. */
+    public List<Ongoing> all() {
+        List<Seen> present = begun;
+        long now = clock.getAsLong();
+        return present.stream()
+                .map(seen -> new Ongoing(seen.outage(), Duration.ofNanos(now - seen.first())))
+                .toList();
+    }
+
+    private void run() {
+        try {
+            do {
+                look();
+            } while (!closed.await(INTERVAL.toMillis(), TimeUnit.MILLISECONDS));
+        } catch (InterruptedException ended) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Asks all sources now. What a failing source said last stays. */
+    public synchronized void look() {
+        List<Seen> present = new ArrayList<>();
+        sources.forEach((kind, source) -> {
+            try {
+                update(source.seen(), source.outages().get());
+            } catch (RuntimeException failed) { // such as too many open files
+                failures.write(more -> LOG.warn("cannot look for {}: {}{}", kind.word(), failed, more));
+            }
+            source.seen().values().stream().filter(Seen::hasBegun).forEach(present::add);
+        });
+        begun = List.copyOf(present);
+        listener.accept(begun.stream().map(Seen::outage).toList());
+    }
+
+    private void update(Map<String, Seen> seen, List<Outage> outages) {
+        long now = clock.getAsLong();
+        Map<String, Seen> before = new LinkedHashMap<>(seen);
+        seen.clear();
+        for (Outage outage : outages) {
+            Seen earlier = before.getOrDefault(outage.subject(), new Seen(outage, now, false));
+            boolean hasBegun = now - earlier.first() >= outage.kind().patience().toNanos();
+            if (hasBegun && !earlier.hasBegun()) {
+                LOG.warn("outage {}: {}", outage.kind().word(), outage.text());
+            }
+            seen.put(outage.subject(), new Seen(outage, earlier.first(), hasBegun));
+        }
+        before.keySet().removeAll(seen.keySet());
+        before.values().stream()
+                .filter(Seen::hasBegun)
+                .forEach(ended -> LOG.info(
+                        "outage {} is over after {} s",
+                        (ended.outage().kind().word() + " " + ended.outage().subject()).strip(),
+                        Duration.ofNanos(now - ended.first()).toSeconds()));
+    }
+
+    /** Waits for the thread, because sources read maps that are closed next. */
+    @Override
+    public void close() {
+        closed.countDown();
+        try {
+            thread.join();
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.problems;
+
+import io.weir.engine.Snapshot;
+import io.weir.stats.DataPathCounts;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/** Finds that new connections are refused for lack of source ports. For one thread. */
+public final class PortShortage {
+
+    /** A client repeats its SYN after some seconds, so a shortage shows only now and then. */
+    private static final long LASTS_MS = 30_000;
+
+    private final DataPathCounts counts;
+    private OptionalLong refused = OptionalLong.empty();
+    private OptionalLong refusedAt = OptionalLong.empty();
+
+    public PortShortage(DataPathCounts counts) {
+        this.counts = counts;
+    }
+
+    /** @param now milliseconds */
+    public Optional<String> find(Snapshot snapshot, long now) {
+        if (snapshot.proxies().stream().noneMatch(status -> status.proxy().translatesSource())) {
+            return Optional.empty();
+        }
+        long count = counts.verdicts().stream()
+                .filter(verdict -> verdict.reason().equals("no_source_port"))
+                .mapToLong(DataPathCounts.Verdict::packets)
+                .sum();
+        if (count > refused.orElse(count)) {
+            refusedAt = OptionalLong.of(now);
+        }
+        refused = OptionalLong.of(count);
+        return refusedAt.isEmpty() || now - refusedAt.getAsLong() > LASTS_MS
+                ? Optional.empty()
+                : Optional.of("new connections are refused for lack of source ports" + fullest(snapshot)
+                        + ": add an address to :source-addresses; each gives a target " + counts.sourcePortsPerAddress()
+                        + " ports");
+    }
+
+    private String fullest(Snapshot snapshot) {
+        return counts.sourcePorts().entrySet().stream()
+                .filter(place -> snapshot.targets().containsKey(place.getKey().target()))
+                .filter(place -> place.getValue() > 0)
+                .max(Map.Entry.comparingByValue())
+                .map(place ->
+                        " (" + snapshot.targets().get(place.getKey().target()) + " uses " + place.getValue() + ")")
+                .orElse("");
+    }
+}

@@ -1,0 +1,64 @@
+package io.weir.node.reload;
+
+import io.weir.admin.ManagedNode;
+import io.weir.admin.Refusal;
+import io.weir.config.ConfigException;
+import io.weir.config.ConfigParts;
+import io.weir.config.FilePaths;
+import io.weir.config.SharedText;
+import io.weir.engine.DataplaneException;
+import io.weir.model.Change;
+import io.weir.model.Settings;
+import io.weir.node.reload.ConfigSource.Wanted;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/** Reloads for callers of the admin API, who wait for the result. */
+public record AdminReload(Reload reload, ConfigSource source) implements ManagedNode.Reload {
+
+    @Override
+    public ManagedNode.Outcome file(boolean dry) {
+        return outcome(source::read, dry, reading -> reload.run("admin API", reading));
+    }
+
+    @Override
+    public ManagedNode.Outcome sent(Object tree, boolean dry) {
+        return outcome(
+                () -> withOwnFiles(Wanted.of(ConfigParts.file(HiddenSecrets.keep(tree, reload.running())))),
+                dry,
+                reading -> reload.runSent("sent to the admin API", reading));
+    }
+
+    /** A caller may change everything but the files that this host reads and writes. */
+    private Wanted withOwnFiles(Wanted wanted) {
+        Settings own = reload.running().settings();
+        Map<String, String> moved = own.revisions()
+                ? SharedText.ownChanges(own, wanted.desired().settings())
+                : FilePaths.moved(reload.running(), wanted.desired());
+        if (!moved.isEmpty()) {
+            throw wanted.file().wrong(moved);
+        }
+        return wanted;
+    }
+
+    private ManagedNode.Outcome outcome(
+            Supplier<Wanted> reading, boolean dry, Function<Supplier<Wanted>, List<Change>> run) {
+        try {
+            List<Change> changes = dry ? reload.preview(reading.get()) : run.apply(reading);
+            return new ManagedNode.Outcome(Reload.summary(changes), changes);
+        } catch (ConfigException refused) {
+            throw FileCodec.refusal(refused);
+        } catch (DataplaneException refused) {
+            throw new Refusal(
+                    503,
+                    "dataplane",
+                    "the kernel refused, what ran before goes on: " + refused.getMessage(),
+                    List.of(),
+                    Map.of("Retry-After", "1"));
+        } catch (IllegalStateException refused) {
+            throw new Refusal(409, "not-possible", String.valueOf(refused.getMessage()), List.of(), Map.of());
+        }
+    }
+}

@@ -1,0 +1,112 @@
+package io.weir.node.reload;
+
+import io.weir.config.ConfigFile;
+import io.weir.linux.FileChanges;
+import io.weir.linux.FileChanges.DirectoryEntry;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Reports when the content of the configuration file changes: the file is written and closed, replaced by a rename, or
+ * reached through a link or directory that was replaced. Editors and orchestrators do this in several steps; the watch
+ * reports one change, when the content is complete.
+ */
+public final class ConfigWatch implements AutoCloseable {
+
+    private final Path file;
+    private final Runnable changed;
+    private final FileChanges changes = new FileChanges();
+    private final Thread thread =
+            Thread.ofPlatform().name("weir-watch").daemon().unstarted(this::follow);
+
+    // Owned by the thread once it runs.
+    private PathResolution path;
+    private Optional<ByteBuffer> last;
+
+    /** @param changed is called after each change; must not block */
+    public ConfigWatch(Path file, Runnable changed) {
+        this.file = file;
+        this.changed = changed;
+        this.path = PathResolution.of(file);
+        this.last = Optional.empty();
+    }
+
+    /** Reports all changes from now on. */
+    public ConfigWatch start() {
+        watchPath();
+        last = content();
+        thread.start();
+        return this;
+    }
+
+    /** Watches all directories on the path. Repeats this if the path changed in the meantime. */
+    private void watchPath() {
+        do {
+            path = PathResolution.of(file);
+            changes.watch(path.directories(), file);
+        } while (!PathResolution.of(file).equals(path));
+    }
+
+    private void follow() {
+        try {
+            boolean mustReadAgain = false;
+            Optional<Set<DirectoryEntry>> next = changes.await(mustReadAgain);
+            while (next.isPresent()) {
+                if (mustReadAgain || path.isAffectedBy(next.get())) {
+                    watchPath();
+                    mustReadAgain = !checkContent();
+                }
+                next = changes.await(mustReadAgain);
+            }
+        } finally {
+            changes.release();
+        }
+    }
+
+    /**
+     * Reads the file and reports new content. A file that is missing for a moment during a rename is not a change; the
+     * new file is reported.
+     *
+     * @return false if the file changed while it was read, so that it must be read again
+     */
+    private boolean checkContent() {
+        Optional<ByteBuffer> now = content();
+        if (changes.hasMore()) {
+            return false;
+        }
+        if (now.isPresent() && !now.equals(last)) {
+            last = now;
+            changed.run();
+        }
+        return true;
+    }
+
+    /**
+     * An empty file counts as missing: a writer truncates the file first, and this can be seen before the kernel
+     * reports the write.
+     */
+    private Optional<ByteBuffer> content() {
+        try (InputStream stream = Files.newInputStream(file)) {
+            // What is longer is refused, whatever follows.
+            return Optional.of(ByteBuffer.wrap(stream.readNBytes(ConfigFile.MAX_BYTES + 1)))
+                    .filter(ByteBuffer::hasRemaining);
+        } catch (IOException absent) {
+            return Optional.empty();
+        }
+    }
+
+    @Override
+    public void close() {
+        changes.close();
+        try {
+            thread.join();
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

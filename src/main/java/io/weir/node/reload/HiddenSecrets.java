@@ -1,0 +1,78 @@
+package io.weir.node.reload;
+
+import io.weir.config.ConfigTree;
+import io.weir.config.edn.Secrets;
+import io.weir.model.Desired;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+
+/** The secrets of a configuration. Callers of the admin API are not shown them, and need not send them. */
+final class HiddenSecrets {
+
+    private static final String KEY = "api-key";
+    private static final String KEY_FILE = "api-key-file";
+
+    private HiddenSecrets() {}
+
+    /** The configuration without them. */
+    static Map<String, Object> hide(Map<String, Object> whole) {
+        Map<String, Object> shown = new LinkedHashMap<>(whole);
+        for (String path : Secrets.PATHS) {
+            List<String> keys = List.of(path.split("\\."));
+            shown.computeIfPresent(
+                    keys.getFirst(), (_, below) -> change(below, keys.subList(1, keys.size()), Map::remove));
+        }
+        return shown;
+    }
+
+    /**
+     * Puts the secrets in force where a configuration has none: a caller who sends back what he was shown wants to keep them. To
+     * remove one, he sends null.
+     */
+    static Object keep(Object tree, Desired running) {
+        Map<String, Object> known = ConfigTree.of(running);
+        return complete(tree, path -> find(known, List.of(path.split("\\."))));
+    }
+
+    /** @param secret the value for a path; empty: none */
+    static Object complete(Object tree, Function<String, Optional<Object>> secret) {
+        Object whole = tree;
+        for (String path : Secrets.PATHS) {
+            Optional<Object> value = secret.apply(path);
+            if (value.isPresent()) {
+                whole = change(whole, List.of(path.split("\\.")), (section, key) -> {
+                    if (!key.equals(KEY) || !section.containsKey(KEY_FILE)) {
+                        section.putIfAbsent(key, value.get());
+                    }
+                });
+            }
+        }
+        return whole;
+    }
+
+    /** Changes a copy of the section that has the last key of a path, if there is such a section. */
+    private static Object change(Object tree, List<String> path, BiConsumer<Map<Object, Object>, String> change) {
+        if (!(tree instanceof Map<?, ?> section)) {
+            return tree;
+        }
+        Map<Object, Object> copy = new LinkedHashMap<>(section);
+        if (path.size() == 1) {
+            change.accept(copy, path.getFirst());
+        } else {
+            copy.computeIfPresent(path.getFirst(), (_, below) -> change(below, path.subList(1, path.size()), change));
+        }
+        return copy;
+    }
+
+    private static Optional<Object> find(Object tree, List<String> path) {
+        Optional<Object> found = Optional.of(tree);
+        for (String key : path) {
+            found = found.filter(Map.class::isInstance).map(section -> ((Map<?, ?>) section).get(key));
+        }
+        return found.filter(String.class::isInstance);
+    }
+}

@@ -1,0 +1,40 @@
+package io.weir.node.reload;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Messages about a configuration, for callers who sent JSON. The rules are written for the file: {@code write :tcp} becomes {@code
+ * write "tcp"}, and {@code {:ip "10.0.0.1" :port 80}} becomes {@code {"ip": "10.0.0.1", "port": 80}}.
+ */
+final class JsonWording {
+
+    private static final Pattern MAP = Pattern.compile("\\{(:(?:[^{}]|\\{…})*)}");
+    private static final Pattern FORM = Pattern.compile("\"[^\"]*\"|\\[[^\\]]*]|\\S+");
+
+    /** A keyword that is not inside a string, which may quote what the caller sent. */
+    private static final Pattern KEYWORD = Pattern.compile("\"[^\"]*\"|(?<![\\w:]):([a-z][a-z0-9-]*)");
+
+    private JsonWording() {}
+
+    static String of(String message) {
+        String maps = MAP.matcher(message).replaceAll(map -> Matcher.quoteReplacement(object(map.group(1))));
+        return KEYWORD.matcher(maps)
+                .replaceAll(found ->
+                        Matcher.quoteReplacement(found.group(1) == null ? found.group() : '"' + found.group(1) + '"'))
+                .replace("a vector", "a list")
+                .replace("a map", "an object");
+    }
+
+    private static String object(String pairs) {
+        List<String> forms =
+                FORM.matcher(pairs).results().map(form -> form.group()).toList();
+        List<String> fields = new ArrayList<>();
+        for (int i = 0; i + 1 < forms.size(); i += 2) {
+            fields.add('"' + forms.get(i).substring(1) + "\": " + forms.get(i + 1));
+        }
+        return "{" + String.join(", ", fields) + "}";
+    }
+}

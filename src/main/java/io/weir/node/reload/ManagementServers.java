@@ -1,0 +1,113 @@
+package io.weir.node.reload;
+
+import io.weir.admin.metrics.MetricsServer;
+import io.weir.admin.server.AdminServer;
+import io.weir.model.AdminApi;
+import io.weir.model.ControlPlane;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** The admin API and metrics listeners of a node. A reload can change them. For one thread at a time. */
+public final class ManagementServers implements AutoCloseable {
+
+    private static final ControlPlane.Metrics NONE = ControlPlane.Metrics.DEFAULT;
+
+    private final Function<AdminApi, AdminServer> admins;
+    private final Function<ControlPlane.Metrics, MetricsServer> pages;
+    private Optional<AdminServer> admin = Optional.empty();
+    private Optional<MetricsServer> metrics = Optional.empty();
+    private ControlPlane.Metrics metricsSettings = NONE;
+
+    /** A change of settings that is possible. The caller runs either {@code commit} or {@code undo}. */
+    record PreparedChange(Runnable commit, Runnable undo) {}
+
+    /**
+     * @param admins starts an admin API server
+     * @param pages starts a metrics server
+     */
+    public ManagementServers(
+            Function<AdminApi, AdminServer> admins, Function<ControlPlane.Metrics, MetricsServer> pages) {
+        this.admins = admins;
+        this.pages = pages;
+    }
+
+    /** @throws IllegalStateException if a port is taken or a file cannot be used; then nothing listens */
+    public void start(ControlPlane settings) {
+        try {
+            admin = Optional.of(settings.adminApi()).filter(AdminApi::enabled).map(admins);
+            metrics = listener(settings.metrics());
+            metricsSettings = settings.metrics();
+        } catch (RuntimeException failed) {
+            close();
+            throw failed;
+        }
+    }
+
+    private Optional<MetricsServer> listener(ControlPlane.Metrics settings) {
+        return Optional.of(settings).filter(ControlPlane.Metrics::enabled).map(pages);
+    }
+
+    /**
+     * Reads the files and opens the ports that new settings name. The admin API stays on its port.
+     *
+     * @throws IllegalStateException if this is not possible; then the old settings stay in force
+     */
+    PreparedChange prepare(ControlPlane settings) {
+        Optional<Runnable> adminChange = admin.map(server -> server.prepare(settings.adminApi()));
+        PreparedChange metricsChange = changeMetrics(settings.metrics());
+        return new PreparedChange(
+                () -> {
+                    metricsChange.commit().run();
+                    adminChange.ifPresent(Runnable::run);
+                },
+                metricsChange.undo());
+    }
+
+    private PreparedChange changeMetrics(ControlPlane.Metrics wanted) {
+        if (wanted.equals(metricsSettings)) {
+            return new PreparedChange(() -> {}, () -> {});
+        }
+        return isSamePort(wanted, metricsSettings) ? reopenOnSamePort(wanted) : openOnNewPort(wanted);
+    }
+
+    private static boolean isSamePort(ControlPlane.Metrics one, ControlPlane.Metrics other) {
+        return one.enabled() && other.enabled() && one.bind().equals(other.bind()) && one.port() == other.port();
+    }
+
+    /** Closes the old server first, because two servers cannot share a port. */
+    private PreparedChange reopenOnSamePort(ControlPlane.Metrics wanted) {
+        ControlPlane.Metrics before = metricsSettings;
+        reopen(before, wanted);
+        return new PreparedChange(() -> {}, () -> reopen(wanted, before));
+    }
+
+    private void reopen(ControlPlane.Metrics before, ControlPlane.Metrics wanted) {
+        metrics.ifPresent(MetricsServer::close);
+        try {
+            metrics = listener(wanted);
+            metricsSettings = wanted;
+        } catch (RuntimeException failed) {
+            metrics = listener(before);
+            throw failed;
+        }
+    }
+
+    private PreparedChange openOnNewPort(ControlPlane.Metrics wanted) {
+        Optional<MetricsServer> opened = listener(wanted);
+        return new PreparedChange(
+                () -> {
+                    metrics.ifPresent(MetricsServer::close);
+                    metrics = opened;
+                    metricsSettings = wanted;
+                },
+                () -> opened.ifPresent(MetricsServer::close));
+    }
+
+    @Override
+    public void close() {
+        metrics.ifPresent(MetricsServer::close);
+        admin.ifPresent(AdminServer::close);
+        metrics = Optional.empty();
+        admin = Optional.empty();
+    }
+}

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.reload;
+
+import io.weir.config.ConfigException;
+import io.weir.config.ConfigFile;
+import io.weir.config.StoredList;
+import io.weir.config.keys.PrefixFiles;
+import io.weir.model.Prefixes;
+import io.weir.model.Settings;
+import io.weir.node.peers.KeptLists;
+import io.weir.node.peers.StoredRevisions;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * A node's configuration file as it is read at startup. If the file of a list of clients is missing, invalid or empty, the list keeps
+ * its previous content, so that the node still starts and still filters clients.
+ *
+ * @param listWarnings a warning for each list that keeps its previous content
+ */
+public record NodeFile(ConfigFile content, List<String> listWarnings) {
+
+    /**
+     * Reads the file with its lists. Once a node has revisions, the proxies of its file have no effect, and errors in their lists are ignored.
+     *
+     * @throws ConfigException with all errors
+     */
+    public static ConfigFile read(Path file) {
+        try {
+            return ConfigFile.read(file);
+        } catch (ConfigException wrong) {
+            return withoutLists(file)
+                    .filter(read -> read.desired().settings().revisions()
+                            && StoredRevisions.exist(read.desired().settings().pinPath()))
+                    .orElseThrow(() -> wrong);
+        }
+    }
+
+    /** Empty if the file has other errors, or is a pipe, which can be read only once. */
+    private static Optional<ConfigFile> withoutLists(Path file) {
+        try {
+            return Optional.of(file)
+                    .filter(Files::isRegularFile)
+                    .map(_ -> PrefixFiles.unread(() -> ConfigFile.read(file)));
+        } catch (ConfigException wrong) {
+            return Optional.empty();
+        }
+    }
+
+    /** @throws ConfigException with all errors */
+    public static NodeFile atStart(Path file) {
+        return atStart(file, KeptLists::of);
+    }
+
+    /** @param copies finds the saved lists for a pin path */
+    static NodeFile atStart(Path file, Function<Path, KeptLists> copies) {
+        ConfigFile read;
+        try {
+            read = read(file);
+            if (read.desired().settings().revisions()
+                    || !Files.isRegularFile(file)
+                    || StoredList.usedBy(read.desired()).values().stream()
+                            .noneMatch(list -> list.all().isEmpty())) {
+                return new NodeFile(read, List.of());
+            }
+        } catch (ConfigException wrong) {
+            read = withoutLists(file).orElseThrow(() -> wrong);
+        }
+        Settings settings = read.desired().settings();
+        Map<Path, Prefixes> kept = copies.apply(settings.pinPath()).read();
+        List<String> lines = new ArrayList<>();
+        return new NodeFile(PrefixFiles.from(list -> content(list, kept, lines), () -> ConfigFile.read(file)), lines);
+    }
+
+    private static Prefixes content(Path file, Map<Path, Prefixes> kept, List<String> lines) {
+        Prefixes before = kept.get(file);
+        if (before == null) {
+            return PrefixFiles.read(file);
+        }
+        String why;
+        try {
+            Prefixes read = PrefixFiles.read(file);
+            if (!read.all().isEmpty() || before.all().isEmpty()) {
+                return read;
+            }
+            why = file + " is empty";
+        } catch (IllegalArgumentException wrong) {
+            why = String.valueOf(wrong.getMessage());
+        }
+        lines.add(why + "; a start keeps the list that was in force, until a reload reads the file");
+        return before;
+    }
+}

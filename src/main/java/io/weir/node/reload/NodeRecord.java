@@ -1,0 +1,119 @@
+package io.weir.node.reload;
+
+import io.weir.config.ConfigException;
+import io.weir.config.DamagedFile;
+import io.weir.linux.files.OwnFiles;
+import io.weir.model.AdminApi;
+import io.weir.model.IpAddress;
+import io.weir.model.NodeLocation;
+import io.weir.node.host.PinLock;
+import java.io.IOException;
+import java.io.StringReader;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A file by which the command line finds the node of a configuration file that has errors now, or that its user may not read. It has
+ * the path of that file and the node's location, but no key, so everyone may read it.
+ */
+public final class NodeRecord {
+
+    private static final Logger LOG = LoggerFactory.getLogger(NodeRecord.class);
+
+    private static final String SUFFIX = ".node";
+    private static final int MAX_BYTES = 64 << 10;
+
+    private NodeRecord() {}
+
+    /** The file beside a node's {@link ReloadRecord}. */
+    static Path beside(Path reloadRecord) {
+        return reloadRecord.resolveSibling(reloadRecord.getFileName() + SUFFIX);
+    }
+
+    /** Records that a node runs a configuration file, or none. The node runs also if that fails. */
+    public static void write(Optional<Path> source, NodeLocation node) {
+        AdminApi admin = node.adminApi();
+        Properties values = new Properties();
+        values.setProperty("enabled", String.valueOf(admin.enabled()));
+        values.setProperty("bind", admin.bind().toString());
+        values.setProperty("port", String.valueOf(admin.port()));
+        put(values, "source", source);
+        put(values, "pin-path", Optional.of(node.pinPath()));
+        put(values, "api-key-file", admin.apiKeyFile());
+        put(values, "read-only-key-file", admin.readOnlyKeyFile());
+        put(values, "tls-cert", admin.tls().map(AdminApi.Tls::certificate));
+        put(values, "tls-key", admin.tls().map(AdminApi.Tls::key));
+        try {
+            StringWriter text = new StringWriter();
+            values.store(text, null);
+            OwnFiles.replace(beside(ReloadRecord.of(node.pinPath())), text.toString(), OwnFiles.FOR_ALL);
+        } catch (IOException e) {
+            LOG.warn("cannot record which file this node runs: {}", e.toString());
+        }
+    }
+
+    private static void put(Properties values, String name, Optional<Path> path) {
+        path.ifPresent(file ->
+                values.setProperty(name, file.toAbsolutePath().normalize().toString()));
+    }
+
+    private static Optional<Path> path(Properties values, String name) {
+        return Optional.ofNullable(values.getProperty(name)).map(Path::of);
+    }
+
+    /** The running node that was started with a file; else what can be made of the file. */
+    public static Optional<NodeLocation> find(Path source) {
+        Optional<NodeLocation> written = DamagedFile.location(source);
+        Optional<String> key = written.flatMap(node -> node.adminApi().apiKey());
+        try (Stream<Path> files = Files.list(PinLock.directory())) {
+            return files.filter(file -> file.toString().endsWith(SUFFIX))
+                    .flatMap(file -> read(file, source, key).stream())
+                    .filter(node -> PinLock.holder(node.pinPath()).isPresent())
+                    .findFirst()
+                    .map(NodeRecord::reloaded)
+                    .or(() -> written);
+        } catch (IOException noneHasRun) {
+            return written;
+        }
+    }
+
+    private static Optional<NodeLocation> read(Path file, Path source, Optional<String> key) {
+        try {
+            Properties values = new Properties();
+            values.load(new StringReader(OwnFiles.read(file, MAX_BYTES)));
+            AdminApi admin = new AdminApi(
+                    Boolean.parseBoolean(values.getProperty("enabled")),
+                    IpAddress.parse(values.getProperty("bind", "")),
+                    Integer.parseInt(values.getProperty("port", "")),
+                    key,
+                    path(values, "api-key-file"),
+                    path(values, "read-only-key-file"),
+                    path(values, "tls-cert")
+                            .flatMap(cert -> path(values, "tls-key").map(secret -> new AdminApi.Tls(cert, secret))),
+                    Optional.empty());
+            return path(values, "source")
+                    .filter(source.toAbsolutePath().normalize()::equals)
+                    .flatMap(_ -> path(values, "pin-path"))
+                    .map(pins -> new NodeLocation(pins, admin));
+        } catch (IOException | IllegalArgumentException unreadable) {
+            LOG.debug("{} tells nothing", file, unreadable);
+            return Optional.empty();
+        }
+    }
+
+    /** With the keys of the last reload, for those who may read them: root and the node's user. */
+    private static NodeLocation reloaded(NodeLocation node) {
+        try {
+            return NodeLocation.of(
+                    RunningConfig.fromRecord(node.pinPath()).desired().settings());
+        } catch (ConfigException notPermitted) {
+            return node;
+        }
+    }
+}

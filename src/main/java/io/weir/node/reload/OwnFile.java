@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.reload;
+
+import io.weir.cluster.revision.Author;
+import io.weir.config.SharedText;
+import io.weir.engine.RefusedException;
+import io.weir.model.Desired;
+import io.weir.model.Settings;
+import io.weir.node.peers.ListUpdate;
+import io.weir.node.peers.RevisionService;
+import io.weir.node.reload.ConfigSource.Wanted;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Completes the file of a node with revisions, from which a reload takes only the node's own settings and the files of lists. */
+public final class OwnFile implements UnaryOperator<Wanted> {
+
+    private static final Logger LOG = LoggerFactory.getLogger(OwnFile.class);
+
+    private static final int ATTEMPTS = 4;
+
+    /** A collision with another node's change is refused within this time. Slower refusals are not retried. */
+    private static final long COLLISION_NS = TimeUnit.SECONDS.toNanos(5);
+
+    private final RevisionService revisions;
+    private final Consumer<Desired> installer;
+    private volatile Desired known;
+
+    /** @param known the file at the start */
+    public OwnFile(RevisionService revisions, Consumer<Desired> installer, Desired known) {
+        this.revisions = revisions;
+        this.installer = installer;
+        this.known = known;
+    }
+
+    /** @throws io.weir.config.ConfigException if somebody has changed the shared part of the file, which would do nothing */
+    @Override
+    public Wanted apply(Wanted read) {
+        Desired file = read.desired();
+        if (!file.settings().revisions()) {
+            return read; // which is refused, because that needs a restart
+        }
+        ListUpdate lists = revisions.readLists();
+        Desired whole = revisions.completed(file, lists);
+        if (hasSharedEdits(file, known, whole)) {
+            throw read.file()
+                    .wrong(
+                            Map.of(
+                                    "proxies",
+                                    "with :revisions true, a reload changes no proxy and no common setting: make that change with 'weir edit', and undo it in this file"));
+        }
+        return new Wanted(read.file(), whole, Optional.of(_ -> install(file, lists)));
+    }
+
+    private void install(Desired file, ListUpdate lists) {
+        installer.accept(file);
+        try {
+            replaceLists(lists);
+        } catch (RuntimeException refused) {
+            installer.accept(known);
+            throw refused;
+        }
+        known = file;
+        lists.ignored().forEach(LOG::warn);
+    }
+
+    /** Whether the shared part of a file was edited: it is not unchanged, not equal to the running revision, and not omitted. */
+    static boolean hasSharedEdits(Desired file, Desired known, Desired served) {
+        return Stream.of(known, served, new Desired(List.of(), Settings.DEFAULT))
+                .noneMatch(other -> SharedText.isSame(file, other));
+    }
+
+    /** Nodes that are reloaded at the same moment refuse each other's revisions, so each retries after a random pause. */
+    private void replaceLists(ListUpdate lists) {
+        for (int attempt = 1; !lists.changed().isEmpty(); attempt++) {
+            long began = System.nanoTime();
+            try {
+                // A revision of an earlier version does not store its lists, so a rollback could not bring them back.
+                Author.as("weir reload", () -> revisions.replaceLists(ListUpdate.NONE));
+                Author.as("weir reload", () -> revisions.replaceLists(lists));
+                return;
+            } catch (RefusedException refused) {
+                if (attempt == ATTEMPTS || System.nanoTime() - began > COLLISION_NS) {
+                    throw refused;
+                }
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(
+                        ThreadLocalRandom.current().nextLong(100, 1000)));
+            }
+        }
+    }
+}

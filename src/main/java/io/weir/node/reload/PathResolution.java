@@ -1,0 +1,80 @@
+package io.weir.node.reload;
+
+import io.weir.linux.FileChanges.DirectoryEntry;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.StreamSupport;
+
+/**
+ * The directory entries that the kernel reads to find a file (path_resolution(7)). The path can lead to another file
+ * only after one of these entries has changed.
+ *
+ * @param entries entries of directories whose own paths contain no symbolic links
+ */
+public record PathResolution(Set<DirectoryEntry> entries) {
+
+    /** The kernel's limit; a path with more links is a loop. */
+    private static final int MAX_LINKS = 40;
+
+    static PathResolution of(Path file) {
+        Set<DirectoryEntry> entries = new LinkedHashSet<>();
+        Path root = Path.of("/");
+        Path directory = root;
+        Deque<String> remaining = new ArrayDeque<>(elements(file.toAbsolutePath()));
+        int links = 0;
+        while (!remaining.isEmpty()) {
+            String next = remaining.pop();
+            if (next.equals("..")) {
+                Path up = directory.getParent();
+                directory = up == null ? root : up;
+                continue;
+            }
+            if (next.isEmpty() || next.equals(".")) {
+                continue;
+            }
+            entries.add(new DirectoryEntry(directory, next));
+            Path child = directory.resolve(next);
+            if (Files.isSymbolicLink(child) && links++ < MAX_LINKS) {
+                Path target = target(child);
+                directory = target.isAbsolute() ? root : directory;
+                elements(target).reversed().forEach(remaining::push);
+            } else if (Files.isDirectory(child)) {
+                directory = child;
+            } else {
+                break; // the file itself, or a missing entry
+            }
+        }
+        return new PathResolution(entries);
+    }
+
+    private static List<String> elements(Path path) {
+        return StreamSupport.stream(path.spliterator(), false)
+                .map(Path::toString)
+                .toList();
+    }
+
+    /** Empty if the link was removed in the meantime. */
+    private static Path target(Path link) {
+        try {
+            return Files.readSymbolicLink(link);
+        } catch (IOException gone) {
+            return Path.of("");
+        }
+    }
+
+    Set<Path> directories() {
+        return entries.stream().map(DirectoryEntry::directory).collect(Collectors.toSet());
+    }
+
+    /** Whether the path may lead to another file after these changes. */
+    boolean isAffectedBy(Set<DirectoryEntry> changed) {
+        return changed.stream().anyMatch(entry -> entry.name().isEmpty() || entries.contains(entry));
+    }
+}

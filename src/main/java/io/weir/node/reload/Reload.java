@@ -1,0 +1,219 @@
+package io.weir.node.reload;
+
+import io.weir.admin.metrics.ReloadCounts;
+import io.weir.admin.metrics.ReloadCounts.Result;
+import io.weir.api.Operations;
+import io.weir.config.Changes;
+import io.weir.config.ConfigException;
+import io.weir.engine.DataplaneException;
+import io.weir.engine.RefusedException;
+import io.weir.model.Change;
+import io.weir.model.Cluster;
+import io.weir.model.Desired;
+import io.weir.model.Proxy;
+import io.weir.node.peers.ClusterReload;
+import io.weir.node.reload.ConfigSource.Wanted;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Applies a new configuration to a running node: completely or not at all, and one reload at a time. The configuration
+ * comes from the file or from a caller of the admin API. A reload reverts changes that were made through the API.
+ * Drains, forced health, forced circuits and detached interfaces are not part of the configuration and stay.
+ */
+public final class Reload {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Reload.class);
+
+    /** The log lists this many changes; of the others it gives only the number. */
+    private static final int MAX_LISTED = 50;
+
+    private final Operations operations;
+    private final UnaryOperator<Set<String>> unresolved;
+    private final Function<Cluster, ClusterReload> clusters;
+    private final ManagementServers servers;
+    private final ReloadCounts counts;
+    private final ReloadRecord record;
+    private final Runnable ended;
+    private final UnsavedChanges unsaved = new UnsavedChanges(this::running);
+
+    /**
+     * @param unresolved returns those of some host names that have no known address
+     * @param clusters reads the files of the cluster settings again
+     * @param ended runs after each reload, before anybody learns its result; must not throw
+     */
+    public Reload(
+            Operations operations,
+            UnaryOperator<Set<String>> unresolved,
+            Function<Cluster, ClusterReload> clusters,
+            ManagementServers servers,
+            ReloadCounts counts,
+            ReloadRecord record,
+            Runnable ended) {
+        this.operations = operations;
+        this.unresolved = unresolved;
+        this.clusters = clusters;
+        this.servers = servers;
+        this.counts = counts;
+        this.record = record;
+        this.ended = ended;
+    }
+
+    /**
+     * Applies the configuration and reports the result in the log and in the reload record.
+     *
+     * @param why the reason, for the log
+     * @return what has changed
+     * @throws ConfigException with all errors in the configuration
+     * @throws RefusedException if it contradicts the present state
+     * @throws DataplaneException if the data path refused; the previous configuration is then restored
+     * @throws IllegalStateException if a port or a file cannot be used
+     */
+    public List<Change> run(String why, Supplier<Wanted> reading) {
+        return run(why, reading, counts::failed);
+    }
+
+    /** Applies a configuration from a request. A failure does not raise {@code reload_failed}: the caller gets the error, and the file is not at fault. */
+    List<Change> runSent(String why, Supplier<Wanted> reading) {
+        return run(why, reading, (result, _) -> counts.failedForCaller(result));
+    }
+
+    private synchronized List<Change> run(
+            String why, Supplier<Wanted> reading, BiConsumer<Result, List<String>> count) {
+        record.begin();
+        try {
+            Wanted wanted = reading.get();
+            unsaved.reloading(true);
+            List<Change> changes = carryOut(wanted);
+            record.recordConfiguration(wanted.desired());
+            wanted.file().path().ifPresent(_ -> {
+                unsaved.read(wanted.desired());
+                record.recordOwnFile(wanted.file().desired());
+            });
+            done(why, changes);
+            wanted.file().warnings().forEach(LOG::warn);
+            return changes;
+        } catch (ConfigException refused) {
+            refused(count, Result.REFUSED, why, refused.lines());
+            throw refused;
+        } catch (RefusedException refused) {
+            refused(count, Result.REFUSED, why, List.of(String.valueOf(refused.getMessage())));
+            throw refused;
+        } catch (RuntimeException failed) {
+            refused(count, Result.FAILED, why, List.of(String.valueOf(failed.getMessage())));
+            throw failed;
+        }
+    }
+
+    private void done(String why, List<Change> changes) {
+        unsaved.reloading(false);
+        Result result = changes.isEmpty() ? Result.UNCHANGED : Result.APPLIED;
+        counts.succeeded(result, System.currentTimeMillis() / 1e3);
+        ended.run();
+        record.succeed(result, changes);
+        LOG.info("reload ({}): {}", why, summary(changes));
+        lines(changes).forEach(line -> LOG.info("  {}", line));
+    }
+
+    private void refused(BiConsumer<Result, List<String>> count, Result result, String why, List<String> reasons) {
+        unsaved.reloading(false);
+        count.accept(result, reasons);
+        ended.run();
+        record.fail(result, reasons);
+        LOG.error("reload ({}): {}; what ran before goes on", why, result.word());
+        reasons.forEach(line -> LOG.error("  {}", line));
+    }
+
+    public UnsavedChanges unsaved() {
+        return unsaved;
+    }
+
+    /** What a reload would change. Does not test whether the data path and the ports would accept it. */
+    public List<Change> preview(Wanted wanted) {
+        return Changes.between(running(), wanted.desired());
+    }
+
+    private List<Change> carryOut(Wanted wanted) {
+        Desired running = running();
+        List<Change> changes = Changes.between(running, wanted.desired());
+        requireNoRestart(wanted, changes);
+        if (wanted.installer().isEmpty()) {
+            requireNames(wanted, running);
+        }
+        ClusterReload cluster =
+                clusters.apply(wanted.desired().settings().control().cluster());
+        ManagementServers.PreparedChange listeners =
+                servers.prepare(wanted.desired().settings().control());
+        try {
+            wanted.installer().orElse(operations::replace).accept(wanted.desired());
+        } catch (RuntimeException refused) {
+            listeners.undo().run();
+            throw refused;
+        }
+        listeners.commit().run();
+        cluster.apply().run();
+        return Stream.concat(changes.stream(), cluster.change().stream()).toList();
+    }
+
+    /** The configuration in force, with all changes that were made through an API. */
+    Desired running() {
+        return operations.status().desired().orElseThrow(() -> new IllegalStateException("nothing is configured yet"));
+    }
+
+    private static void requireNoRestart(Wanted wanted, List<Change> changes) {
+        Map<String, String> wrong = new LinkedHashMap<>();
+        changes.stream()
+                .filter(Change::needsRestart)
+                .forEach(change -> wrong.put(
+                        change.path(),
+                        "cannot change while weir runs, from " + change.before().orElse("none") + " to "
+                                + change.after().orElse("none") + ": restart weir for it, or set it back"));
+        refuse(wanted, wrong);
+    }
+
+    /** Only new host names need an address. Names that are in use keep their addresses or wait for one. */
+    private void requireNames(Wanted wanted, Desired running) {
+        Set<String> newHosts = new HashSet<>();
+        wanted.desired().proxies().stream().flatMap(Proxy::requiredHosts).forEach(newHosts::add);
+        running.proxies().stream().flatMap(Proxy::requiredHosts).forEach(newHosts::remove);
+        Set<String> unknown = unresolved.apply(newHosts);
+        Map<String, String> wrong = new LinkedHashMap<>();
+        wanted.file().hosts().forEach((path, host) -> {
+            if (unknown.contains(host)) {
+                wrong.put(path, "no address is known for " + host + ": correct the name, or tell a DNS server of it");
+            }
+        });
+        refuse(wanted, wrong);
+    }
+
+    private static void refuse(Wanted wanted, Map<String, String> wrong) {
+        if (!wrong.isEmpty()) {
+            throw wanted.file().wrong(wrong);
+        }
+    }
+
+    static String summary(List<Change> changes) {
+        return switch (changes.size()) {
+            case 0 -> "nothing has changed";
+            case 1 -> "1 change";
+            default -> changes.size() + " changes";
+        };
+    }
+
+    private static List<String> lines(List<Change> changes) {
+        Stream<String> more =
+                changes.size() > MAX_LISTED ? Stream.of("and " + (changes.size() - MAX_LISTED) + " more") : Stream.of();
+        return Stream.concat(changes.stream().limit(MAX_LISTED).map(Change::detailedLine), more)
+                .toList();
+    }
+}

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.reload;
+
+import io.weir.config.Changes;
+import io.weir.config.ConfigException;
+import io.weir.config.ConfigFile;
+import io.weir.model.Change;
+import io.weir.model.Desired;
+import io.weir.node.host.PinLock;
+import io.weir.node.peers.StoredRevisions;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Finds the edits of a valid file that the running node would refuse in a reload, from its {@link ReloadRecord}. */
+public final class ReloadForecast {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ReloadForecast.class);
+
+    private ReloadForecast() {}
+
+    /** One line for each edit. Empty if no node runs for this file, or if this user may not read the node's records. */
+    public static List<String> refusals(Path file) {
+        try {
+            return Optional.of(file)
+                    .filter(Files::isRegularFile) // a pipe has been read already
+                    .flatMap(NodeRecord::find)
+                    .filter(node -> PinLock.holder(node.pinPath()).isPresent())
+                    .map(node -> {
+                        Desired edited = NodeFile.read(file).desired();
+                        return refusals(
+                                ReloadRecord.of(node.pinPath()),
+                                edited,
+                                () -> StoredRevisions.of(edited, Optional.of(file))
+                                        .desired());
+                    })
+                    .orElse(List.of());
+        } catch (ConfigException | IllegalStateException unreadable) {
+            LOG.debug("cannot determine whether a reload would accept {}", file, unreadable);
+            return List.of();
+        }
+    }
+
+    /** @param served supplies the configuration of the running revision */
+    static List<String> refusals(Path record, Desired edited, Supplier<Desired> served) {
+        Desired running = ConfigFile.loadWritten(ReloadRecord.configuration(record));
+        List<String> refusals = new ArrayList<>();
+        Changes.between(new Desired(List.of(), running.settings()), new Desired(List.of(), edited.settings())).stream()
+                .filter(Change::needsRestart)
+                .forEach(change -> refusals.add(change.line() + " needs a restart"));
+        Path known = ReloadRecord.ownFile(record);
+        if (running.settings().revisions()
+                && edited.settings().revisions()
+                && Files.exists(known)
+                && OwnFile.hasSharedEdits(edited, ConfigFile.loadWritten(known), served.get())) {
+            refusals.add(
+                    "its proxies or shared settings were edited, and with :revisions true a restart ignores them too: make that change with 'weir edit', and undo it in this file");
+        }
+        return refusals;
+    }
+}

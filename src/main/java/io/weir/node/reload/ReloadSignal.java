@@ -1,0 +1,78 @@
+package io.weir.node.reload;
+
+import io.weir.linux.Signals;
+import io.weir.node.host.PinLock;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Requests a reload from the node on a pin path by SIGHUP, and waits for the result in the node's reload record. */
+public final class ReloadSignal {
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final long POLL_MS = 10;
+
+    /** A hexadecimal mask whose lowest bit is signal 1. A JVM that starts with SIGHUP ignored keeps ignoring it. */
+    private static final Pattern IGNORES_HANG_UP = Pattern.compile("SigIgn:.*[13579bdf]");
+
+    private static final Pattern STOPPED = Pattern.compile("State:\\s+T .*");
+
+    private ReloadSignal() {}
+
+    /**
+     * @return the result; empty if no node runs on the pin path
+     * @throws IllegalStateException if the node ended in the meantime, or does not report a result
+     * @throws io.weir.linux.KernelException if this user may not send the signal
+     */
+    public static Optional<ReloadRecord.Entry> send(Path pinPath) throws InterruptedException {
+        Optional<ProcessHandle> node = PinLock.holder(pinPath).flatMap(ProcessHandle::of);
+        if (node.isEmpty()) {
+            return Optional.empty();
+        }
+        if (hasStatus(node.get().pid(), IGNORES_HANG_UP)) {
+            throw new IllegalStateException("weir (process " + node.get().pid()
+                    + ") ignores SIGHUP, as nohup has it: reload by POST /api/v1/reload, or start it with setsid");
+        }
+        Path file = ReloadRecord.of(pinPath);
+        // A reload with a higher number starts after this line, so it reads the present file.
+        long before = number(file);
+        Signals.hangUp(node.get().pid());
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        while (System.nanoTime() < deadline) {
+            Optional<ReloadRecord.Entry> entry = ReloadRecord.read(file)
+                    .filter(found -> found.number() > before && found.result().isPresent());
+            if (entry.isPresent()) {
+                return entry;
+            }
+            if (!node.get().isAlive()) {
+                throw new IllegalStateException("weir (process " + node.get().pid() + ") has ended: see its log");
+            }
+            if (hasStatus(node.get().pid(), STOPPED)) {
+                throw new IllegalStateException("weir (process " + node.get().pid()
+                        + ") is stopped by a signal, and will reload when it resumes: send it SIGCONT, or restart it");
+            }
+            TimeUnit.MILLISECONDS.sleep(POLL_MS);
+        }
+        throw new IllegalStateException("weir (process " + node.get().pid()
+                + ") was told to reload, and has not said in " + TIMEOUT.toSeconds() + " s how that went: see its log");
+    }
+
+    /** Whether a line of the process's status in proc(5) matches. */
+    private static boolean hasStatus(long pid, Pattern line) {
+        try (Stream<String> lines = Files.lines(Path.of("/proc", Long.toString(pid), "status"))) {
+            return lines.anyMatch(line.asMatchPredicate());
+        } catch (IOException | UncheckedIOException ended) {
+            return false; // the process has ended; the caller finds out below
+        }
+    }
+
+    private static long number(Path file) {
+        return ReloadRecord.read(file).map(ReloadRecord.Entry::number).orElse(0L);
+    }
+}

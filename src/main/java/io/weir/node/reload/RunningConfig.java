@@ -1,0 +1,49 @@
+package io.weir.node.reload;
+
+import io.weir.config.Changes;
+import io.weir.config.ConfigFile;
+import io.weir.config.ConfigParts;
+import io.weir.config.edn.Secrets;
+import io.weir.model.Change;
+import io.weir.model.Desired;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The configuration of a running node, as another process can read it.
+ *
+ * @param showsSecrets whether it includes the node's secrets
+ */
+public record RunningConfig(Desired desired, boolean showsSecrets) {
+
+    /** As valid as a real one. */
+    private static final String NOT_SHOWN = "not-shown-by-the-admin-api";
+
+    /** From the answer of the admin API. */
+    public static RunningConfig fromAdminApi(Map<?, ?> tree) {
+        Object whole = HiddenSecrets.complete(tree, _ -> Optional.of(NOT_SHOWN));
+        return new RunningConfig(ConfigParts.file(whole).desired(), false);
+    }
+
+    /** From the record that the node on a pin path keeps. */
+    public static RunningConfig fromRecord(Path pinPath) {
+        return new RunningConfig(ConfigFile.loadWritten(ReloadRecord.configuration(ReloadRecord.of(pinPath))), true);
+    }
+
+    public List<Change> changesTo(Desired wanted) {
+        // The read-only key is not shown the arguments of programs, so they cannot be compared.
+        Map<String, List<String>> commands =
+                new LinkedHashMap<>(wanted.settings().commands());
+        commands.replaceAll((name, words) -> {
+            List<String> hidden = Secrets.withoutArguments(words);
+            return hidden.equals(desired.settings().commands().get(name)) ? hidden : words;
+        });
+        Desired comparable = new Desired(wanted.proxies(), wanted.settings().withCommands(commands));
+        return Changes.between(desired, showsSecrets ? wanted : comparable).stream()
+                .filter(change -> showsSecrets || !Secrets.PATHS.contains(change.path()))
+                .toList();
+    }
+}

@@ -1,0 +1,176 @@
+package io.weir.node.state;
+
+import io.weir.engine.HealthStatus;
+import io.weir.engine.facts.Observed;
+import io.weir.engine.facts.TargetEndpoints;
+import io.weir.engine.image.Image;
+import io.weir.model.Desired;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import io.weir.model.Listen;
+import io.weir.model.Proxy;
+import io.weir.model.ProxyTarget;
+import io.weir.policy.Drain;
+import io.weir.policy.HealthTrack;
+import io.weir.probe.CheckResult;
+import io.weir.probe.HealthChecks;
+import io.weir.probe.Probe;
+import java.time.Duration;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds out what a version that stored nothing knew of its targets, from the tables that it has left. A target with slots was
+ * healthy. A target without any is checked once: if it fails, it was unhealthy. Otherwise the operator had taken it out, and it
+ * stays drained. The tables do not tell a drain from forced health or an open circuit.
+ */
+final class InheritedWeights {
+
+    private static final Logger LOG = LoggerFactory.getLogger(InheritedWeights.class);
+
+    private InheritedWeights() {}
+
+    /** Adds to the state whatever keeps the shares as the tables have them. */
+    static void explain(
+            Image image, Desired desired, Function<String, List<IpAddress>> addresses, StoredState state, long now) {
+        Set<String> checked = desired.proxies().stream()
+                .filter(proxy -> proxy.isChecked(desired.settings()))
+                .map(Proxy::name)
+                .collect(Collectors.toSet());
+        Map<ProxyTarget, CompletableFuture<CheckResult>> results = new TreeMap<>();
+        try (HealthChecks checks = new HealthChecks()) {
+            takenOut(image, desired, addresses, state, now)
+                    .forEach((target, probe) -> results.put(
+                            target,
+                            checked.contains(target.proxy())
+                                    ? checks.start(probe)
+                                    : CompletableFuture.completedFuture(
+                                            new CheckResult.Passed(Duration.ZERO, "not checked"))));
+            results.forEach((target, result) -> {
+                switch (result.join()) {
+                    case CheckResult.Failed failed -> {
+                        LOG.warn(
+                                "target {} fails its check, and gets connections when it recovers. If the earlier version had drained it, run 'weir drain {}' again",
+                                target,
+                                target.endpoint());
+                        state.health()
+                                .put(target, new HealthStatus(HealthTrack.Status.UNHEALTHY, failed.message(), now));
+                    }
+                    case CheckResult.Passed _ -> {
+                        state.inherited().add(target);
+                        state.drains()
+                                .put(
+                                        target,
+                                        Drain.start(
+                                                new Drain.Event.Start(
+                                                        desired.settings()
+                                                                .control()
+                                                                .drains()
+                                                                .timeout(),
+                                                        0),
+                                                now));
+                        LOG.warn(
+                                "target {} got no connections from the earlier version, which has not stored why. It stays drained on this node: 'weir undrain {}' gives it its weight back",
+                                target,
+                                target.endpoint());
+                    }
+                    case CheckResult.NotMade _ -> {} // it waits for its first result, like a new target
+                }
+            });
+        }
+    }
+
+    /** Notes the targets that have slots as healthy, and returns those for whose lack of slots the state has no reason. */
+    private static Map<ProxyTarget, Probe> takenOut(
+            Image image, Desired desired, Function<String, List<IpAddress>> addresses, StoredState state, long now) {
+        Observed names = Observed.NOTHING.withNames(desired.proxies().stream()
+                .flatMap(Proxy::hosts)
+                .distinct()
+                .collect(Collectors.toMap(host -> host, addresses)));
+        Set<Endpoint> known = Set.copyOf(image.targets().values());
+        Map<Image.Slice, BitSet> indices = new HashMap<>();
+        Map<ProxyTarget, Probe> out = new HashMap<>();
+        for (Proxy proxy : desired.proxies()) {
+            served(image, proxy, indices)
+                    .ifPresent(served -> proxy.groups()
+                            .flatMap(group -> group.targets().stream()
+                                    .filter(target -> target.weight() > 0
+                                            && !group.options(target).backup()))
+                            .forEach(target -> {
+                                for (Endpoint endpoint : TargetEndpoints.endpoints(target, names)) {
+                                    ProxyTarget key = new ProxyTarget(proxy.name(), endpoint);
+                                    if (served.contains(endpoint)) {
+                                        state.health().put(key, new HealthStatus(HealthTrack.Status.HEALTHY, "", now));
+                                    } else if (known.contains(endpoint) && !state.explains(key)) {
+                                        out.putIfAbsent(
+                                                key,
+                                                Probe.of(target, endpoint, proxy.healthDefaults(desired.settings()))
+                                                        .behind(proxy));
+                                    }
+                                }
+                            }));
+        }
+        return out;
+    }
+
+    /**
+     * The endpoints with slots in any group of a proxy; empty if the tables do not have its listener.
+     *
+     * @param indices the targets of the slices that were read so far, which proxies may share
+     */
+    private static Optional<Set<Endpoint>> served(Image image, Proxy proxy, Map<Image.Slice, BitSet> indices) {
+        Set<Integer> numbers = new HashSet<>();
+        Set<Integer> groups = new HashSet<>();
+        image.services().forEach((key, service) -> {
+            if (isListener(key, proxy.listen(), image)) {
+                numbers.add(service.proxy());
+                groups.add(service.group());
+            }
+        });
+        image.routes().forEach((key, route) -> {
+            if (numbers.contains(key.proxy())) {
+                groups.add(route.group());
+            }
+        });
+        Set<Endpoint> served = groups.stream()
+                .flatMap(group -> Stream.of(IpAddress.Family.values())
+                        .map(family -> image.groups().get(new Image.GroupKey(group, family))))
+                .filter(Objects::nonNull)
+                .flatMap(slice -> indices.computeIfAbsent(slice, _ -> indices(image, slice)).stream()
+                        .mapToObj(image.targets()::get))
+                .filter(Objects::nonNull)
+                .collect(Collectors.toSet());
+        return numbers.isEmpty() ? Optional.empty() : Optional.of(served);
+    }
+
+    private static boolean isListener(Image.ServiceKey key, Listen listen, Image image) {
+        return key.address().equals(listen.address())
+                && key.port() == listen.ports().getFirst().first()
+                && listen.protocols().contains(key.protocol())
+                && (key.address().isPresent()
+                        || listen.interfaces().stream()
+                                .map(image.hooks()::get)
+                                .anyMatch(hook -> hook != null && hook.interfaceIndex() == key.interfaceIndex()));
+    }
+
+    private static BitSet indices(Image image, Image.Slice slice) {
+        BitSet indices = new BitSet();
+        IntStream.of(image.slots().getOrDefault(slice, Image.Slots.of()).toArray())
+                .forEach(indices::set);
+        return indices;
+    }
+}

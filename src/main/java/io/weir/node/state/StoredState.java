@@ -1,0 +1,121 @@
+package io.weir.node.state;
+
+import io.weir.cluster.facts.FactKey;
+import io.weir.engine.Conditions;
+import io.weir.engine.HealthStatus;
+import io.weir.engine.facts.Event;
+import io.weir.engine.facts.State;
+import io.weir.model.NodeId;
+import io.weir.model.ProxyTarget;
+import io.weir.policy.Circuit;
+import io.weir.policy.Drain;
+import io.weir.policy.HealthTrack;
+import io.weir.policy.SharedFact;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/**
+ * What a node hands on to its next process. Times are milliseconds of the engine's clock.
+ *
+ * @param health the results of this node's own checks
+ * @param backSince when the recovery of each target began
+ * @param interfaces those that the operator has attached (true) or detached (false)
+ * @param facts the cluster's, with the times by which peers decide what is newer
+ * @param draining the peers whose connections drains wait for
+ * @param inherited the targets whose drains {@link InheritedWeights} has guessed; peers are never told of them
+ */
+record StoredState(
+        Map<ProxyTarget, Drain> drains,
+        Map<ProxyTarget, Boolean> forced,
+        Map<ProxyTarget, Circuit> circuits,
+        Map<String, Boolean> interfaces,
+        Map<FactKey, SharedFact> facts,
+        Set<NodeId> draining,
+        Set<ProxyTarget> inherited,
+        Map<ProxyTarget, HealthStatus> health,
+        Map<ProxyTarget, Long> backSince) {
+
+    /** Nothing, in maps that can be filled. */
+    static StoredState empty() {
+        return new StoredState(
+                new TreeMap<>(),
+                new TreeMap<>(),
+                new TreeMap<>(),
+                new TreeMap<>(),
+                new TreeMap<>(),
+                new TreeSet<>(),
+                new TreeSet<>(),
+                new HashMap<>(),
+                new HashMap<>());
+    }
+
+    /** The part that outlives a reboot. */
+    static StoredState decisions(State state, Map<FactKey, SharedFact> facts) {
+        StoredState stored = empty();
+        stored.drains.putAll(state.conditions().drains());
+        stored.drains.values().removeIf(drain -> !drain.withholdsWeight());
+        stored.forced.putAll(state.conditions().forced());
+        state.conditions().circuits().forEach((target, circuit) -> {
+            if (!(circuit instanceof Circuit.Closed)) {
+                stored.circuits.put(target, circuit);
+            }
+        });
+        stored.interfaces.putAll(state.overrides());
+        stored.facts.putAll(facts);
+        if (stored.drains.values().stream().anyMatch(Drain.Draining.class::isInstance)) {
+            stored.draining.addAll(state.drainingPeers());
+        }
+        return stored;
+    }
+
+    /** The part that is too old after a reboot. */
+    static StoredState observations(State state) {
+        StoredState stored = empty();
+        stored.health.putAll(state.checks().own());
+        stored.health.values().removeIf(result -> result.status() == HealthTrack.Status.UNKNOWN);
+        stored.backSince.putAll(state.conditions().backSince());
+        return stored;
+    }
+
+    void addAll(StoredState other) {
+        drains.putAll(other.drains);
+        forced.putAll(other.forced);
+        circuits.putAll(other.circuits);
+        interfaces.putAll(other.interfaces);
+        facts.putAll(other.facts);
+        draining.addAll(other.draining);
+        inherited.addAll(other.inherited);
+        health.putAll(other.health);
+        backSince.putAll(other.backSince);
+    }
+
+    /** Whether a decision is known that may keep the target out. */
+    boolean explains(ProxyTarget target) {
+        return drains.containsKey(target) || forced.containsKey(target) || circuits.containsKey(target);
+    }
+
+    /** The decisions that peers may be told of. */
+    Conditions shareable() {
+        Map<ProxyTarget, Drain> certain = new HashMap<>(drains);
+        certain.keySet()
+                .removeIf(target ->
+                        inherited.contains(target) && !facts.containsKey(new FactKey(target, SharedFact.Kind.DRAIN)));
+        return event().conditions().withDrains(certain);
+    }
+
+    Event.Restored event() {
+        Conditions conditions = new Conditions(health, forced, circuits, drains, backSince, Map.of(), Map.of());
+        return new Event.Restored(
+                conditions, interfaces, facts(SharedFact.Circuit.class), facts(SharedFact.Drain.class), draining);
+    }
+
+    private <F extends SharedFact> Map<ProxyTarget, F> facts(Class<F> kind) {
+        return facts.entrySet().stream()
+                .filter(entry -> kind.isInstance(entry.getValue()))
+                .collect(Collectors.toMap(entry -> entry.getKey().target(), entry -> kind.cast(entry.getValue())));
+    }
+}

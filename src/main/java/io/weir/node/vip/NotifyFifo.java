@@ -1,0 +1,188 @@
+package io.weir.node.vip;
+
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import io.weir.linux.files.OwnFiles;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
+import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads keepalived's notify FIFO. Weir or keepalived creates the FIFO, whichever starts first. keepalived removes a
+ * FIFO that it has created when it stops, and may create another one under the same name later. So the reader checks
+ * every second whether the name still leads to the open FIFO. The FIFO is also opened for writing: otherwise the reader
+ * would see its end while no keepalived runs.
+ */
+final class NotifyFifo implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(NotifyFifo.class);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+    private static final int S_IFMT = 0170000;
+    private static final int S_IFIFO = 0010000;
+
+    private final Path path;
+    private final Consumer<String> lines;
+    private final Consumer<Boolean> looked;
+    private final Thread reader;
+    private final Thread watcher;
+    private final CountDownLatch closed = new CountDownLatch(1);
+    private volatile @Nullable Opened opened;
+    private volatile Optional<String> trouble = Optional.empty();
+
+    /** @param inode of the FIFO when it was opened */
+    private record Opened(FileChannel channel, Object inode) {}
+
+    /**
+     * @param lines gets each line, on the reader's thread
+     * @param looked is told each second whether the FIFO cannot be read; must not throw
+     */
+    NotifyFifo(Path path, Consumer<String> lines, Consumer<Boolean> looked) {
+        this.path = path;
+        this.lines = lines;
+        this.looked = looked;
+        // A blocking read would occupy the carrier thread of a virtual thread.
+        this.reader = Thread.ofPlatform().daemon().name("weir-vrrp").start(this::read);
+        this.watcher = Thread.ofVirtual().name("weir-vrrp-watch").start(this::watch);
+    }
+
+    private void read() {
+        while (!isClosed()) {
+            try (FileChannel channel = open()) {
+                trouble = Optional.empty();
+                LineSplitter splitter = new LineSplitter(lines);
+                ByteBuffer buffer = ByteBuffer.allocateDirect(4096);
+                while (channel.read(buffer.clear()) >= 0) {
+                    splitter.accept(buffer.flip());
+                }
+            } catch (ClosedChannelException replaced) {
+                continue;
+            } catch (IOException failed) {
+                note(failed);
+            }
+            if (closesMeanwhile()) {
+                return;
+            }
+        }
+    }
+
+    private FileChannel open() throws IOException {
+        Optional<Object> inode = inode();
+        if (inode.isEmpty()) {
+            create();
+            inode = inode();
+        }
+        if (inode.isEmpty()) {
+            throw new IOException("it is gone as soon as it is made");
+        }
+        FileChannel channel = FileChannel.open(OwnFiles.placeFor(path), READ, WRITE, LinkOption.NOFOLLOW_LINKS);
+        opened = new Opened(channel, inode.get());
+        if (isClosed()) {
+            channel.close();
+        }
+        return channel;
+    }
+
+    /** Empty if the file does not exist. */
+    private Optional<Object> inode() throws IOException {
+        Path fifo = OwnFiles.placeFor(path);
+        if (!Files.exists(fifo, LinkOption.NOFOLLOW_LINKS)) {
+            return Optional.empty();
+        }
+        int mode = (Integer) Files.getAttribute(fifo, "unix:mode", LinkOption.NOFOLLOW_LINKS);
+        if ((mode & S_IFMT) != S_IFIFO) {
+            throw new IOException("it is no FIFO: remove it, or set another :vrrp-notify-fifo");
+        }
+        return Optional.of(Files.getAttribute(fifo, "unix:ino", LinkOption.NOFOLLOW_LINKS));
+    }
+
+    /** Java has no call that creates a FIFO, so mkfifo(1) does it. */
+    private void create() throws IOException {
+        Path fifo = OwnFiles.placeFor(path);
+        Process process = new ProcessBuilder("mkfifo", "-m", "0660", fifo.toString())
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(process.getInputStream().readAllBytes(), java.nio.charset.StandardCharsets.UTF_8);
+        try {
+            if (process.waitFor() != 0 && !Files.exists(fifo)) {
+                throw new IOException(output.strip());
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted", interrupted);
+        }
+    }
+
+    private void watch() {
+        while (!closesMeanwhile()) {
+            Opened now = opened;
+            try {
+                if (now != null && !inode().equals(Optional.of(now.inode()))) {
+                    now.channel().close();
+                }
+            } catch (IOException failed) {
+                note(failed);
+            }
+            looked.accept(trouble.isPresent());
+        }
+    }
+
+    private void note(IOException failed) {
+        String user = System.getProperty("user.name", "?").replace("?", "USER"); // a user may have no name
+        String why = failed instanceof AccessDeniedException
+                ? "this user may not open it, as when keepalived has made it: chown " + user + " " + path
+                        + ", and for its next start name that user after the path in vrrp_notify_fifo"
+                : failed.getMessage();
+        trouble = Optional.of("cannot listen to keepalived at " + path + ": " + why);
+    }
+
+    /** Why the FIFO is not being read. */
+    Optional<String> trouble() {
+        return trouble;
+    }
+
+    private boolean isClosed() {
+        return closed.getCount() == 0;
+    }
+
+    /** Waits until the time has come to look at the FIFO again. Returns whether it was closed before. */
+    private boolean closesMeanwhile() {
+        try {
+            return closed.await(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (InterruptedException ended) {
+            Thread.currentThread().interrupt();
+            return true;
+        }
+    }
+
+    /** Interrupts no thread: the reader may be storing what the last line said. */
+    @Override
+    public void close() {
+        closed.countDown();
+        try {
+            Opened now = opened;
+            if (now != null) {
+                now.channel().close();
+            }
+            reader.join();
+            watcher.join();
+        } catch (IOException e) {
+            LOG.debug("closing {}", path, e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,89 @@
+package io.weir.node.vip;
+
+import io.weir.policy.Transition;
+import io.weir.policy.VipRole;
+import io.weir.policy.VipRole.Told;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The role of each VRRP instance, as keepalived reports it in lines like {@code INSTANCE "clients" MASTER 100}. One
+ * thread at a time passes the lines; any thread may read the roles.
+ */
+final class VipRoles {
+
+    /**
+     * A limit for the memory: anyone who can write to the FIFO can name new instances. Real configurations have far
+     * fewer.
+     */
+    private static final int INSTANCES = 256;
+
+    private static final Pattern LINE =
+            Pattern.compile("(INSTANCE|GROUP) \"([^\"]{1,64})\" ([A-Z_]{1,32})( -?[0-9]{1,5})?");
+
+    private volatile SortedMap<String, VipRole> roles = Collections.emptySortedMap();
+    private volatile long refused;
+
+    /** @param why the previous role */
+    record Change(String instance, VipRole role, String why) {}
+
+    Map<String, VipRole> all() {
+        return roles;
+    }
+
+    /** How many lines could not be read. */
+    long refused() {
+        return refused;
+    }
+
+    /** Restores the roles that were known when this node ran last. */
+    void restore(Map<String, VipRole> known) {
+        roles = Collections.unmodifiableSortedMap(new TreeMap<>(known));
+    }
+
+    /**
+     * Reads one line. Empty if no role changes. Lines of sync groups are ignored, because keepalived reports their
+     * instances, too.
+     */
+    Optional<Change> accept(String line, long now) {
+        Matcher words = LINE.matcher(line);
+        Optional<Told> reported = words.matches() ? Told.of(words.group(3)) : Optional.empty();
+        if (reported.isEmpty()) {
+            countRefused();
+            return Optional.empty();
+        }
+        return words.group(1).equals("GROUP") ? Optional.empty() : reported(words.group(2), reported.get(), now);
+    }
+
+    Optional<Change> reported(String instance, Told reported, long now) {
+        VipRole before = roles.get(instance);
+        if (before == null) {
+            if (roles.size() == INSTANCES) {
+                countRefused();
+                return Optional.empty();
+            }
+            return Optional.of(put(instance, VipRole.first(reported, now), ""));
+        }
+        Transition<VipRole> transition = before.on(reported, now);
+        return transition.isChange()
+                ? Optional.of(put(instance, transition.state(), transition.why()))
+                : Optional.empty();
+    }
+
+    private Change put(String instance, VipRole role, String why) {
+        SortedMap<String, VipRole> changed = new TreeMap<>(roles);
+        changed.put(instance, role);
+        roles = Collections.unmodifiableSortedMap(changed);
+        return new Change(instance, role, why);
+    }
+
+    @SuppressWarnings("NonAtomicVolatileUpdate") // one thread takes lines
+    private void countRefused() {
+        refused++;
+    }
+}

@@ -1,0 +1,150 @@
+package io.weir.node.vip;
+
+import io.weir.policy.VipRole;
+import io.weir.policy.VipRole.Told;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Follows the VRRP roles that keepalived reports. keepalived reports a role only once, so the roles are also stored for
+ * the next start of this node. What keepalived reports while no node runs waits in the FIFO.
+ *
+ * <p>A keepalived that starts first may make a FIFO that this user cannot read, or find no directory for it. Until its
+ * reports arrive, the roles are inferred. Those are not stored: the next start would take them for reports.
+ */
+public final class VipWatch implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(VipWatch.class);
+
+    private final VipRoles roles = new VipRoles();
+    private final RoleRecord record;
+    private final Listener listener;
+    private final Inference inference;
+    private volatile Optional<NotifyFifo> fifo = Optional.empty();
+    private Optional<Path> path = Optional.empty();
+
+    /** Whether the roles are keepalived's own reports. Changed under the lock of {@link #roles}. */
+    private volatile boolean isReported;
+
+    private volatile Optional<String> silence = Optional.empty();
+
+    /** Finds the roles without keepalived's reports. */
+    public interface Inference {
+
+        /** The role of each instance that reports to this FIFO, as far as known; empty if no VRRP daemon runs. */
+        Optional<Map<String, Told>> roles(Path fifo);
+    }
+
+    /** Gets each change of a role. */
+    public interface Listener {
+
+        /** @param why the previous role; empty if none was known */
+        void changed(String instance, VipRole role, String why);
+    }
+
+    /** @param record the file that stores the roles */
+    public VipWatch(Path record, Inference inference, Listener listener) {
+        this.inference = inference;
+        this.record = new RoleRecord(record);
+        this.listener = listener;
+    }
+
+    /** Reads this FIFO from now on. With an empty path it reads none and forgets the roles. */
+    public synchronized void listen(Optional<Path> wanted) {
+        if (wanted.equals(path)) {
+            return;
+        }
+        fifo.ifPresent(NotifyFifo::close);
+        path = wanted;
+        roles.restore(wanted.isPresent() ? record.read() : Map.of());
+        isReported = !roles.all().isEmpty();
+        silence = Optional.empty();
+        fifo = wanted.map(file -> new NotifyFifo(file, this::onLine, isDeaf -> infer(file, isDeaf)));
+    }
+
+    /** Reads the roles that a stopped node has stored; none if there is no such file. */
+    public static Map<String, VipRole> lastKnown(Path record) {
+        return new RoleRecord(record).read();
+    }
+
+    /** The roles by VRRP instance; empty until keepalived reports one. */
+    public Map<String, VipRole> roles() {
+        return roles.all();
+    }
+
+    /** Why keepalived's reports do not arrive; empty if nothing is known against it. */
+    public Optional<String> trouble() {
+        return fifo.flatMap(NotifyFifo::trouble).or(() -> silence.filter(_ -> !isReported));
+    }
+
+    private void infer(Path file, boolean isDeaf) {
+        synchronized (roles) {
+            if (isDeaf && isReported) {
+                isReported = false;
+                store(Map.of());
+            }
+            if (isReported) {
+                return;
+            }
+            try {
+                Optional<Map<String, Told>> found = inference.roles(file);
+                silence = found.map(_ -> "keepalived runs and reports nothing at " + file
+                        + ": see that its vrrp_notify_fifo names that, then systemctl restart keepalived");
+                Map<String, Told> inferred = new TreeMap<>(found.orElse(Map.of()));
+                roles.all().keySet().forEach(instance -> inferred.putIfAbsent(instance, Told.STOP));
+                inferred.forEach((instance, role) -> roles.reported(instance, role, System.currentTimeMillis())
+                        .ifPresent(this::announce));
+            } catch (RuntimeException failed) { // such as too many open files
+                LOG.debug("cannot infer the VRRP roles; the next attempt follows in a second", failed);
+            }
+        }
+    }
+
+    private void announce(VipRoles.Change change) {
+        listener.changed(change.instance(), change.role(), change.why());
+    }
+
+    private void onLine(String line) {
+        long before = roles.refused();
+        synchronized (roles) {
+            Optional<VipRoles.Change> change = roles.accept(line, System.currentTimeMillis());
+            boolean isFirst = !isReported && roles.refused() == before;
+            if (isFirst) {
+                isReported = true;
+            }
+            if (isFirst || change.isPresent()) {
+                store(roles.all());
+            }
+            change.ifPresent(this::announce);
+        }
+        if (before == 0 && roles.refused() == 1) { // log only the first: many may follow
+            LOG.warn(
+                    "a line in the VRRP notify FIFO is not from keepalived, or this version does not know it: '{}'",
+                    printable(line));
+        }
+    }
+
+    private static String printable(String line) {
+        return line.replaceAll("[^\\x20-\\x7e]", "?");
+    }
+
+    private void store(Map<String, VipRole> reported) {
+        try {
+            record.write(reported);
+        } catch (IOException e) {
+            LOG.warn("the roles are not kept for the next start of weir: {}", e.toString());
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        fifo.ifPresent(NotifyFifo::close);
+        fifo = Optional.empty();
+        path = Optional.empty();
+    }
+}

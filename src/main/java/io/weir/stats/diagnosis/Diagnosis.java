@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.stats.diagnosis;
+
+import io.weir.engine.RefusedException;
+import io.weir.engine.Snapshot;
+import io.weir.engine.Snapshot.HookStatus;
+import io.weir.model.Cidr;
+import io.weir.model.NodeId;
+import io.weir.model.Plural;
+import io.weir.model.ProxyOption;
+import io.weir.stats.ConnectionFilter;
+import io.weir.stats.DataPathCounts;
+import io.weir.stats.FailedConnection;
+import io.weir.stats.Failure;
+import io.weir.stats.FailureCount;
+import io.weir.stats.FailureLog;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/** What an operator asks when a client cannot connect. */
+public record Diagnosis(
+        Supplier<Snapshot> snapshots, Inspection inspection, FailureLog failures, DataPathCounts counts) {
+
+    private static final Duration LATELY = Duration.ofMinutes(5);
+
+    public List<FailureCount> failureCounts() {
+        Snapshot snapshot = snapshots.get();
+        return FailureCount.of(counts, snapshot.proxyNames(), snapshot.targets());
+    }
+
+    /** The data path's reason may say more than the kind. */
+    public String meaning(FailedConnection failed) {
+        return failed.reason()
+                .filter(_ -> failed.failure() == Failure.NO_TARGET)
+                .filter(reason -> !reason.equals("no_target"))
+                .map(Explainer.REFUSALS::get)
+                .orElseGet(() -> meaning(failed.failure(), failed.proxy()));
+    }
+
+    /** What a failure of this proxy means. The likeliest cause of a missing answer depends on the mode. */
+    public String meaning(Failure failure, Optional<String> proxy) {
+        if (failure != Failure.UNANSWERED) {
+            return failure.meaning();
+        }
+        return proxy.flatMap(snapshots.get()::proxy)
+                .map(status -> switch (status.proxy().option(ProxyOption.MODE)) {
+                    case NAT ->
+                        "no answer came back: the server has no route back through this host ('ip route get CLIENT' there), or is down";
+                    case DSR ->
+                        "the handshake did not go on: the server lacks the VIP or its tunnel ('weir backend' prints what it needs), or is down";
+                    case FULL_NAT -> failure.meaning();
+                })
+                .orElse(failure.meaning());
+    }
+
+    /** What has failed for this client and listener in the last minutes, a line for each target and kind. */
+    private List<String> lately(Question question) {
+        Instant since = Instant.now().minus(LATELY);
+        ConnectionFilter filter = new ConnectionFilter(
+                Optional.empty(),
+                Optional.empty(),
+                Optional.of(Cidr.of(question.client())),
+                Optional.of(question.protocol()),
+                Optional.empty());
+        return failures.latest(filter, 100).stream()
+                .filter(failed ->
+                        failed.vip().equals(question.vip()) && failed.time().isAfter(since))
+                .collect(Collectors.groupingBy(
+                        failed -> failed.failure().text()
+                                + failed.target().map(target -> " at " + target).orElse("") + ": " + meaning(failed),
+                        LinkedHashMap::new,
+                        Collectors.counting()))
+                .entrySet()
+                .stream()
+                .map(alike ->
+                        Plural.of(alike.getValue(), "connection", "connections") + " of this client " + alike.getKey())
+                .toList();
+    }
+
+    /** @param nameOf what people call a peer */
+    public Explanation explain(Question question, Function<NodeId, String> nameOf) {
+        Snapshot snapshot = snapshots.get();
+        int way = inspection.interfaceTo(question.client()).orElse(0);
+        // A listener without an address belongs to an interface, and the client most likely comes by that of the route
+        // to it.
+        List<HookStatus> hooks = snapshot.hooks().stream()
+                .filter(hook -> hook.attached().isPresent())
+                .sorted(Comparator.comparing((HookStatus hook) -> hook.index() != way)
+                        .thenComparing(hook -> !hook.purposes().contains(Snapshot.Purpose.LISTEN)))
+                .toList();
+        if (hooks.isEmpty()) {
+            throw new RefusedException(
+                    RefusedException.Reason.NOT_NOW,
+                    "the data path is attached to no interface, so no client is served; 'weir status' says why");
+        }
+        HookStatus hook = hooks.getFirst();
+        String arrival = "by " + hook.interfaceName()
+                + (hook.index() == way
+                        ? ""
+                        : ", if at all: this host's route to the client takes another interface, to which Weir is not attached, or there is none");
+        return new Explainer(snapshot, question, inspection.predict(question, hook.index()))
+                .explanation(arrival, nameOf, lately(question));
+    }
+}

@@ -1,0 +1,285 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.stats.diagnosis;
+
+import io.weir.engine.Snapshot;
+import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.engine.Snapshot.RouteStatus;
+import io.weir.engine.Snapshot.SniRouteStatus;
+import io.weir.engine.Snapshot.TargetStatus;
+import io.weir.model.Cidr;
+import io.weir.model.Endpoint;
+import io.weir.model.Flow;
+import io.weir.model.NodeId;
+import io.weir.model.Prefixes;
+import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
+import io.weir.stats.Failure;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+
+/** Puts a prediction of the data path into words, with the names and rules of the configuration. It decides nothing itself. */
+final class Explainer {
+
+    static final Map<String, String> REFUSALS = Map.ofEntries(
+            Map.entry(
+                    "not_service",
+                    "no listener has this address, port and protocol, so the packet goes to this host's own programs; compare the proxies' :listen"),
+            Map.entry("denied", "the client is denied, and gets no answer"),
+            Map.entry("no_target", "no target of the group takes new connections"),
+            Map.entry("no_target_of_family", "the group has no target of the client's address family"),
+            Map.entry(
+                    "own_client",
+                    "no target can answer this client, which is the only target itself or a loopback address; set :hairpin true or :mode :full-nat"),
+            Map.entry(
+                    "hello_rejected",
+                    "a client without a server name is reset, as :when-no-name says; --sni NAME asks for one that sends a name"),
+            Map.entry(
+                    "reply_taken",
+                    "the client's port has a connection to the same target through another listener; it works from another port"),
+            Map.entry("target_full", "the targets have their :max-connections"),
+            Map.entry("source_limited", "the client has used up :rate-limits :per-source"),
+            Map.entry("target_limited", "the target has used up :rate-limits :per-backend"),
+            Map.entry("no_source_port", Failure.NO_PORT.meaning()),
+            Map.entry("unroutable", "this host has no route to the target, or no address of its own on that route"),
+            Map.entry("no_route", "this host has no route to the target"),
+            Map.entry("link_unreachable", "the interface of the link-local target is gone"),
+            Map.entry(
+                    "forwarding_off",
+                    "forwarding is switched off on the client's interface; 'weir doctor' says where"));
+
+    private static final Set<String> OF_ALL_TARGETS = Set.of("source_limited", "hello_rejected");
+
+    private final Snapshot snapshot;
+    private final Question question;
+    private final Prediction prediction;
+    private final List<Explanation.Step> steps = new ArrayList<>();
+
+    Explainer(Snapshot snapshot, Question question, Prediction prediction) {
+        this.snapshot = snapshot;
+        this.question = question;
+        this.prediction = prediction;
+    }
+
+    /** @param failures of this client in the last minutes, in words */
+    Explanation explanation(String arrival, Function<NodeId, String> nameOf, List<String> failures) {
+        Optional<ProxyStatus> proxy =
+                prediction.proxy().map(snapshot.proxyNames()::get).flatMap(snapshot::proxy);
+        Optional<String> node =
+                prediction.record().flatMap(Prediction.Recorded::owner).map(nameOf);
+        List<Explanation.Share> shares = shares();
+        step("arrives", arrival);
+        proxy.ifPresent(status -> step(
+                "listener",
+                status.proxy().name() + ", :mode :"
+                        + status.proxy()
+                                .option(ProxyOption.MODE)
+                                .name()
+                                .toLowerCase(Locale.ROOT)
+                                .replace('_', '-')));
+        prediction.record().ifPresent(record -> record(record, node));
+        proxy.filter(_ -> prediction.choice() != Prediction.Choice.RECORD).ifPresent(this::choice);
+        Optional<String> target = prediction
+                .target()
+                .filter(_ -> !isRefused() && shares.size() < 2)
+                .map(Flow.Peer::toString);
+        if (isRefused()) {
+            String reason = prediction.reason().orElse("");
+            prediction.target().ifPresent(chosen -> step("target", chosen.toString()));
+            step("refused", reason + ": " + REFUSALS.getOrDefault(reason, "see /usr/share/doc/weir/docs/reasons.md"));
+        } else {
+            way(shares, proxy);
+        }
+        failures.forEach(text -> step("lately", text));
+        return new Explanation(
+                proxy.map(status -> status.proxy().name()),
+                target,
+                prediction.reason().filter(_ -> isRefused()),
+                shares,
+                prediction.source().map(Explainer::text),
+                prediction.hop().map(hop -> hop.address().toString()),
+                prediction.hop().map(Prediction.Hop::interfaceName),
+                prediction.record().map(Prediction.Recorded::state),
+                node,
+                List.copyOf(steps));
+    }
+
+    /** Without a port the prediction is for one of several targets, and an obstacle on its way does not refuse the client. */
+    private boolean isRefused() {
+        boolean isOneOfSeveral = prediction.slots().size() > 1
+                && prediction.choice() != Prediction.Choice.CLIENT
+                && prediction.choice() != Prediction.Choice.STORED;
+        return prediction.isRefused()
+                && (!isOneOfSeveral
+                        || prediction.reason().filter(OF_ALL_TARGETS::contains).isPresent());
+    }
+
+    private void step(String name, String text) {
+        steps.add(new Explanation.Step(name, text));
+    }
+
+    private String place(Endpoint target) {
+        return target.orPort(question.vip().port()).toString();
+    }
+
+    private List<Explanation.Share> shares() {
+        if (question.clientPort().isPresent() || isRefused()) {
+            return List.of();
+        }
+        if (prediction.choice() == Prediction.Choice.CLIENT || prediction.choice() == Prediction.Choice.STORED) {
+            return prediction.target().map(target -> new Explanation.Share(target.toString(), 100)).stream()
+                    .toList();
+        }
+        double all =
+                prediction.slots().values().stream().mapToInt(Integer::intValue).sum();
+        List<Explanation.Share> shares = new ArrayList<>();
+        prediction
+                .slots()
+                .forEach((index, slots) -> Optional.ofNullable(
+                                snapshot.targets().get(index))
+                        .ifPresent(target -> shares.add(
+                                new Explanation.Share(place(target), Math.round(1000 * slots / all) / 10.0))));
+        return shares.stream()
+                .sorted(Comparator.comparing(Explanation.Share::target))
+                .toList();
+    }
+
+    private void record(Prediction.Recorded record, Optional<String> node) {
+        step(
+                "record",
+                node.map(peer -> peer + " carries it, and this node holds it ready")
+                                .orElse(record.state() + " on this node")
+                        + "; it began " + record.age().toSeconds() + " s ago"
+                        + (node.isEmpty()
+                                ? ", and its last packet came " + record.idle().toSeconds() + " s ago"
+                                : "")
+                        + (record.isClosed() ? ". What follows is for the next connection from this port" : ""));
+    }
+
+    private void choice(ProxyStatus status) {
+        rule(status.proxy()).ifPresent(text -> step("rule", text));
+        if (prediction.reason().equals(Optional.of("denied"))) {
+            return;
+        }
+        Optional<SniRouteStatus> named = status.sniRoutes().stream()
+                .filter(route ->
+                        prediction.sniRoute().equals(Optional.of(route.route().hostname())))
+                .findFirst();
+        Optional<RouteStatus> source = status.routes().stream()
+                .filter(route -> longest(route.prefixes()).isPresent())
+                .max(Comparator.comparingInt(
+                        route -> longest(route.prefixes()).orElseThrow().prefixLength()));
+        step(
+                "route",
+                named.map(route -> "server name " + route.route().hostname())
+                        .or(() -> source.map(route ->
+                                "clients from " + route.route().source().text()))
+                        .orElse("the default target"
+                                + (status.sniRoutes().isEmpty()
+                                                || question.serverName().isPresent()
+                                        ? ""
+                                        : "; with --sni NAME it may take another route")));
+        List<TargetStatus> group = named.map(SniRouteStatus::targets)
+                .or(() -> source.map(RouteStatus::targets))
+                .orElse(status.targets());
+        group.forEach(target -> step(
+                "group",
+                target.endpoint()
+                                .map(this::place)
+                                .orElse(target.target().destination().text()) + " has the weight " + target.weight()
+                        + ": " + target.reason().text()));
+    }
+
+    private Optional<Cidr> longest(List<Cidr> prefixes) {
+        return prefixes.stream()
+                .filter(prefix -> prefix.contains(question.client()))
+                .max(Comparator.comparingInt(Cidr::prefixLength));
+    }
+
+    private Optional<String> rule(Proxy proxy) {
+        Optional<Prefixes> allow = proxy.option(ProxyOption.ALLOW);
+        Optional<Prefixes> deny = proxy.option(ProxyOption.DENY);
+        boolean isDenied = prediction.reason().equals(Optional.of("denied"));
+        return (isDenied ? deny : allow)
+                .flatMap(list -> longest(list.all())
+                        .map(prefix -> (isDenied ? ":deny " : ":allow ")
+                                + prefix
+                                + list.file().map(file -> " of " + file).orElse("")))
+                .or(() -> Optional.of(
+                                isDenied ? "no prefix of :allow has the client" : "no prefix of :deny has the client")
+                        .filter(_ -> allow.isPresent() || deny.isPresent()));
+    }
+
+    private void way(List<Explanation.Share> shares, Optional<ProxyStatus> proxy) {
+        String target = prediction.target().map(Flow.Peer::toString).orElse("");
+        boolean hasLimits = proxy.stream()
+                .flatMap(status -> status.proxy().groups())
+                .anyMatch(group -> group.targets().stream()
+                        .anyMatch(member -> group.options(member).maxConnections() > 0));
+        if (shares.size() > 1) {
+            shares.forEach(share -> step(
+                    "share",
+                    share.percent() + " % to " + share.target()
+                            + (prediction.choice() == Prediction.Choice.LOAD
+                                    ? " at equal loads"
+                                    : hasLimits ? " while no target has its :max-connections" : "")));
+        }
+        step(
+                "target",
+                (shares.size() > 1 ? "for example " : "")
+                        + target
+                        + (prediction
+                                        .record()
+                                        .filter(record -> !record.isClosed())
+                                        .isPresent()
+                                ? ""
+                                : ", " + why(prediction.choice())));
+        step(
+                "source",
+                prediction
+                        .source()
+                        .map(source -> "the target sees " + text(source))
+                        .orElse("the target sees the client, and "
+                                + (proxy.flatMap(status -> status.proxy().directReturn())
+                                                .isPresent()
+                                        ? "must have " + question.vip().address() + " to answer it directly"
+                                        : "must answer through this host")));
+        step(
+                "next hop",
+                prediction
+                                .hop()
+                                .map(hop -> hop.address() + " by " + hop.interfaceName())
+                                .orElse("by the kernel")
+                        + prediction
+                                .reason()
+                                .filter(reason -> !REFUSALS.containsKey(reason))
+                                .map(reason -> reason.equals("no_neighbour")
+                                        ? "; its MAC address is not known yet, or it does not answer ARP"
+                                        : "; " + reason)
+                                .orElse(""));
+        prediction
+                .reason()
+                .filter(REFUSALS::containsKey)
+                .ifPresent(reason -> step("refused", "at " + target + " by " + reason + ": " + REFUSALS.get(reason)));
+    }
+
+    private static String why(Prediction.Choice choice) {
+        return switch (choice) {
+            case HASH -> "by the hash of addresses and ports";
+            case CLIENT -> "by the hash of the client's address";
+            case STORED -> "where this client is stored";
+            case TURN -> "whose turn is next";
+            case RECORD -> "which the last connection from this port had";
+            case LOAD -> "which has the fewest connections for its weight now";
+        };
+    }
+
+    private static String text(Flow.Peer source) {
+        return source.port() == 0 ? source.address().toString() : source.toString();
+    }
+}

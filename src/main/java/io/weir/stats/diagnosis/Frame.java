@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.stats.diagnosis;
+
+import io.weir.model.IpAddress;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** The beginning of an Ethernet frame. */
+public final class Frame {
+
+    private static final int ETHERNET = 14;
+    private static final int IPV4 = 0x0800;
+    private static final int IPV6 = 0x86dd;
+    private static final String TCP_FLAGS = "FSRP.";
+
+    private final byte[] head;
+    private final int length;
+
+    /** @param length of the whole frame */
+    public Frame(byte[] head, int length) {
+        this.head = Arrays.copyOf(head, Math.min(head.length, length));
+        this.length = length;
+    }
+
+    public String base64() {
+        return Base64.getEncoder().encodeToString(head);
+    }
+
+    public int length() {
+        return length;
+    }
+
+    /** Its addresses, ports and flags, much as tcpdump writes them. */
+    public String text() {
+        try {
+            int at = networkHeader();
+            return word(at - 2) == IPV4 || word(at - 2) == IPV6 ? ip(at) : length + " bytes";
+        } catch (IndexOutOfBoundsException cutOff) {
+            return length + " bytes";
+        }
+    }
+
+    public boolean isIcmp() {
+        try {
+            int at = networkHeader();
+            return word(at - 2) == IPV4 ? octet(at + 9) == 1 : word(at - 2) == IPV6 && octet(at + 6) == 58;
+        } catch (IndexOutOfBoundsException cutOff) {
+            return false;
+        }
+    }
+
+    /** The offset behind the Ethernet header and its VLAN tags. */
+    private int networkHeader() {
+        int at = ETHERNET;
+        while (word(at - 2) == 0x8100 || word(at - 2) == 0x88a8) {
+            at += 4;
+        }
+        return at;
+    }
+
+    private String ip(int at) {
+        boolean isV4 = octet(at) >> 4 == 4;
+        IpAddress source = address(at + (isV4 ? 12 : 8), isV4);
+        IpAddress destination = address(at + (isV4 ? 16 : 24), isV4);
+        int protocol = octet(at + (isV4 ? 9 : 6));
+        int payload = at + (isV4 ? Math.max(5, octet(at) & 15) * 4 : 40);
+        int end = isV4 ? at + word(at + 2) : payload + word(at + 4);
+        String hosts = source + " > " + destination;
+        if (isV4 && (word(at + 6) & 0x1fff) != 0) {
+            return hosts + " fragment";
+        }
+        return switch (protocol) {
+            case 6 ->
+                ends(source, destination, payload) + " [" + flags(octet(payload + 13)) + "]"
+                        + bytes(end - payload - (octet(payload + 12) >> 4) * 4);
+            case 17 -> ends(source, destination, payload) + " udp" + bytes(end - payload - 8);
+            case 4, 41 -> hosts + " ipip (" + ip(payload) + ")";
+            case 1, 58 -> hosts + " icmp type " + octet(payload) + " code " + octet(payload + 1);
+            default -> hosts + " protocol " + protocol;
+        };
+    }
+
+    private String ends(IpAddress source, IpAddress destination, int ports) {
+        return source.beforePort() + ":" + word(ports) + " > " + destination.beforePort() + ":" + word(ports + 2);
+    }
+
+    private static String flags(int bits) {
+        return IntStream.range(0, TCP_FLAGS.length())
+                .filter(bit -> (bits >> bit & 1) != 0)
+                .mapToObj(bit -> TCP_FLAGS.substring(bit, bit + 1))
+                .collect(Collectors.joining());
+    }
+
+    private static String bytes(int payload) {
+        return payload > 0 ? " " + payload + " B" : "";
+    }
+
+    private IpAddress address(int at, boolean isV4) {
+        return IpAddress.ofBytes(Arrays.copyOfRange(head, Objects.checkIndex(at, head.length), at + (isV4 ? 4 : 16)));
+    }
+
+    private int octet(int at) {
+        return head[at] & 0xff;
+    }
+
+    private int word(int at) {
+        return octet(at) << 8 | octet(at + 1);
+    }
+}

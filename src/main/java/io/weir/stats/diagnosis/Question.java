@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.stats.diagnosis;
+
+import io.weir.model.Flow;
+import io.weir.model.IpAddress;
+import io.weir.model.Protocol;
+import java.util.Optional;
+
+/**
+ * A connection that an operator asks about.
+ *
+ * @param clientPort empty for any
+ * @param serverName of its TLS hello
+ */
+public record Question(
+        Protocol protocol, IpAddress client, Optional<Integer> clientPort, Flow.Peer vip, Optional<String> serverName) {
+
+    /** The name of the route that takes all names beside this one. */
+    public Optional<String> wildcard() {
+        return serverName.filter(name -> name.contains(".")).map(name -> "*" + name.substring(name.indexOf('.')));
+    }
+}

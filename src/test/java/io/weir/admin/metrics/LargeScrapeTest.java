@@ -1,0 +1,72 @@
+package io.weir.admin.metrics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.api.Cluster;
+import io.weir.engine.Snapshot;
+import io.weir.model.ControlPlane;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import io.weir.stats.Latencies;
+import io.weir.testing.FakeCounts;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class LargeScrapeTest {
+
+    @Test
+    void several_scrapes_at_once_each_get_the_whole_page_in_chunks() {
+        Endpoint[] targets = IntStream.rangeClosed(1, 1000)
+                .mapToObj(port -> Endpoint.of("10.0.0.1", port))
+                .toArray(Endpoint[]::new);
+        Snapshot snapshot = new Snapshots().proxy(1, "web", 1, targets).done();
+        Metrics metrics = new Metrics(
+                () -> snapshot,
+                new FakeCounts(),
+                new CheckLatencies(),
+                new Latencies(),
+                _ -> Optional.empty(),
+                new ReloadCounts(0),
+                Map::of,
+                Map::of,
+                List::of,
+                Cluster.NONE::status,
+                "1");
+        ControlPlane.Metrics settings = new ControlPlane.Metrics(true, IpAddress.parse("127.0.0.1"), 0, "/metrics");
+        try (MetricsServer server = MetricsServer.start(settings, metrics);
+                HttpClient client = HttpClient.newHttpClient()) {
+            HttpRequest scrape = HttpRequest.newBuilder(URI.create(server.url()))
+                    .header("Accept", "application/openmetrics-text")
+                    .build();
+            List<CompletableFuture<HttpResponse<String>>> answers = Stream.generate(
+                            () -> client.sendAsync(scrape, BodyHandlers.ofString()))
+                    .limit(8)
+                    .toList();
+            for (CompletableFuture<HttpResponse<String>> future : answers) {
+                HttpResponse<String> answer = future.join();
+                assertThat(answer.headers().firstValue("Transfer-Encoding")).contains("chunked");
+                assertThat(answer.headers().firstValue("Content-Type"))
+                        .contains(Metrics.Format.OPEN_METRICS.contentType());
+                assertThat(answer.body()
+                                .lines()
+                                .filter(line -> line.startsWith("lb_backend_health{"))
+                                .distinct())
+                        .hasSize(1000);
+                assertThat(answer.body())
+                        .contains(
+                                "\nlb_heap_limit_bytes " + Runtime.getRuntime().maxMemory() + "\n")
+                        .endsWith("# EOF\n");
+            }
+        }
+    }
+}

@@ -1,0 +1,93 @@
+package io.weir.admin.metrics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.prometheus.client.CollectorRegistry;
+import io.prometheus.client.exporter.common.TextFormat;
+import io.weir.admin.metrics.Metrics.Format;
+import io.weir.api.Cluster;
+import io.weir.api.ClusterNode;
+import io.weir.api.ClusterStatus;
+import io.weir.engine.Snapshot;
+import io.weir.model.Endpoint;
+import io.weir.model.ProxyTarget;
+import io.weir.policy.VipRole;
+import io.weir.stats.CannedLatencies;
+import io.weir.testing.CannedCluster;
+import io.weir.testing.FakeCounts;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The metrics in a registry of the library must be the same as the text. */
+class MetricsCollectorTest {
+
+    private static final Endpoint ONE = Endpoint.of("10.0.0.1", 8080);
+
+    private final FakeCounts counted = new FakeCounts();
+    private final CheckLatencies checks = new CheckLatencies();
+    private final Snapshot snapshot = new Snapshots()
+            .proxy(1, "web", 1, ONE)
+            .proxyByName(2, "named", Snapshots.HOSTILE)
+            .done();
+    private ClusterStatus cluster = CannedCluster.of(ClusterNode.State.ALIVE);
+    private final Metrics metrics = new Metrics(
+            () -> snapshot,
+            counted,
+            checks,
+            CannedLatencies.of(ONE, Duration.ofMillis(3), Duration.ofSeconds(2)),
+            _ -> Optional.empty(),
+            new ReloadCounts(1_000.5),
+            () -> Map.of("clients", new VipRole.Backup(0)),
+            Map::of,
+            List::of,
+            () -> cluster,
+            "1.2.3");
+    private final CollectorRegistry registry = new CollectorRegistry();
+
+    @BeforeEach
+    void count() {
+        counted.put(1, 3, 10);
+        counted.connect(1, 1, 8, 2);
+        checks.add(new ProxyTarget("web", ONE), Duration.ofMillis(7));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_registry_has_the_samples_types_and_words_of_the_text(Format format) throws IOException {
+        registry.register(metrics.collector());
+        StringWriter written = new StringWriter();
+        TextFormat.writeFormat(format.contentType(), written, registry.metricFamilySamples());
+        Exposition text = steady(metrics.text(format));
+        assertThat(text.types().values()).contains("gauge", "counter", "histogram");
+        assertThat(steady(written.toString())).isEqualTo(text);
+    }
+
+    /** The heap changes between two readings. */
+    private static Exposition steady(String page) {
+        return Exposition.parse(page.replaceAll("(?m)^(lb_heap_\\w+) .*", "$1 0"));
+    }
+
+    @Test
+    void a_metric_that_has_its_first_sample_later_is_found_by_its_name() {
+        cluster = Cluster.NONE.status();
+        registry.register(metrics.collector());
+        assertThat(Collections.list(registry.metricFamilySamples()))
+                .extracting(family -> family.name)
+                .contains("lb_up")
+                .doesNotContain("lb_cluster_in_sync");
+
+        cluster = CannedCluster.of(ClusterNode.State.ALIVE);
+        assertThat(Collections.list(registry.filteredMetricFamilySamples(Set.of("lb_cluster_in_sync"))))
+                .hasSize(1);
+    }
+}

@@ -1,0 +1,27 @@
+package io.weir.admin.metrics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class MetricsTextTest {
+
+    @Test
+    void a_label_in_any_script_comes_out_whole_after_many_parts_of_ascii() {
+        MetricFamily family = MetricFamily.gauge("lb_test", "A test.", "name");
+        for (int i = 0; i < 10_000; i++) {
+            family.add(i, "plain-" + i);
+        }
+        family.add(1, "büro");
+        family.add(2, "東京 \"east\"");
+
+        assertThat(MetricsText.of(List.of(family), Metrics.Format.PROMETHEUS))
+                .endsWith("""
+                        lb_test{name="plain-9999"} 9999
+                        lb_test{name="büro"} 1
+                        lb_test{name="東京 \\"east\\""} 2
+                        """)
+                .hasLineCount(10_004);
+    }
+}

@@ -1,0 +1,30 @@
+package io.weir.admin.metrics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import io.weir.config.ConfigException;
+import io.weir.config.ConfigFile;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class ReloadCountsTest {
+
+    @Test
+    void a_refused_reload_names_the_typo_and_not_its_consequence_and_says_what_to_do() {
+        List<String> errors = catchThrowableOfType(ConfigException.class, () -> ConfigFile.parse("""
+                {:proxies [{:name "web" :default-target {:ip "10.0.0.1" :port 80}
+                            :lisen {:interfaces ["eth0"] :port 80}}]}""", "weir.edn"))
+                .lines();
+        assertThat(errors.getFirst()).doesNotContain(":lisen");
+
+        ReloadCounts counts = new ReloadCounts(0);
+        counts.failed(ReloadCounts.Result.REFUSED, errors);
+
+        assertThat(counts.failure())
+                .get()
+                .asString()
+                .contains("unknown key :lisen")
+                .endsWith("; correct the file, then 'weir reload'");
+    }
+}

@@ -1,0 +1,367 @@
+package io.weir.cli.commands;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.cli.ExitCode;
+import io.weir.cli.FakeCommandServices;
+import io.weir.config.ConfigFile;
+import io.weir.model.Flow;
+import io.weir.model.NodeLocation;
+import io.weir.model.Settings;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.io.Writer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class CliTest {
+
+    private final StringWriter out = new StringWriter();
+    private final StringWriter err = new StringWriter();
+    private final FakeCommandServices services = new FakeCommandServices();
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "statsu                    | weir: unknown verb 'statsu': did you mean 'status'?",
+                "help xyz                  | weir: unknown verb 'xyz': see 'weir --help'",
+                "statsu --help             | weir: unknown verb 'statsu': did you mean 'status'?",
+                "version statsu            | weir: unknown verb 'statsu': did you mean 'status'?",
+                "conections                | weir: unknown verb 'conections': did you mean 'connections'?",
+                "run --interfcae eth0      | weir: unknown option '--interfcae': did you mean '--interface'? see 'weir run --help'",
+                "check -c                  | weir: Missing required parameter for option '--config' (FILE): see 'weir check --help'",
+                "run -p eighty -i eth0     | weir: --port: 'eighty' is no whole number: write digits only, as in 30",
+                "run -p 010 -i eth0        | weir: --port: '010' is no whole number: write digits only, as in 30",
+                "connections --limit 1,000 | weir: --limit: '1,000' is no whole number: write digits only, as in 30",
+                "drain a --timeout 30s     | weir: --timeout: '30s' is no whole number: write digits only, as in 30",
+                "top --interval 0,5        | weir: --interval: '0,5' is no number: write it as in 0.5",
+                "drain 10.0.0.1:080        | weir: '10.0.0.1:080' is no endpoint: write 10.0.0.1:80 or [2001:db8::1]:80; 'weir status' lists the targets",
+                "run -p 80                 | weir: -p and -t describe a proxy on an interface: name it with -i",
+                "-t 10.0.0.1:80            | weir: -p and -t describe a proxy on an interface: name it with -i",
+                "run -c a.edn -i eth0      | weir: -c and -i cannot go together: a file names its own interfaces",
+                "run -w -i eth0            | weir: --watch and -i cannot go together: there is no file to watch",
+                "connections --limit 0     | weir: --limit is 1 or more, not 0",
+                "connections --yes         | weir: --yes goes with --delete",
+                "connections --all         | weir: --all goes with --delete",
+                "connections --state open  | weir: --state: write established or closing, not 'open'",
+                "connections --target a    | weir: --target: 'a' is no endpoint: write 10.0.0.1:80 or [2001:db8::1]:80",
+                "top --sort size           | weir: --sort is new, active, bytes, packets or target, not 'size'",
+                "top --interval 0          | weir: --interval is 0.1 to 3600 seconds, not 0.0",
+                "wrong.edn                 | weir: unknown verb 'wrong.edn': a configuration is run with 'weir run wrong.edn', and checked with 'weir check wrong.edn'",
+                "status wrong.edn          | weir: 'weir status' takes no 'wrong.edn': name a configuration with -c wrong.edn",
+                "check a.edn b.edn         | weir: one configuration at a time: 'weir check a.edn', then 'weir check b.edn'",
+                "run a.edn b.edn           | weir: one configuration at a time: 'weir run a.edn', then 'weir run b.edn'",
+                "status 10.0.0.1:80        | weir: 'weir status' takes no '10.0.0.1:80': see 'weir status --help'",
+                "drain web 10.0.0.1:80     | weir: the proxy is an option: 'weir drain 10.0.0.1:80 --proxy web'",
+                "drain web 10.0.0.1:any    | weir: the proxy is an option: 'weir drain 10.0.0.1:any --proxy web'",
+                "undrain 10.0.0.1:80 web   | weir: the proxy is an option: 'weir undrain 10.0.0.1:80 --proxy web'",
+                "drain --bogus             | weir: unknown option '--bogus': see 'weir drain --help'",
+                "status --bogus=s3cret     | weir: unknown option '--bogus': see 'weir status --help'",
+                "check --url http://a a.edn | weir: --url goes with --diff",
+                "check --pin-path /a a.edn | weir: --pin-path goes with --diff",
+                "status --pin-path /a --key-file k | weir: --key-file and --pin-path cannot go together: with --pin-path no node is asked",
+                "status --pin-path /a -c a.edn | weir: one data path at a time: --pin-path /a, or that of -c, /sys/fs/bpf/weir",
+                "detach --pin-path /a -c a.edn | weir: one data path at a time: --pin-path /a, or that of -c, /sys/fs/bpf/weir",
+                "reload new.edn            | weir: 'weir reload' takes no 'new.edn': it reads the file again that weir was started with",
+                "detach web                | weir: 'weir detach' takes no 'web': see 'weir detach --help'",
+                "check wrong.edn           | weir: wrong.edn:1: wrong",
+                "run pair.edn              | weir: pair.edn:2: settings.admin-api.tls: no pair",
+                "check pair.edn            | weir: pair.edn:2: settings.admin-api.tls: no pair",
+                "check a.edn -c b.edn      | weir: one configuration at a time: a.edn, or -c b.edn",
+                "run refused.edn           | weir: refused.edn:3: settings.metrics: not yet",
+                "run a.edn -c b.edn        | weir: one configuration at a time: a.edn, or -c b.edn",
+                "run a.edn -i eth0         | weir: -c and -i cannot go together: a file names its own interfaces",
+                "run -c refused.edn        | weir: refused.edn:3: settings.metrics: not yet",
+                "check -c wrong.edn        | weir: wrong.edn:1: wrong"
+            })
+    void bad_usage_is_one_line_and_exit_code_2(String arguments, String line) {
+        assertThat(run(arguments.split(" +"))).isEqualTo(ExitCode.USAGE);
+        assertThat(err.toString()).isEqualTo(line + "\n");
+        assertThat(out.toString()).isEmpty();
+        assertThat(services.started).isNull();
+    }
+
+    /** Every option that {@code weir} takes without a verb, before every verb. */
+    static Stream<Arguments> optionsBeforeVerbs() {
+        return verbs().filter(verb -> !verb.isEmpty() && !verb.equals("run"))
+                .flatMap(verb -> Stream.of(
+                                "-c refused.edn", "--config=refused.edn", "-i eth0", "-p 80", "-t a", "-s", "-w")
+                        .map(option -> Arguments.of(option, verb)));
+    }
+
+    @ParameterizedTest
+    @MethodSource("optionsBeforeVerbs")
+    void an_option_before_a_verb_is_read_or_refused_by_the_verb(String option, String verb) {
+        services.environment.put("WEIR_URL", "nowhere");
+        int behind = run((verb + " " + option).split(" "));
+        String said = out + "|" + err;
+        out.getBuffer().setLength(0);
+        err.getBuffer().setLength(0);
+
+        assertThat(run((option + " " + verb).split(" "))).isEqualTo(behind);
+        assertThat(out + "|" + err).isEqualTo(said);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "-c wrong.edn check",
+                "-v -c wrong.edn check",
+                "-cwrong.edn check",
+                "-c wrong.edn run",
+                "-s -c wrong.edn run"
+            })
+    void a_file_that_is_named_before_the_verb_is_the_one_that_is_used(String arguments) {
+        assertThat(run(arguments.split(" "))).isEqualTo(ExitCode.USAGE);
+        assertThat(err.toString()).endsWith("weir: wrong.edn:1: wrong\n");
+    }
+
+    @Test
+    void a_file_can_have_the_name_of_a_verb() {
+        assertThat(run("-c", "status", "check")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString()).startsWith("status is valid: ");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"-c second.edn detach", "detach -c second.edn", "detach"})
+    void detach_works_on_the_pin_path_of_the_file(String arguments) {
+        services.files.put(
+                "second.edn",
+                ConfigFile.parse("{:proxies [] :settings {:pin-path \"/sys/fs/bpf/second\"}}", "second.edn"));
+        services.environment.put("WEIR_CONFIG", "second.edn");
+
+        assertThat(run(arguments.split(" "))).isEqualTo(ExitCode.DONE);
+        assertThat(services.detached).isEqualTo(Path.of("/sys/fs/bpf/second"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "help, Usage: weir [",
+        "help help, Usage: weir [",
+        "help status, Usage: weir status ",
+        "version, weir ",
+        "--version, weir "
+    })
+    void help_and_version_are_understood_without_hyphens(String arguments, String beginning) {
+        assertThat(run(arguments.split(" "))).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString()).startsWith(beginning);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"check", "run", "-c", "check -c", "status -c", "detach --pin-path", "status --key-file"})
+    void an_empty_name_is_no_file(String arguments) {
+        assertThat(run((arguments + " ").split(" ", -1))).isEqualTo(ExitCode.USAGE);
+        assertThat(err.toString())
+                .startsWith("weir: ")
+                .endsWith("no file is named: the name is empty\n")
+                .hasLineCount(1);
+    }
+
+    @Test
+    void check_says_that_a_file_is_valid_and_what_run_would_refuse() {
+        assertThat(run("check", "-c", "refused.edn")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString())
+                .startsWith("refused.edn is valid: ")
+                .contains("'weir run' would refuse it: refused.edn:3: settings.metrics: not yet");
+    }
+
+    @Test
+    void check_takes_a_file_without_an_option() {
+        assertThat(run("check", "refused.edn")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString()).startsWith("refused.edn is valid: ");
+        assertThat(run("check", "refused.edn", "-c", "refused.edn")).isEqualTo(ExitCode.DONE);
+    }
+
+    @Test
+    void what_would_stop_the_service_is_an_error_and_said_once() {
+        services.missing = List.of("no address", "no route");
+        services.stoppers = List.of("no address");
+        assertThat(run("check", "web.edn")).isEqualTo(ExitCode.USAGE);
+        assertThat(out.toString())
+                .startsWith("web.edn is valid")
+                .contains("no route")
+                .doesNotContain("no address");
+        assertThat(err).hasToString("weir: the service would not start: no address\n");
+    }
+
+    @Test
+    void detach_by_a_file_with_errors_takes_off_only_a_data_path_that_the_file_names() {
+        services.location = Optional.of(NodeLocation.of(Settings.DEFAULT));
+        assertThat(run("detach", "-c", "wrong.edn")).isEqualTo(ExitCode.USAGE);
+        assertThat(services.detached).isNull();
+
+        services.location = Optional.of(NodeLocation.of(Settings.DEFAULT.withPinPath(Path.of("/other"))));
+        assertThat(run("detach", "-c", "wrong.edn")).isEqualTo(ExitCode.DONE);
+        assertThat(services.detached).isEqualTo(Path.of("/other"));
+        assertThat(err.toString()).endsWith("weir: warning: wrong.edn:1: wrong\n");
+    }
+
+    @Test
+    void what_this_host_lacks_for_a_file_is_a_warning() {
+        services.missing = List.of("there is no interface eth9");
+        assertThat(run("check", "-c", "web.edn")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString().lines()).contains("warning: on this host: there is no interface eth9");
+    }
+
+    @Test
+    void without_anything_to_run_it_says_how_to_begin() {
+        assertThat(run()).isEqualTo(ExitCode.USAGE);
+        assertThat(err.toString())
+                .startsWith("weir: nothing to run: ")
+                .contains("weir demo", "weir check FILE", "weir run FILE", "weir --help");
+        assertThat(services.started).isNull();
+    }
+
+    /** The program itself, and each of its commands. */
+    static Stream<String> verbs() {
+        List<String> verbs = new Cli(
+                        new FakeCommandServices(),
+                        new PrintWriter(Writer.nullWriter()),
+                        new PrintWriter(Writer.nullWriter()))
+                .verbs();
+        return Stream.concat(Stream.of(""), verbs.stream());
+    }
+
+    @ParameterizedTest
+    @MethodSource("verbs")
+    void help_fits_a_terminal_and_has_no_line_of_a_word_or_two_within_a_paragraph(String verb) {
+        assertThat(run((verb + " --help").strip().split(" "))).isEqualTo(ExitCode.DONE);
+        List<String> lines = out.toString().lines().toList();
+        assertThat(lines).isNotEmpty().allSatisfy(line -> assertThat(line).hasSizeLessThanOrEqualTo(80));
+        for (int i = 1; i < lines.size(); i++) {
+            String before = lines.get(i - 1);
+            String first = lines.get(i).split(" ")[0];
+            if (isText(before) && isText(lines.get(i))) {
+                assertThat(before.length() + 1 + first.length())
+                        .as("'" + before + "' is broken before '" + first + "'")
+                        .isGreaterThan(76);
+            }
+        }
+    }
+
+    private static boolean isText(String line) {
+        return line.matches("[A-Za-z].*") && !line.startsWith("Usage:") && !line.endsWith(":");
+    }
+
+    @Test
+    void detach_uses_the_pin_path_it_is_given() {
+        assertThat(run("detach", "--pin-path", "/sys/fs/bpf/other")).isEqualTo(ExitCode.DONE);
+        assertThat(services.detached).isEqualTo(Path.of("/sys/fs/bpf/other"));
+        assertThat(services.forced).isFalse();
+        assertThat(out.toString()).isEqualTo("removed 3 pins\n");
+        assertThat(run("detach", "--force")).isEqualTo(ExitCode.DONE);
+        assertThat(services.forced).isTrue();
+    }
+
+    @Test
+    void a_data_path_that_is_not_there_is_exit_code_3() {
+        assertThat(run("status", "--pin-path", "/none")).isEqualTo(ExitCode.UNREACHABLE);
+        assertThat(err.toString()).isEqualTo("weir: nothing is pinned under /none\n");
+    }
+
+    @Test
+    void status_prints_columns() {
+        assertThat(run("status", "--pin-path", "/pins")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString().lines())
+                .contains(
+                        "INTERFACE  ATTACHED",
+                        "eth0       tc",
+                        "LISTENER       PROTOCOL  TARGETS",
+                        "192.0.2.80:80  tcp       10.0.0.1:80 100.0%",
+                        "TARGET       ACTIVE  CONNECTIONS  BYTES TO  BYTES FROM",
+                        "10.0.0.1:80       1           20       300        4000",
+                        "NOT PLAINLY FORWARDED  VERDICT  PACKETS",
+                        "not_service            passed         7");
+    }
+
+    @Test
+    void status_says_where_a_data_path_is_that_is_not_attached_here() {
+        services.elsewhere = Optional.of("is attached in another network namespace: enter that one (nsenter)");
+        assertThat(run("status", "--pin-path", "/pins")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString())
+                .startsWith("the data path is attached in another network namespace: enter that one (nsenter)\n")
+                .doesNotContain("INTERFACE");
+        out.getBuffer().setLength(0);
+        assertThat(run("status", "--json", "--pin-path", "/pins")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString()).contains("\"elsewhere\" : \"is attached in another network namespace");
+    }
+
+    @Test
+    void status_names_settings_of_the_host_that_stop_traffic() {
+        services.obstacles = List.of("the firewall drops something: accept it");
+        assertThat(run("status", "--pin-path", "/pins")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString()).startsWith("warning: the firewall drops something: accept it\n");
+    }
+
+    @Test
+    void json_has_the_names_in_kebab_case() {
+        assertThat(run("status", "--json", "--pin-path", "/pins")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString())
+                .contains("\"source\" : \"data-path\"", "\"bytes-to-target\" : 300", "\"reason\" : \"not_service\"");
+        out.getBuffer().setLength(0);
+        assertThat(run("connections", "--json", "--pin-path", "/pins")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString())
+                .contains(
+                        "\"age-sec\" : 9",
+                        "\"client\" : \"192.0.2.1:4000\"",
+                        "\"proxy\" : null",
+                        "\"bytes-forward\" : null");
+    }
+
+    @Test
+    void connections_shows_bytes_where_they_are_kept() {
+        assertThat(run("connections", "--pin-path", "/pins")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString().lines())
+                .containsExactly(
+                        "PROTO  CLIENT          VIP            TARGET       STATE        AGE s  IDLE s",
+                        "tcp    192.0.2.1:4000  192.0.2.80:80  10.0.0.1:80  established      9       0");
+        services.totals = Optional.of(new Flow.Totals(1, 512, 2, 70_000));
+        out.getBuffer().setLength(0);
+        assertThat(run("connections", "--pin-path", "/pins")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString()).contains("IDLE s   TO    FROM\n").containsPattern(" 512  70.0 k\\R");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "--target, 10.0.0.1:80, 1",
+        "--target, 10.0.0.1:81, 0",
+        "--client, 192.0.2.0/24, 1",
+        "--client, 192.0.2.2, 0",
+        "--protocol, tcp, 1",
+        "--protocol, udp, 0",
+        "--state, established, 1",
+        "--state, closing, 0"
+    })
+    void pinned_connections_are_filtered(String option, String value, int shown) {
+        assertThat(run("connections", "--pin-path", "/pins", option, value)).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString().lines()).hasSize(1 + shown);
+    }
+
+    @Test
+    void connections_says_when_there_may_be_more() {
+        assertThat(run("connections", "--limit", "1", "--pin-path", "/pins")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString()).contains("192.0.2.1:4000").endsWith("the first 1; --limit shows more\n");
+    }
+
+    @Test
+    void an_unexpected_failure_is_one_line_and_a_stack_trace_only_with_v() {
+        assertThat(run("detach", "--pin-path", "/broken")).isEqualTo(ExitCode.FAILED);
+        assertThat(err.toString()).isEqualTo("weir: broken (unexpected; -v shows where)\n");
+        err.getBuffer().setLength(0);
+        assertThat(run("detach", "--pin-path", "/broken", "-v")).isEqualTo(ExitCode.FAILED);
+        assertThat(err.toString()).contains("at io.weir.cli.commands.CliTest");
+    }
+
+    private int run(String... arguments) {
+        return new Cli(services, new PrintWriter(out, true), new PrintWriter(err, true)).run(arguments);
+    }
+}

@@ -1,0 +1,97 @@
+package io.weir.cli.commands;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.api.ClusterNode;
+import io.weir.cli.ExitCode;
+import io.weir.testing.CannedCluster;
+import java.io.IOException;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Showing and synchronising the cluster of a node. */
+class ClusterCommandTest extends NodeCommandFixture {
+
+    @Test
+    void a_node_without_a_cluster_says_how_to_have_one() {
+        assertThat(run("cluster")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString())
+                .isEqualTo("the node has no cluster: write :cluster {:enabled true} under :settings, and restart it\n");
+        assertThat(run("cluster", "sync")).isEqualTo(ExitCode.FAILED);
+        assertThat(err.toString()).startsWith("weir: this node is in no cluster: write :cluster {:enabled true}");
+        assertThat(run("cluster", "stauts")).isEqualTo(ExitCode.USAGE);
+        assertThat(err.toString())
+                .isEqualTo("weir: 'weir cluster' takes status, nodes, sync, diff, invite or forget, not 'stauts'\n");
+    }
+
+    @Test
+    void a_cluster_is_shown_with_its_nodes_and_synchronised() throws IOException {
+        rig.cluster.join();
+        assertThat(run("cluster", "status")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString().lines())
+                .contains(
+                        "lb-1 at 10.0.0.1:7946, 3 alive in the cluster",
+                        "insecure: whoever reaches the port can join; write a :keyring-file",
+                        "links without forward secrecy: to lb-3; upgrade them, then write :require-forward-secrecy true",
+                        "own, unprotected         3",
+                        "of lb-2, held ready     40",
+                        "taken over               5",
+                        "lag p99, ms            7.0",
+                        "wrong_key             2");
+        assertThat(run("cluster", "nodes")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString().lines())
+                .containsExactly(
+                        "NODE  STATE  SINCE       ADDRESS        SHADOWS  IN SYNC",
+                        "lb-1  alive  1 min 30 s  10.0.0.1:7946        -  this node",
+                        "lb-2  alive  1 min 30 s  10.0.0.2:7946       40  yes",
+                        "lb-3  alive  1 min 30 s  10.0.0.3:7946        0  no");
+        assertThat(json("cluster", "nodes", "--json").at("/lb-2/state").asText())
+                .isEqualTo("alive");
+        assertThat(run("cluster", "sync")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString()).isEqualTo("facts and connections compared: in sync with lb-2, lb-3\n");
+
+        rig.cluster.fallBehind(CannedCluster.PEER);
+        assertThat(run("cluster", "sync")).isEqualTo(ExitCode.FAILED);
+        assertThat(out.toString()).contains("not in sync after 20 s with lb-2");
+        rig.cluster.fallBehind();
+        rig.cluster.lose(CannedCluster.THIRD);
+        assertThat(run("cluster", "sync")).isEqualTo(ExitCode.FAILED);
+        assertThat(out.toString()).contains("in sync with lb-2; gone meanwhile: lb-3");
+    }
+
+    @Test
+    void a_cluster_is_not_synchronised_while_a_peer_is_dead_and_is_without_one_that_left() {
+        rig.cluster.become(CannedCluster.of(ClusterNode.State.DEAD));
+        assertThat(run("cluster", "sync")).isEqualTo(ExitCode.FAILED);
+        assertThat(out.toString()).isEqualTo("facts and connections compared: in sync with lb-2; dead: lb-3\n");
+
+        rig.cluster.become(CannedCluster.of(ClusterNode.State.LEFT));
+        assertThat(run("cluster", "sync")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString()).isEqualTo("facts and connections compared: in sync with lb-2\n");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"DEAD, 1, ; dead: lb-2", "LEFT, 0, ''"})
+    void a_node_whose_only_peer_is_dead_is_not_synchronised_and_one_whose_peer_left_is(
+            ClusterNode.State state, int exitCode, String dead) {
+        rig.cluster.become(CannedCluster.ofTwo(state));
+        assertThat(run("cluster", "sync")).isEqualTo(exitCode);
+        assertThat(out.toString())
+                .isEqualTo("no peer is alive, so there is nothing to compare" + dead
+                        + "; 'weir cluster nodes' names those that were met\n");
+    }
+
+    @Test
+    void a_node_is_forgotten_by_its_name() {
+        rig.cluster.become(CannedCluster.of(ClusterNode.State.DEAD));
+
+        assertThat(run("cluster", "forget")).isEqualTo(ExitCode.USAGE);
+        assertThat(run("cluster", "nodes", "lb-3")).isEqualTo(ExitCode.USAGE);
+        assertThat(run("cluster", "forget", "lb-9")).isEqualTo(ExitCode.FAILED);
+        assertThat(rig.cluster.forgotten).isEmpty();
+
+        assertThat(run("cluster", "forget", "lb-3")).isEqualTo(ExitCode.DONE);
+        assertThat(rig.cluster.forgotten).containsExactly(CannedCluster.THIRD);
+    }
+}

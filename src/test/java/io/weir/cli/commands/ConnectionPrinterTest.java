@@ -1,0 +1,141 @@
+package io.weir.cli.commands;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.sun.net.httpserver.HttpServer;
+import io.weir.admin.Rig;
+import io.weir.cli.ExitCode;
+import io.weir.cli.FakeCommandServices;
+import io.weir.cli.Json;
+import io.weir.cli.render.ConnectionPrinter;
+import io.weir.model.Flow;
+import io.weir.model.Protocol;
+import io.weir.model.TranslatedSource;
+import io.weir.stats.Events;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiPredicate;
+import org.junit.jupiter.api.Test;
+
+class ConnectionPrinterTest {
+
+    private final StringWriter text = new StringWriter();
+    private final PrintWriter out = new PrintWriter(text);
+    private int visited;
+
+    private static ObjectNode row(String client) {
+        return JsonNodeFactory.instance
+                .objectNode()
+                .put("protocol", "tcp")
+                .put("client", client)
+                .put("proxy", "web")
+                .put("target", "10.0.0.1:80")
+                .put("state", "closing")
+                .put("age-sec", 12)
+                .put("idle-sec", 3);
+    }
+
+    @Test
+    void the_heading_is_repeated_only_for_another_column_and_columns_never_get_narrower() {
+        ConnectionPrinter printer = new ConnectionPrinter(out, false);
+        printer.print(List.of(row("192.0.2.9:40000")));
+        printer.print(List.of(row("192.0.2.10:1")));
+        printer.print(List.of(row("192.0.2.11:1").put("hello-read", true).put("sni-route", "a\033b")));
+        printer.finish();
+
+        assertThat(text).hasToString("""
+                PROTO  CLIENT           PROXY  TARGET       STATE    AGE s  IDLE s
+                tcp    192.0.2.9:40000  web    10.0.0.1:80  closing     12       3
+                tcp    192.0.2.10:1     web    10.0.0.1:80  closing     12       3
+                PROTO  CLIENT           PROXY  TARGET       STATE    AGE s  IDLE s  SNI ROUTE
+                tcp    192.0.2.11:1     web    10.0.0.1:80  closing     12       3  a\ufffdb
+                """);
+    }
+
+    @Test
+    void pages_are_one_json_array() {
+        List<JsonNode> rows = List.of(row("a"), row("b"), row("c"));
+        for (int count = 0; count <= rows.size(); count++) {
+            text.getBuffer().setLength(0);
+            ConnectionPrinter printer = new ConnectionPrinter(out, true);
+            printer.print(rows.subList(0, count / 2));
+            printer.print(rows.subList(count / 2, count));
+            printer.finish();
+
+            assertThat(text).hasToString(Json.write(rows.subList(0, count)) + "\n");
+        }
+    }
+
+    @Test
+    void a_list_that_breaks_off_says_so_and_fails() throws IOException {
+        // The second page is requested before the first is printed, so the output cannot tell when to stop the node.
+        HttpServer firstPageOnly = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
+        try (Rig rig = new Rig()) {
+            rig.flows.add(1_200);
+            byte[] page = rig.get("/api/v1/connections?limit=1000").body().getBytes(StandardCharsets.UTF_8);
+            firstPageOnly.createContext("/api/v1/connections", exchange -> {
+                try (exchange) {
+                    if (!exchange.getRequestURI().getQuery().contains("after=")) {
+                        exchange.sendResponseHeaders(200, page.length);
+                        exchange.getResponseBody().write(page);
+                    }
+                }
+            });
+            byte[] status = rig.get("/api/v1/status").body().getBytes(StandardCharsets.UTF_8);
+            firstPageOnly.createContext("/api/v1/status", exchange -> {
+                try (exchange) {
+                    exchange.sendResponseHeaders(200, status.length);
+                    exchange.getResponseBody().write(status);
+                }
+            });
+            firstPageOnly.start();
+            String url = "http://127.0.0.1:" + firstPageOnly.getAddress().getPort();
+            StringWriter err = new StringWriter();
+
+            int exitCode = new Cli(new FakeCommandServices(), out, new PrintWriter(err, true))
+                    .run("connections", "--limit", "2000", "--url", url);
+
+            assertThat(exitCode).as(err.toString()).isEqualTo(ExitCode.FAILED);
+            assertThat(text.toString().lines()).hasSize(1 + 1_000);
+            assertThat(err.toString()).startsWith("weir: the list broke off after 1000 connections: cannot reach");
+        } finally {
+            firstPageOnly.stop(0);
+        }
+    }
+
+    /** A table of a million flows. */
+    private void table(BiPredicate<Flow, Optional<TranslatedSource>> visitor) {
+        Flow.Peer end = Events.peer("192.0.2.9", 1);
+        Flow flow = new Flow(
+                end, end, end, Protocol.TCP, Flow.State.CLOSING, Duration.ZERO, Duration.ZERO, Optional.empty());
+        do {
+            visited++;
+        } while (visitor.test(flow, Optional.empty()) && visited < 1_000_000);
+    }
+
+    @Test
+    void the_pins_are_read_up_to_the_limit() {
+        ConnectionRows.print(this::table, _ -> visited % 2 == 0, 2_500, new ConnectionPrinter(out, false));
+
+        assertThat(text.toString().lines()).hasSize(1 + 2_500);
+        assertThat(visited).isEqualTo(5_000);
+    }
+
+    @Test
+    void a_list_ends_after_a_page_when_nobody_reads_it() {
+        out.close();
+        ConnectionRows.print(this::table, _ -> true, Integer.MAX_VALUE, new ConnectionPrinter(out, false));
+
+        assertThat(visited).isEqualTo(1_000);
+    }
+}

@@ -1,0 +1,105 @@
+package io.weir.cli.commands;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.cli.ExitCode;
+import java.io.IOException;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Listing and ending the connections of a node. */
+class ConnectionsCommandTest extends NodeCommandFixture {
+
+    @Test
+    void connections_are_filtered_by_the_node_and_taken_page_by_page() throws IOException {
+        rig.flows.add(1250);
+
+        assertThat(json("connections", "--json", "--limit", "1200")).hasSize(1200);
+        assertThat(run("connections", "--target", "10.0.0.1:8080", "--proxy", "web", "--limit", "2"))
+                .isEqualTo(ExitCode.DONE);
+        assertThat(out.toString())
+                .containsPattern("^PROTO +CLIENT +PROXY +TARGET +STATE +AGE s +IDLE s +TO +FROM\\n"
+                        + "(tcp +198\\.51\\.10\\S+:40000 +web +10.0.0.1:8080 +established +2 +1 +100 +200\\n){2}"
+                        + "the first 2; --limit shows more\\n$");
+        assertThat(run("connections", "--client", "203.0.113.0/24")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString().lines()).hasSize(1);
+    }
+
+    @Test
+    void connections_whose_hello_was_read_show_their_sni_route() throws IOException {
+        rig.flows.add(5);
+
+        assertThat(json("connections", "--json").findValuesAsText("hello-read"))
+                .containsExactly("false", "false", "true", "false", "true");
+        assertThat(json("connections", "--json").findValuesAsText("sni-route"))
+                .containsExactly("null", "null", "*.example.com", "null", "null");
+        assertThat(run("connections")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString())
+                .containsPattern("FROM +SNI ROUTE\\n(.* 200\\n){2}.* 200 +\\*.example.com\\n.* 200\\n.* 200 +-\\n");
+    }
+
+    @Test
+    void connections_are_ended_after_a_question_that_says_how_many_and_which() {
+        rig.flows.add(30);
+        services.answer = Optional.of("y");
+
+        assertThat(run("connections", "--delete", "--target", "10.0.0.2:8080")).isEqualTo(ExitCode.DONE);
+        assertThat(services.asked).isEqualTo("End 15 connections? [y/N] ");
+        assertThat(out.toString())
+                .startsWith("PROTO  CLIENT")
+                .contains("10.0.0.2:8080", "and 5 more\n")
+                .doesNotContain("10.0.0.1:8080")
+                .endsWith("ended 15 connections\n");
+        assertThat(rig.openConnections()).isEqualTo(15);
+    }
+
+    @Test
+    void scripts_end_connections_with_yes() throws IOException {
+        rig.flows.add(30);
+
+        assertThat(run("connections", "--delete", "--client", "198.51.100.1", "--yes"))
+                .isEqualTo(ExitCode.DONE);
+        assertThat(out.toString()).isEqualTo("ended 1 connection\n");
+        assertThat(run("connections", "--delete", "--client", "203.0.113.1", "--yes"))
+                .isEqualTo(ExitCode.DONE);
+        assertThat(out.toString()).isEqualTo("no connection matches the options\n");
+        assertThat(json("connections", "--delete", "--all", "--yes", "--json")
+                        .path("ended")
+                        .asInt())
+                .isEqualTo(29);
+        assertThat(services.asked).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "n", "no", "yesterday"})
+    void without_a_yes_no_connection_is_ended(String answer) {
+        rig.flows.add(30);
+        services.answer = Optional.of(answer);
+
+        assertThat(run("connections", "--delete", "--proxy", "web")).isEqualTo(ExitCode.FAILED);
+        assertThat(out.toString()).endsWith("no connection was ended\n");
+        assertThat(rig.openConnections()).isEqualTo(30);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "--proxy web              | 2 | nothing was ended: 30 connections would end, and without a terminal nobody can be asked; --yes ends them without a question",
+                "--yes                    | 2 | choose connections, such as with --target, or end every one with --all",
+                "--all --proxy web --yes  | 2 | --all ends every connection: leave it out, or the options that choose some",
+                "--proxy wbe --yes        | 1 | there is no proxy 'wbe'; the nearest known one is web",
+                "--proxy web --limit 2    | 2 | --limit and --delete cannot go together: all connections that agree are ended",
+                "--all --yes --pin-path / | 2 | --pin-path and --delete cannot go together: only a node ends connections",
+            })
+    void what_is_not_certain_ends_no_connection(String options, int exitCode, String line) {
+        rig.flows.add(30);
+
+        assertThat(run(("connections --delete " + options).split(" "))).isEqualTo(exitCode);
+        assertThat(err.toString()).isEqualTo("weir: " + line + "\n");
+        assertThat(rig.openConnections()).isEqualTo(30);
+    }
+}

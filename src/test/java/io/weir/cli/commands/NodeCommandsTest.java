@@ -1,0 +1,195 @@
+package io.weir.cli.commands;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.admin.Rig;
+import io.weir.cli.ExitCode;
+import io.weir.config.ConfigFile;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What the commands that call a node have in common: its address, its key, and their refusals. */
+class NodeCommandsTest extends NodeCommandFixture {
+
+    @Test
+    void without_a_node_status_reads_the_pinned_data_path_and_says_so() throws IOException {
+        services.files.put("node.edn", node(":port " + closedPort()));
+        services.environment.put("WEIR_URL", "");
+
+        assertThat(run("status", "-c", "node.edn")).as(err.toString()).isEqualTo(ExitCode.DONE);
+
+        assertThat(out.toString()).contains("TARGET       ACTIVE  CONNECTIONS");
+        assertThat(err.toString())
+                .startsWith("weir: no node answers; this is what the data path under /sys/fs/bpf/weir says (")
+                .contains("connection refused")
+                .hasLineCount(1);
+    }
+
+    @Test
+    void a_file_without_an_admin_api_says_how_to_have_one() {
+        services.files.put("node.edn", ConfigFile.parse(Rig.WEB, "node.edn"));
+        services.environment.put("WEIR_URL", "");
+        String line =
+                "node.edn switches no admin API on: set :admin-api {:enabled true} under :settings, or name a node"
+                        + " with --url";
+
+        assertThat(run("ready", "-c", "node.edn")).isEqualTo(ExitCode.UNREACHABLE);
+        assertThat(err.toString()).isEqualTo("weir: " + line + "\n");
+        assertThat(run("connections", "-c", "node.edn")).isEqualTo(ExitCode.DONE);
+        assertThat(err.toString()).contains("(" + line + ")");
+    }
+
+    @Test
+    void a_node_that_was_named_and_does_not_answer_is_exit_code_3() throws IOException {
+        String url = "http://127.0.0.1:" + closedPort();
+        for (String verb : List.of("status", "ready")) {
+            assertThat(run(verb, "--url", url)).isEqualTo(ExitCode.UNREACHABLE);
+            assertThat(err.toString())
+                    .isEqualTo(
+                            "weir: cannot reach the node at " + url + ": connection refused; does 'weir run' run there"
+                                    + " with :admin-api {:enabled true}? --url or -c name another one\n");
+        }
+    }
+
+    @Test
+    void what_is_no_weir_is_told_from_one() throws Exception {
+        try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            Thread.ofVirtual().start(() -> {
+                try (var socket = other.accept()) {
+                    socket.getInputStream().read();
+                    socket.getOutputStream()
+                            .write("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nhi"
+                                    .getBytes(StandardCharsets.US_ASCII));
+                } catch (IOException closed) {
+                    // the test is over
+                }
+            });
+            String url = "http://127.0.0.1:" + other.getLocalPort();
+            assertThat(run("ready", "--url", url)).isEqualTo(ExitCode.UNREACHABLE);
+            assertThat(err.toString())
+                    .isEqualTo("weir: what answers at " + url
+                            + " is no weir (HTTP 200 without JSON): name the node with --url or -c\n");
+        }
+    }
+
+    @Test
+    void tls_to_a_plain_node_does_not_blame_a_certificate() {
+        assertThat(run("ready", "--url", rig.admin.url().replace("http:", "https:")))
+                .isEqualTo(ExitCode.UNREACHABLE);
+        assertThat(err.toString())
+                .contains("the TLS handshake failed", "needs http://")
+                .doesNotContain("certificate");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "localhost:8081",
+                "ftp://a",
+                "http://a/api/v1",
+                "http:// a",
+                "http://a:99999",
+                "http://a?b=c",
+                "http://a#b"
+            })
+    void an_address_that_is_none_is_bad_usage(String url) {
+        assertThat(run("ready", "--url", url)).isEqualTo(ExitCode.USAGE);
+        assertThat(err.toString())
+                .isEqualTo("weir: '" + url + "' is no address of an admin API: write it as http://127.0.0.1:8081\n");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '"',
+            value = {
+                "drain 10.0.0.9:http | 2 | '10.0.0.9:http' is no endpoint: write 10.0.0.1:80 or [2001:db8::1]:80; 'weir status' lists the targets",
+                "drain 10.0.0.1:8080 --timeout 0 | 2 | --timeout is 1 to 3600 seconds, not 0",
+                "drain | 2 | Missing required parameter: 'TARGET': see 'weir drain --help'",
+                "drain 10.0.0.1:8081 | 1 | no proxy has the target 10.0.0.1:8081; the nearest known one is 10.0.0.1:8080",
+                "drain 10.0.0.1:8080 --proxy wbe | 1 | there is no proxy 'wbe'; the nearest known one is web",
+                "drain [fe80::1%eth0]:8080 | 1 | no proxy has the target [fe80::1%eth0]:8080; the nearest known one is 10.0.0.1:8080",
+                "undrain 10.0.0.1:8080 | 1 | 10.0.0.1:8080 of proxy 'web' is not drained",
+                "undrain [fe80::1%eth0]:8080 | 1 | no proxy has the target [fe80::1%eth0]:8080; the nearest known one is 10.0.0.1:8080",
+                "health wbe | 1 | there is no proxy 'wbe'; the nearest known one is web",
+                "health web 10.0.0.1:8081 | 1 | proxy 'web' has no target 10.0.0.1:8081; the nearest known one is 10.0.0.1:8080",
+                "health 10.0.0.1:8080 | 2 | the proxy comes first: 'weir health PROXY 10.0.0.1:8080'",
+                "health web --check | 2 | --check is for one target: name its proxy and its address",
+                "health web 10.0.0.1:8080 --path /up | 2 | --path goes with --check",
+                "health web 127.0.0.1:1 --check --type http | 1 | proxy 'web' has no target 127.0.0.1:1; the nearest known one is 10.0.0.1:8080",
+                "health web 10.0.0.1:8080 --force ill | 2 | --force is healthy, unhealthy or auto, not 'ill'",
+            })
+    void what_cannot_be_done_says_what_to_do(String arguments, int exitCode, String line) {
+        assertThat(run(arguments.split(" "))).isEqualTo(exitCode);
+        assertThat(err.toString()).isEqualTo("weir: " + line + "\n");
+        assertThat(out.toString()).isEmpty();
+    }
+
+    @Test
+    void a_key_is_taken_from_the_option_the_environment_or_the_nodes_file() throws IOException {
+        Path file = directory.resolve("key");
+        Files.writeString(file, KEY + "\n");
+        try (Rig guarded = new Rig(Rig.settings(Optional.of(KEY)))) {
+            services.environment.put("WEIR_URL", guarded.admin.url());
+            assertThat(run("status")).isEqualTo(ExitCode.UNSUPPORTED);
+            assertThat(err.toString())
+                    .isEqualTo("weir: the node at " + guarded.admin.url()
+                            + " wants a key: name its file with --key-file, or its configuration with -c\n");
+            assertThat(run("ready")).isEqualTo(ExitCode.DONE);
+
+            assertThat(run("status", "--key-file", file.toString())).isEqualTo(ExitCode.DONE);
+            services.environment.put("WEIR_KEY", KEY);
+            assertThat(run("status")).isEqualTo(ExitCode.DONE);
+            services.environment.put("WEIR_KEY_FILE", directory.resolve("none").toString());
+            assertThat(run("status")).isEqualTo(ExitCode.USAGE);
+            assertThat(err.toString()).contains("none cannot be read: it does not exist; name another one");
+            services.environment.keySet().retainAll(List.of("WEIR_URL"));
+            services.files.put("node.edn", node(":api-key-file \"" + file + "\""));
+            assertThat(run("status", "-c", "node.edn")).isEqualTo(ExitCode.DONE);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {KEY + "\r", KEY + "\r\n", " " + KEY + " ", "\ufeff" + KEY, KEY + "\u00a0"})
+    void what_editors_add_around_a_key_is_left_out(String typed) throws IOException {
+        try (Rig guarded = new Rig(Rig.settings(Optional.of(KEY)))) {
+            services.environment.put("WEIR_URL", guarded.admin.url());
+            services.environment.put("WEIR_KEY", typed);
+            assertThat(run("status")).as(err.toString()).isEqualTo(ExitCode.DONE);
+
+            services.environment.remove("WEIR_KEY");
+            Path file = directory.resolve("key");
+            Files.writeString(file, typed);
+            assertThat(run("status", "--key-file", file.toString())).isEqualTo(ExitCode.DONE);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"s3cret\rkey", "s3cret\nkey", "s3cret key", "s3cret-k\u00e9y", "\u201cs3cret\u201d"})
+    void a_key_that_is_none_is_not_shown(String typed) throws IOException {
+        services.environment.put("WEIR_KEY", typed);
+        assertThat(run("status", "-v")).isEqualTo(ExitCode.USAGE);
+        assertThat(err.toString())
+                .contains("weir: WEIR_KEY holds no key: a key is one line without blanks\n")
+                .doesNotContain("s3cret");
+
+        Path file = directory.resolve("key");
+        Files.writeString(file, typed);
+        assertThat(run("status", "-v", "--key-file", file.toString())).isEqualTo(ExitCode.USAGE);
+        assertThat(err.toString()).contains("holds no key").doesNotContain("s3cret");
+        assertThat(run("status", "-v", "--key-file", "s3cretkey")).isEqualTo(ExitCode.USAGE);
+        assertThat(err.toString()).contains("it could be the key itself").doesNotContain("s3cret");
+        assertThat(run("status", "--url", "http://admin:s3cret@127.0.0.1:1")).isEqualTo(ExitCode.USAGE);
+        assertThat(err.toString()).contains("--key-file").doesNotContain("s3cret");
+    }
+}

@@ -1,0 +1,101 @@
+package io.weir.cli.commands;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.admin.Rig;
+import io.weir.cli.ExitCode;
+import io.weir.config.ConfigFile;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** The commands that compare a file with what a node runs: reload and check. */
+class ReloadCommandsTest extends NodeCommandFixture {
+
+    @Test
+    void reload_asks_the_node_and_shows_what_has_changed() throws IOException {
+        assertThat(run("reload")).as(err.toString()).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString()).isEqualTo("settings.on-stop: :keep -> none (needs a restart)\n");
+
+        JsonNode change = json("reload", "--json").path("changes").get(0);
+        assertThat(change.path("path").asText()).isEqualTo("settings.on-stop");
+        assertThat(change.path("before").asText()).isEqualTo(":keep");
+        assertThat(change.path("after").isNull()).isTrue();
+        assertThat(change.path("needs-restart").asBoolean()).isTrue();
+    }
+
+    @Test
+    void reload_says_when_the_named_file_is_not_the_one_that_was_read() {
+        services.files.put("web.edn", ConfigFile.parse(Rig.WEB, "web.edn"));
+        services.files.put("new.edn", ConfigFile.parse(Rig.WEB.replace("10.0.0.3", "10.0.0.4"), "new.edn"));
+
+        assertThat(run("reload", "-c", "web.edn")).isEqualTo(ExitCode.DONE);
+        assertThat(err.toString()).isEmpty();
+        assertThat(run("reload", "-c", "new.edn")).isEqualTo(ExitCode.DONE);
+        assertThat(err.toString())
+                .isEqualTo(
+                        "weir: this node does not run new.edn: it has read the file again that it was started with\n");
+    }
+
+    @Test
+    void reload_asks_by_signal_where_the_node_refuses_the_key_that_its_file_names_now() throws IOException {
+        Path key = Files.writeString(directory.resolve("key"), "the-next-key");
+        String file = Files.createFile(directory.resolve("node.edn")).toString();
+        try (Rig guarded = new Rig(Rig.settings(Optional.of(KEY)))) {
+            String url = guarded.admin.url();
+            services.files.put(file, node(":port " + URI.create(url).getPort() + " :api-key-file \"" + key + "\""));
+            services.environment.put("WEIR_URL", "");
+            assertThat(run("reload", "-c", file)).as(err.toString()).isEqualTo(ExitCode.DONE);
+            assertThat(out.toString()).startsWith("settings.udp-timeout-sec: 60 -> 30");
+            assertThat(run("reload", "-c", file, "--url", url)).isEqualTo(ExitCode.UNSUPPORTED);
+        }
+    }
+
+    @Test
+    void reload_asks_by_signal_where_no_node_answers_or_the_pin_path_is_named() throws IOException {
+        services.files.put("node.edn", node(":port " + closedPort()));
+        services.environment.put("WEIR_URL", "");
+        assertThat(run("reload", "-c", "node.edn")).as(err.toString()).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString())
+                .isEqualTo(
+                        "settings.udp-timeout-sec: 60 -> 30\nsettings.max-connections: 10 -> 20 (needs a restart)\n");
+        assertThat(err.toString()).isEmpty();
+
+        assertThat(run("reload", "--pin-path", "/none")).isEqualTo(ExitCode.UNREACHABLE);
+        assertThat(err.toString()).isEqualTo("weir: no weir runs on /none\n");
+    }
+
+    @Test
+    void check_says_what_a_reload_would_change_of_the_node_that_runs() throws IOException {
+        services.files.put(
+                "other.edn", ConfigFile.parse(Rig.WEB.replace("70", "60").replace("30", "40"), "other.edn"));
+
+        assertThat(run("check", "-c", "other.edn", "--diff")).as(err.toString()).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString().lines().skip(1).filter(line -> !line.startsWith("warning")))
+                .containsExactly(
+                        "proxies[web].default-target[10.0.0.1:8080].weight: 70 -> 60",
+                        "proxies[web].default-target[10.0.0.2:8080].weight: 30 -> 40");
+
+        JsonNode changes = json("check", "-c", "other.edn", "--diff", "--json").path("changes");
+        assertThat(changes).hasSize(2);
+        assertThat(changes.get(1).path("after").asText()).isEqualTo("40");
+
+        services.files.put("same.edn", ConfigFile.parse(Rig.WEB, "same.edn"));
+        assertThat(run("check", "-c", "same.edn", "--diff")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString()).endsWith("nothing has changed\n");
+    }
+
+    @Test
+    void check_asks_no_node_without_diff_and_says_when_none_runs_with_it() throws IOException {
+        String nowhere = "http://127.0.0.1:" + closedPort();
+        services.environment.put("WEIR_URL", nowhere);
+        assertThat(run("check", "-c", "any.edn")).isEqualTo(ExitCode.DONE);
+        assertThat(run("check", "-c", "any.edn", "--diff")).isEqualTo(ExitCode.UNREACHABLE);
+        assertThat(run("check", "-c", "any.edn", "--json")).isEqualTo(ExitCode.USAGE);
+        assertThat(run("check", "-c", "wrong.edn", "--diff")).isEqualTo(ExitCode.USAGE);
+    }
+}

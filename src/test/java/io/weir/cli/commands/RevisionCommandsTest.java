@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cli.commands;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.admin.Rig;
+import io.weir.cli.ExitCode;
+import io.weir.cluster.revision.Revision;
+import io.weir.config.ConfigFile;
+import io.weir.model.Target;
+import java.io.IOException;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Printing revisions, and making them. */
+class RevisionCommandsTest extends NodeCommandFixture {
+
+    @Test
+    void a_printed_revision_has_no_control_characters_and_means_the_same() throws IOException {
+        String text = Rig.WEB.replaceFirst(":name \"web\"", "$0 :health-check {:type :tcp :send \"a\033[2J\233b\"}\f")
+                + "; \033]0;title\007\n";
+        rig.configurations.stored =
+                Revision.of(Optional.empty(), new Revision.Origin("root", "lb-1", 1, ""), 0, List.of(), text);
+
+        assertThat(run("history", "current")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString()).contains("; \\u001b]0;title\\u0007\n").doesNotContain("\033", "\233");
+        assertThat(ConfigFile.parse(out.toString(), "")).isEqualTo(ConfigFile.parse(text, ""));
+
+        assertThat(json("history", "current", "--json").path("text").asText()).isEqualTo(text);
+        assertThat(out.toString()).doesNotContain("\033", "\233");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "%s",
+                " %s\r\nyes\n",
+                "weir setup --join 192.0.2.1 --token %s\n",
+                "\ufeff%s",
+                "\nnote: run this\nweir setup --token=%s --yes\n",
+                "{\n  \"command\" : \"weir setup --join 192.0.2.1 --token %s\"\n}"
+            })
+    void the_token_of_an_invitation_can_come_from_a_file(String text) throws IOException {
+        String token = "6c1f".repeat(16);
+        for (Charset charset : List.of(StandardCharsets.UTF_8, StandardCharsets.UTF_16LE)) {
+            services.token = "";
+            join(Files.writeString(directory.resolve("token"), text.formatted(token), charset));
+
+            assertThat(services.token).isEqualTo(token);
+        }
+    }
+
+    private int join(Path file) {
+        return run("setup", "--join", "192.0.2.1", "--token-file", file.toString());
+    }
+
+    @Test
+    void a_file_without_a_whole_token_is_refused_and_not_quoted() throws IOException {
+        Path cut = Files.writeString(directory.resolve("token"), "6c1f".repeat(15));
+        String file = cut.toString();
+
+        assertThat(join(cut)).isEqualTo(ExitCode.USAGE);
+        assertThat(err.toString()).contains("has no token").doesNotContain("6c1f");
+        assertThat(run("setup", "--join", "192.0.2.1", "--token-file", file, "--token", "00"))
+                .isEqualTo(ExitCode.USAGE);
+        assertThat(run("setup", "--join", "192.0.2.1", "--token-file", file + ".none"))
+                .isEqualTo(ExitCode.USAGE);
+    }
+
+    @Test
+    void a_restore_does_not_depend_on_the_revision_that_was_saved() throws IOException {
+        run("history", "current");
+        String backup = Files.writeString(directory.resolve("backup.edn"), out.toString())
+                .toString();
+
+        assertThat(run("apply", backup, "--dry-run")).isEqualTo(ExitCode.DONE);
+        assertThat(rig.configurations.applied.parent()).contains(rig.configurations.stored.id());
+
+        assertThat(run("apply", "--restore", backup, "--dry-run")).isEqualTo(ExitCode.DONE);
+        assertThat(rig.configurations.applied.parent()).isEmpty();
+        assertThat(rig.configurations.applied.text()).isEqualTo("{:proxies []}\n");
+    }
+
+    @Test
+    void a_backup_with_long_lists_is_larger_than_other_files_and_bodies_and_can_be_restored() throws IOException {
+        String text = "{:proxies []}\n;; weir-list 1 /list lb-1 1 0 " + "A".repeat(9 << 20) + "\n";
+        Path backup = Files.writeString(directory.resolve("backup.edn"), text);
+
+        assertThat(run("apply", "--restore", backup.toString(), "--dry-run"))
+                .as(err.toString())
+                .isEqualTo(ExitCode.DONE);
+        assertThat(rig.configurations.applied.text().length()).isEqualTo(text.length());
+    }
+
+    @Test
+    void an_empty_backup_is_refused_and_the_error_names_the_file() throws IOException {
+        Path backup = Files.createFile(directory.resolve("backup.edn"));
+
+        assertThat(run("apply", "--restore", backup.toString(), "--yes")).isEqualTo(ExitCode.USAGE);
+        assertThat(err.toString()).contains(backup + " is empty");
+    }
+
+    @Test
+    void a_forced_standby_says_if_it_ends_with_the_next_reboot() {
+        run("standby", "--force");
+        assertThat(out.toString()).contains("is in standby").doesNotContain("reboot");
+
+        rig.isDiskReadOnly = true;
+        assertThat(run("standby", "--force")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString()).contains("the standby ends with the next reboot");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "target add web 10.0.0.1:8080,     0",
+        "target remove web 10.0.0.9:80,    0",
+        "undrain 10.0.0.2:8080,            0",
+        "drain 10.0.0.1:8080,              0",
+        "target remove nowhere 10.0.0.9:80, 1",
+        "target remove web 10.0.0.9,       0",
+        "target remove web 10.0.0.1,       1",
+        "target remove web 10.0.0.1:8080/32, 2",
+        "undrain 10.0.0.9:80,              1",
+        "drain 10.0.0.9:80,                1"
+    })
+    void if_needed_accepts_a_repeated_command_but_no_other_refusal(String command, int exitCode) {
+        assertThat(run("drain", "10.0.0.1:8080")).isEqualTo(ExitCode.DONE);
+
+        assertThat(run(command.split(" "))).isEqualTo(ExitCode.FAILED);
+        assertThat(run((command + " --if-needed").split(" ")))
+                .as(err.toString())
+                .isEqualTo(exitCode);
+        assertThat(rig.configurations.changed).isNull();
+    }
+
+    @Test
+    void if_needed_still_applies_a_needed_change() {
+        rig.put("/api/v1/proxies/web/targets", "[\"10.0.0.1:8080\", \"[2001:db8::1]:80\"]");
+
+        assertThat(run("target", "add", "web", "10.0.0.1:8080", "5", "--if-needed"))
+                .isEqualTo(ExitCode.DONE);
+        assertThat(changedTargets()).extracting(Target::weight).containsExactly(5, 100);
+
+        assertThat(run("target", "remove", "web", "[2001:DB8:0::1]:80", "--if-needed"))
+                .isEqualTo(ExitCode.DONE);
+        assertThat(changedTargets()).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"10.0.0.1", "10.0.0.1:any"})
+    void a_target_without_a_port_is_removed_as_it_was_added(String target) {
+        rig.operations.replace(ConfigFile.parse(
+                "{:proxies [{:name \"web\" :listen {:interfaces [\"eth0\"] :ports [80 81]} :default-target [\"10.0.0.1\" \"10.0.0.2\"]}]}",
+                ""));
+
+        assertThat(run("target", "remove", "web", target, "--if-needed")).isEqualTo(ExitCode.DONE);
+        assertThat(changedTargets()).extracting(one -> one.destination().text()).containsExactly("10.0.0.2:any");
+    }
+
+    private List<Target> changedTargets() {
+        return rig.configurations.changed.proxies().getFirst().defaultGroup().targets();
+    }
+}

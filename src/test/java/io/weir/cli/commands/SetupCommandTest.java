@@ -1,0 +1,269 @@
+package io.weir.cli.commands;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.cli.ExitCode;
+import io.weir.cli.FakeCommandServices;
+import io.weir.cli.Finding;
+import io.weir.cli.setup.SetupFiles;
+import io.weir.config.setup.Setup;
+import io.weir.config.setup.Wish;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import io.weir.model.Mode;
+import io.weir.model.Protocol;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class SetupCommandTest {
+
+    private final FakeCommandServices services = new FakeCommandServices();
+    private final StringWriter out = new StringWriter();
+    private final StringWriter err = new StringWriter();
+
+    @TempDir
+    private Path etc;
+
+    private int run(String... arguments) {
+        return new Cli(services, new PrintWriter(out, true), new PrintWriter(err, true)).run(arguments);
+    }
+
+    private int setup(String... options) {
+        return run(Stream.concat(
+                        Stream.of("setup", "--etc", etc.toString(), "--vip", "192.0.2.80", "--target", "10.0.0.1:80"),
+                        Stream.of(options))
+                .toArray(String[]::new));
+    }
+
+    /** @param lines with semicolons between them */
+    private int answer(String lines, String... options) {
+        services.typed.addAll(List.of(lines.split(";", -1)));
+        return run(Stream.concat(Stream.of("setup", "--etc", etc.toString()), Stream.of(options))
+                .toArray(String[]::new));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            192.0.2.300;192.0.2.80;53;udp;10.0.0.1;;y              | 192.0.2.300
+            ;192.0.2.80;53;udp;10.0.0.1;;y                         | this needs an answer
+            192.0.2.80;70000;53;udp;10.0.0.1;;y                    | 70000
+            192.0.2.80;53;sctp;UDP;10.0.0.1;;y                     | neither tcp nor udp
+            192.0.2.80;53;tcp udp;udp;10.0.0.1;;y                  | name only one
+            192.0.2.80;53;udp;10.0.0.1:dns;10.0.0.1;;y             | 10.0.0.1:dns
+            192.0.2.80;53;udp;192.0.2.80;;10.0.0.1;y               | is a VIP and a backend
+            2001:db8::80;53;udp;10.0.0.1;;;192.0.2.80;y            | need a backend with an IPv6 address
+            192.0.2.80;53;udp;10.0.0.1;10.0.0.251;10.0.0.254;none;y | is an address of this host
+            192.0.2.80/24;192.0.2.80;53;udp;10.0.0.1;no;y          | write the address alone, 192.0.2.80
+            192.0.2.255;53;udp;10.0.0.1;N;192.0.2.80;y             | is the broadcast address on eth0
+            192.0.2.80;53;udp;10.0.0.0;;10.0.0.1;y                 | is the network address on eth1
+            192.0.2.80;53;udp;10.0.0.1;;sure;y                     | answer y or n
+            """)
+    void a_wrong_answer_is_explained_and_asked_for_again(String lines, String why) {
+        assertThat(answer(lines)).isZero();
+        assertThat(out.toString()).contains(why);
+        assertThat(services.typed).isEmpty();
+        Map<Path, String> byAnswers = Map.copyOf(services.written);
+        assertThat(answer("y", "--vip", "192.0.2.80", "--port", "53", "--udp", "--target", "10.0.0.1"))
+                .isZero();
+        assertThat(byAnswers).isEqualTo(services.written);
+    }
+
+    @Test
+    void what_options_say_is_not_asked_and_an_empty_answer_takes_the_usual() {
+        assertThat(answer(";10.0.0.1;10.9.9.9;10.0.0.254;y", "--vip", "192.0.2.80", "--udp", "--peer", "10.0.0.252"))
+                .isZero();
+        assertThat(services.prompts).hasSize(4).last().asString().endsWith("[10.9.9.9]: ");
+        assertThat(out.toString())
+                .contains("is in no network of this host", "--port 80 --udp --target 10.0.0.1 --gateway 10.0.0.254");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10.0.0.251", "127.0.0.1"})
+    void this_host_can_be_a_backend_unless_it_is_one_of_a_pair(String own) {
+        assertThat(answer("y", "--vip", "192.0.2.80", "--target", own + ":8080"))
+                .isZero();
+        assertThat(services.written.values()).anyMatch(text -> text.contains("{:ip \"" + own + "\" :port 8080}"));
+        assertThat(answer(
+                        "y", "--vip", "192.0.2.80", "--target", own, "--peer", "10.0.0.252", "--gateway", "10.0.0.254"))
+                .isEqualTo(ExitCode.USAGE);
+        assertThat(err.toString()).contains("would die with it");
+    }
+
+    @Test
+    void a_wrong_option_ends_the_questions() {
+        assertThat(answer("192.0.2.80;;;10.0.0.1;", "--interface", "eth7")).isEqualTo(ExitCode.USAGE);
+        assertThat(err.toString()).contains("eth7 has no address");
+    }
+
+    @Test
+    void answers_that_could_not_run_are_asked_for_until_the_input_ends() {
+        services.refusals = List.of(":4: proxies[0]: wrong");
+        assertThat(answer("192.0.2.80;;;10.0.0.1;;", "--yes")).isEqualTo(ExitCode.USAGE);
+        assertThat(out.toString()).contains("proxies[0]: wrong");
+        assertThat(services.prompts.getLast()).startsWith("Ports");
+        assertThat(err.toString()).contains("the input has ended");
+        assertThat(services.written).isEmpty();
+    }
+
+    @Test
+    void the_files_are_shown_before_they_are_written() {
+        assertThat(setup("--dry-run")).isZero();
+        assertThat(out.toString())
+                .contains("+++ " + etc.resolve("weir/weir.edn"), "+   :listen {:interfaces [\"eth0\"]");
+        assertThat(services.written).isEmpty();
+    }
+
+    @Test
+    void a_summary_is_shown_unless_the_difference_is_requested() {
+        assertThat(setup("--yes")).isZero();
+        assertThat(out.toString())
+                .contains("create " + etc.resolve("weir/weir.edn"))
+                .doesNotContain(":listen");
+        assertThat(setup("--yes", "--diff")).isZero();
+        assertThat(out.toString()).contains("+   :listen");
+    }
+
+    @Test
+    void the_service_adds_the_VIP_of_a_single_node_but_not_once_that_becomes_one_of_a_pair() throws Exception {
+        Path addresses = etc.resolve("weir/addresses");
+        assertThat(setup("--yes")).isZero();
+        assertThat(services.written.get(addresses)).endsWith("\naddress replace 192.0.2.80/32 dev eth0\n");
+        assertThat(out.toString()).doesNotContain("ip address add");
+
+        Files.createDirectories(addresses.getParent());
+        Files.writeString(addresses, services.written.get(addresses));
+        assertThat(setup("--yes", "--peer", "10.0.0.252", "--gateway", "10.0.0.254"))
+                .isZero();
+        assertThat(services.written.get(addresses)).doesNotContain("address replace");
+    }
+
+    @Test
+    void nothing_is_written_without_a_yes() {
+        services.answer = Optional.of("n");
+        assertThat(setup()).isZero();
+        assertThat(services.asked).isEqualTo("Write this? [y/N] ");
+        assertThat(services.written).isEmpty();
+        services.answer = Optional.empty();
+        assertThat(setup()).isEqualTo(ExitCode.USAGE);
+        assertThat(err.toString()).contains("--yes");
+        assertThat(services.written).isEmpty();
+    }
+
+    @Test
+    void a_pair_gets_a_keyring_once_and_is_told_what_to_do_on_the_other_host() throws Exception {
+        assertThat(setup("--yes", "--peer", "10.0.0.252", "--gateway", "10.0.0.254"))
+                .isZero();
+        assertThat(services.written)
+                .containsOnlyKeys(
+                        etc.resolve("weir/weir.edn"),
+                        etc.resolve("keepalived/keepalived.conf"),
+                        etc.resolve("weir/keyring"));
+        assertThat(out.toString())
+                .contains("weir setup --vip 192.0.2.80 --port 80 --target 10.0.0.1:80 --gateway 10.0.0.254 --name web"
+                        + " --peer 10.0.0.251 --yes");
+
+        for (Path file : services.written.keySet()) {
+            Files.createDirectories(file.getParent());
+            Files.writeString(file, services.written.get(file));
+        }
+        services.written.clear();
+        assertThat(setup("--yes", "--peer", "10.0.0.252", "--gateway", "10.0.0.254"))
+                .isZero();
+        assertThat(services.written).isEmpty();
+    }
+
+    @Test
+    void the_service_may_read_a_keyring_that_root_has_copied() throws Exception {
+        Path keyring = Files.createDirectories(etc.resolve("weir")).resolve("keyring");
+        Files.writeString(keyring, "key");
+        Files.setPosixFilePermissions(keyring, PosixFilePermissions.fromString("rw-------"));
+        Wish wish = new Wish(
+                "web",
+                List.of(IpAddress.parse("192.0.2.80")),
+                List.of("80"),
+                Protocol.TCP,
+                List.of(Endpoint.parse("10.0.0.1:80")),
+                Optional.empty(),
+                Optional.of(IpAddress.parse("10.0.0.252")),
+                List.of(IpAddress.parse("10.0.0.254")),
+                false,
+                Mode.NAT,
+                List.of(),
+                Optional.empty());
+        new SetupFiles(etc, Setup.of(wish, services.network()), "daemon").write(services);
+        assertThat(services.written).containsEntry(keyring, "key");
+    }
+
+    @Test
+    void what_could_not_run_is_not_written() {
+        services.refusals = List.of(":4: proxies[0]: wrong");
+        assertThat(setup("--yes")).isEqualTo(ExitCode.USAGE);
+        assertThat(err.toString())
+                .contains("nothing was written", etc.resolve("weir/weir.edn") + ":4: proxies[0]: wrong");
+        assertThat(services.written).isEmpty();
+    }
+
+    @Test
+    void a_gateway_without_a_peer_is_refused() {
+        assertThat(setup("--yes", "--gateway", "10.0.0.254")).isEqualTo(ExitCode.USAGE);
+        assertThat(err.toString()).contains("--gateway is for a pair", "--peer");
+    }
+
+    @Test
+    void a_name_that_is_too_long_is_refused_with_the_longest_that_is_taken() {
+        assertThat(setup("--dry-run", "--name", "n".repeat(60))).isZero();
+        assertThat(setup("--dry-run", "--name", "n".repeat(61))).isEqualTo(ExitCode.USAGE);
+        assertThat(err.toString()).contains("--name", "1 to 60");
+    }
+
+    @Test
+    void what_cannot_be_read_is_refused_by_its_option() {
+        assertThat(run("setup", "--vip", "192.0.2.300", "--target", "10.0.0.1:80"))
+                .isEqualTo(ExitCode.USAGE);
+        assertThat(run("setup", "--vip", "192.0.2.80", "--target", "10.0.0.1:http"))
+                .isEqualTo(ExitCode.USAGE);
+        assertThat(run("setup", "--vip", "192.0.2.80")).isEqualTo(ExitCode.USAGE);
+        assertThat(err.toString().lines())
+                .satisfiesExactly(
+                        line -> assertThat(line).contains("--vip", "192.0.2.300"),
+                        line -> assertThat(line).contains("--target", "10.0.0.1:http"),
+                        line -> assertThat(line).contains("--target is missing"));
+    }
+
+    @Test
+    void the_doctor_says_the_most_important_first() {
+        services.findings = List.of(
+                Finding.good("kernel"),
+                Finding.warning("no weir runs"),
+                Finding.problem("10.0.0.1:80 does not answer"));
+        assertThat(run("doctor", "weir.edn")).isEqualTo(ExitCode.FAILED);
+        assertThat(out.toString().lines())
+                .containsExactly(
+                        "✓ kernel",
+                        "",
+                        "What to do, the most important first:",
+                        "✗ 10.0.0.1:80 does not answer",
+                        "! no weir runs");
+        services.findings = List.of(Finding.good("kernel"));
+        assertThat(run("doctor", "weir.edn")).isZero();
+    }
+
+    @Test
+    void manual_pages_have_what_the_help_says() {
+        var pages = new Cli(services, new PrintWriter(out), new PrintWriter(err)).manualPages();
+        assertThat(pages).containsKeys("weir", "weir-setup", "weir-doctor", "weir-connections");
+        assertThat(pages).doesNotContainKey("weir-demo-server");
+        assertThat(pages.get("weir-drain")).contains(".SH OPTIONS", "\\-\\-timeout=SECONDS", ".SH ARGUMENTS", "TARGET");
+    }
+}

@@ -1,0 +1,111 @@
+package io.weir.cli.commands;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.cli.ExitCode;
+import io.weir.cli.Json;
+import io.weir.cli.render.Table;
+import io.weir.engine.DataplaneException;
+import io.weir.model.Endpoint;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** The commands that show how a node is doing: status, ready and top. */
+class StatusCommandsTest extends NodeCommandFixture {
+
+    @Test
+    void status_shows_sni_routes_and_what_hellos_led_to() throws IOException {
+        rig.routeByName();
+
+        assertThat(run("status")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString())
+                .containsPattern("web, server name api.example.com\n.*\n  10.0.0.9:443 ")
+                .containsPattern("TLS HELLOS OF .*\nweb +routed +41\nweb +unknown_name +2\n\n");
+        assertThat(json("status", "--json").at("/hellos/0/connections").asLong())
+                .isEqualTo(41);
+    }
+
+    @Test
+    void status_shows_each_target_with_its_weight_and_the_reason() {
+        count();
+        rig.operations.health().force("web", FIRST, false);
+        rig.operations.circuits().open(Optional.of("web"), Endpoint.parse("10.0.0.3:8080"));
+
+        assertThat(run("status")).isEqualTo(ExitCode.DONE);
+
+        assertThat(out.toString().lines())
+                .contains(
+                        "INTERFACE  ATTACHED  WHY",
+                        "eth0       native    the driver has it",
+                        "web",
+                        "  TARGET         WEIGHT  NOW  ACTIVE  HEALTH       WHY",
+                        "  10.0.0.1:8080      70    0      12  forced down  administratively down",
+                        "  10.0.0.2:8080      30  100      12  unknown      took over from disabled",
+                        "                                                   targets",
+                        "web, clients from 192.168.0.0/16",
+                        "NOT PLAINLY FORWARDED  VERDICT  PACKETS",
+                        "no_target              dropped        7");
+        assertThat(out.toString())
+                .containsPattern(
+                        "\\Aweir 1\\.2\\.3 at \\Q" + rig.admin.url() + "\\E, up \\d+ s\nthe configuration is applied\n"
+                                + "warning: the firewall drops something: accept it\n")
+                .containsPattern("10.0.0.3:8080 +web +open +\\d+ s +opened by the operator")
+                .containsPattern("VRRP INSTANCE +ROLE +SINCE\nclients +master ");
+        assertThat(out.toString().lines()).allMatch(line -> line.length() <= Table.WIDTH);
+        assertThat(err.toString()).isEmpty();
+    }
+
+    @Test
+    void status_as_json_has_the_names_of_the_api() throws IOException {
+        count();
+        JsonNode status = json("status", "--json");
+
+        assertThat(status.path("source").asText()).isEqualTo("node");
+        assertThat(status.path("node").path("synchronised").asBoolean()).isTrue();
+        assertThat(status.path("interfaces").get(0).path("mode").asText()).isEqualTo("native");
+        assertThat(status.path("verdicts").get(0).path("reason").asText()).isEqualTo("no_target");
+        JsonNode target = status.path("targets").get(0);
+        assertThat(target.path("proxy-name").asText()).isEqualTo("web");
+        assertThat(target.path("target-id").asText()).isEqualTo("10.0.0.1:8080");
+        assertThat(target.path("reason").asText()).isEqualTo("as configured");
+        assertThat(target.path("opened").asInt()).isEqualTo(40);
+        assertThat(target.path("volume").path("bytes-to-target").asInt()).isEqualTo(100_000);
+    }
+
+    @Test
+    void ready_tells_scripts_by_its_exit_code() throws IOException {
+        assertThat(run("ready")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString()).isEqualTo("ready\n");
+
+        rig.dataplane.refuses = _ -> true;
+        assertThatThrownBy(() -> rig.operations.enableStatistics(true)).isInstanceOf(DataplaneException.class);
+
+        assertThat(run("ready")).isEqualTo(ExitCode.FAILED);
+        assertThat(out.toString()).startsWith("not ready: the configuration is not fully applied yet");
+        assertThat(run("ready", "--json")).isEqualTo(ExitCode.FAILED);
+        assertThat(out.toString()).contains("\"ready\" : false", "\"why\" : \"the configuration");
+    }
+
+    @Test
+    void top_elsewhere_than_in_a_terminal_prints_pages_and_ends() throws IOException {
+        count();
+        assertThat(run("top", "-n", "2", "--interval", "0.1")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString())
+                .startsWith("weir at " + rig.admin.url()
+                        + ", by new\n0 new/s, 36 active, 0 B/s to targets, 0 B/s from them\n\n")
+                .doesNotContain("\u001b");
+        assertThat(out.toString().lines())
+                .filteredOn(line -> line.startsWith("PROXY  TARGET"))
+                .hasSize(2);
+        assertThat(run("top", "--json", "--interval", "0.1", "--sort", "target"))
+                .isEqualTo(ExitCode.DONE);
+        JsonNode frame = Json.read(out.toString().getBytes(StandardCharsets.UTF_8));
+        assertThat(frame.path("targets").findValuesAsText("target-id"))
+                .containsExactly("10.0.0.1:8080", "10.0.0.2:8080", "10.0.0.3:8080");
+        assertThat(frame.path("targets").get(0).path("active").asInt()).isEqualTo(12);
+    }
+}

@@ -1,0 +1,194 @@
+package io.weir.cli.commands;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.sun.net.httpserver.HttpServer;
+import io.weir.cli.ExitCode;
+import io.weir.lab.Await;
+import io.weir.model.NodeId;
+import io.weir.model.ProxyTarget;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The commands about targets: drain, undrain and health. */
+class TargetCommandsTest extends NodeCommandFixture {
+
+    @Test
+    void a_drain_waits_for_its_last_connection() throws Exception {
+        rig.active.set(2);
+        Thread ends = Thread.ofVirtual().start(() -> {
+            Await.until("the drain is under way", () -> rig.operations.drains().isDraining(FIRST));
+            rig.active.set(0);
+        });
+
+        assertThat(run("drain", FIRST.toString(), "--wait")).as(err.toString()).isEqualTo(ExitCode.DONE);
+        ends.join();
+
+        assertThat(out.toString())
+                .startsWith("10.0.0.1:8080 gets no new connections; 2 left\n")
+                .containsPattern("10.0.0.1:8080 +web +completed +0 +2 ");
+        assertThat(run("undrain", FIRST.toString())).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString()).isEqualTo("10.0.0.1:8080 gets new connections again\n");
+        assertThat(run("status")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString()).contains("as configured").doesNotContain("DRAIN OF", "drained");
+    }
+
+    @Test
+    void a_wait_takes_up_a_drain_that_is_under_way_or_complete() throws Exception {
+        rig.active.set(2);
+        assertThat(run("drain", FIRST.toString())).isEqualTo(ExitCode.DONE);
+        assertThat(run("drain", FIRST.toString())).isEqualTo(ExitCode.FAILED);
+        out.getBuffer().setLength(0);
+        Thread ends = Thread.ofVirtual().start(() -> {
+            Await.until("the wait has begun", () -> out.toString().contains("2 left"));
+            rig.active.set(0);
+        });
+
+        assertThat(run("drain", FIRST.toString(), "--wait")).as(err.toString()).isEqualTo(ExitCode.DONE);
+        ends.join();
+        assertThat(out.toString()).containsPattern("web +completed +0 +2 ");
+        assertThat(run("drain", FIRST.toString(), "--wait")).as(err.toString()).isEqualTo(ExitCode.DONE);
+    }
+
+    @Test
+    void a_wait_goes_on_when_the_node_answers_again() throws Exception {
+        AtomicInteger requests = new AtomicInteger();
+        HttpServer node =
+                HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", call -> {
+                    int number = requests.incrementAndGet();
+                    call.getRequestBody().readAllBytes();
+                    if (number == 1 || number > 5) { // the others get no answer, as from a node that has just died
+                        String status = number == 1 ? "draining" : "completed";
+                        call.sendResponseHeaders(200, 0);
+                        call.getResponseBody()
+                                .write(("[{\"status\": \"" + status + "\"}]").getBytes(StandardCharsets.UTF_8));
+                    }
+                    call.close();
+                });
+        node.start();
+        try {
+            String url = "http://127.0.0.1:" + node.getAddress().getPort();
+            assertThat(run("drain", FIRST.toString(), "--wait", "--url", url))
+                    .as(err.toString())
+                    .isEqualTo(ExitCode.DONE);
+            assertThat(requests).hasValue(6);
+        } finally {
+            node.stop(0);
+        }
+    }
+
+    @Test
+    void a_drain_that_times_out_or_is_undone_is_exit_code_1() throws Exception {
+        rig.active.set(3);
+        assertThat(run("drain", FIRST.toString(), "--wait", "--timeout", "1", "--proxy", "web"))
+                .isEqualTo(ExitCode.FAILED);
+        assertThat(out.toString()).containsPattern("10.0.0.1:8080 +web +timeout +3 +3 ");
+        rig.operations.drains().undrain("web", FIRST);
+
+        Thread undoes = Thread.ofVirtual().start(() -> {
+            Await.until("the drain is under way", () -> rig.operations.drains().isDraining(FIRST));
+            rig.operations.drains().undrain("web", FIRST);
+        });
+        assertThat(run("drain", FIRST.toString(), "--wait")).isEqualTo(ExitCode.FAILED);
+        undoes.join();
+        assertThat(out.toString() + err).containsAnyOf("cancelled", "was undone before it was over");
+    }
+
+    @Test
+    void a_drain_says_whose_connections_are_not_counted_yet() throws Exception {
+        rig.waitFor(new NodeId("lb-2"), new NodeId("lb-3"));
+        assertThat(run("drain", FIRST.toString())).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString())
+                .containsPattern("10.0.0.1:8080 +web +draining +0 +0 ")
+                .endsWith("\nwithout connections at lb-2, lb-3, which are not counted yet\n");
+
+        assertThat(run("undrain", FIRST.toString())).isEqualTo(ExitCode.DONE);
+        assertThat(run("drain", FIRST.toString(), "--wait", "--timeout", "1")).isEqualTo(ExitCode.FAILED);
+        assertThat(out.toString())
+                .startsWith("10.0.0.1:8080 gets no new connections; 0 left, and those at lb-2, lb-3, which are being"
+                        + " counted\n")
+                .containsPattern("web +timeout +0 ")
+                .endsWith("\nwithout connections at lb-2, lb-3, which are not counted yet\n");
+    }
+
+    @Test
+    void without_wait_a_drain_is_told_and_goes_on() throws IOException {
+        rig.active.set(1);
+        JsonNode drains = json("drain", FIRST.toString(), "--timeout", "90", "--json");
+
+        assertThat(drains.get(0).path("status").asText()).isEqualTo("draining");
+        assertThat(drains.get(0).path("timeout-ms").asInt()).isEqualTo(90_000);
+        assertThat(run("status")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString()).containsPattern("10.0.0.1:8080 +web +draining +1 +1 +\\d+ s +1 min 30 s");
+        assertThat(run("drain", FIRST.toString())).isEqualTo(ExitCode.FAILED);
+        assertThat(err.toString()).startsWith("weir: 10.0.0.1:8080 of proxy 'web': ");
+    }
+
+    @Test
+    void undrain_of_a_target_that_is_declared_unhealthy_says_how_to_bring_it_back() {
+        assertThat(run("health", "web", "10.0.0.1:8080", "--force", "unhealthy"))
+                .isZero();
+        assertThat(run("undrain", "10.0.0.1:8080")).isEqualTo(1);
+        assertThat(err.toString())
+                .contains("is not drained; it is declared unhealthy: weir health web 10.0.0.1:8080 --force auto");
+    }
+
+    @Test
+    void health_is_shown_forced_and_checked() throws IOException {
+        assertThat(run("health", "web", FIRST.toString(), "--force", "unhealthy"))
+                .isEqualTo(ExitCode.DONE);
+        assertThat(out.toString().lines())
+                .containsExactly(
+                        "web",
+                        "  TARGET         HEALTH   SINCE  FORCED  LAST ERROR",
+                        "  10.0.0.1:8080  unknown  -      down    -");
+        assertThat(json("health", "web", FIRST.toString(), "--json")
+                        .get(0)
+                        .path("forced")
+                        .asBoolean(true))
+                .isFalse();
+        assertThat(run("health", "web", FIRST.toString(), "--force", "auto")).isEqualTo(ExitCode.DONE);
+        assertThat(json("health", "--json")
+                        .get(0)
+                        .path("effective-weights")
+                        .get(0)
+                        .asInt())
+                .isEqualTo(70);
+        assertThat(run("health", "web", FIRST.toString(), "--check")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString()).isEqualTo("passed in 3.0 ms: connected\n");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "--type http --path up                       | path:",
+                "--verify-tls --host a.example:80 --port 0   | port:",
+                "--timeout-ms 100 --expected-codes 200,99    | expected-codes[1]:"
+            })
+    void the_settings_of_a_trial_follow_the_rules_of_the_configuration(String options, String wrong) {
+        String arguments = "health web " + FIRST + " --check " + options;
+        assertThat(run(arguments.split(" "))).isEqualTo(ExitCode.USAGE);
+        assertThat(err.toString()).startsWith("weir: " + wrong);
+    }
+
+    @Test
+    void where_nodes_divide_the_checks_health_says_who_checks_a_target() {
+        rig.elsewhere.put(new ProxyTarget("web", FIRST), Set.of(new NodeId("lb-2"), new NodeId("lb-3")));
+
+        assertThat(run("health", "web", FIRST.toString())).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString().lines())
+                .containsExactly(
+                        "web",
+                        "  TARGET         HEALTH   SINCE  FORCED  CHECKED BY  LAST ERROR",
+                        "  10.0.0.1:8080  unknown  -      -       lb-2, lb-3  -");
+    }
+}

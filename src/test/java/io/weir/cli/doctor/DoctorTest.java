@@ -1,0 +1,71 @@
+package io.weir.cli.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.cli.Configuration;
+import io.weir.cli.Finding;
+import io.weir.cli.Finding.Level;
+import io.weir.cli.setup.SetupHost;
+import io.weir.config.ConfigFile;
+import io.weir.model.Endpoint;
+import io.weir.node.host.Reachability;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class DoctorTest {
+
+    @TempDir
+    private Path directory;
+
+    private List<Finding> examine(String proxy) throws IOException {
+        Path file = Files.writeString(directory.resolve("weir.edn"), "{:proxies [" + proxy + "]}");
+        return new Doctor(new SetupHost(), false)
+                .examine(
+                        file,
+                        () -> new Configuration(
+                                ConfigFile.read(file).desired(), List.of(), List.of(), List.of(), List::of));
+    }
+
+    @Test
+    void a_backend_without_a_port_is_asked_on_that_of_its_check() throws IOException {
+        try (ServerSocket backend = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            int port = backend.getLocalPort();
+            assertThat(examine("""
+                            {:name "web" :listen {:interfaces ["lo"] :ports [80 443]}
+                             :default-target {:ip "127.0.0.1" :health-check {:port %d}}}""".formatted(port)))
+                    .contains(Finding.good("the backend 127.0.0.1:" + port + " of web answers"));
+        }
+    }
+
+    @Test
+    void a_user_without_rights_is_told_so_and_hears_nothing_of_what_is_hidden() throws IOException {
+        try (ServerSocket backend = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            List<Finding> findings = examine("""
+                    {:name "web" :listen {:interfaces ["lo"] :port 80}
+                     :default-target {:ip "127.0.0.1" :port %d}}""".formatted(backend.getLocalPort()));
+            assertThat(findings)
+                    .anyMatch(finding ->
+                            finding.level() == Level.WARNING && finding.text().contains("run it with sudo"));
+            assertThat(findings).noneMatch(finding -> finding.text().contains("no data path is attached"));
+        }
+    }
+
+    @Test
+    void what_cannot_be_looked_at_ends_nothing() {
+        assertThat(new Doctor(new SetupHost(), true).examine(directory, () -> {
+                    throw new IllegalStateException("no rights");
+                }))
+                .contains(Finding.warning("cannot look at the configuration: no rights"));
+    }
+
+    @Test
+    void a_link_local_backend_is_asked_on_its_interface() {
+        assertThat(Reachability.of(Endpoint.parse("[fe80::1%none0]:80"))).contains("there is no interface none0");
+    }
+}

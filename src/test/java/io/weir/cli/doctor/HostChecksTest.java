@@ -1,0 +1,80 @@
+package io.weir.cli.doctor;
+
+import static io.weir.cli.Finding.good;
+import static io.weir.cli.Finding.warning;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.cli.Finding;
+import io.weir.dataplane.abi.Reason;
+import io.weir.linux.net.NetworkLink;
+import io.weir.model.Settings.XdpMode;
+import io.weir.stats.DataPathCounts.Table;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class HostChecksTest {
+
+    @TempDir
+    private Path root;
+
+    private void write(String name, String text) throws IOException {
+        Files.createDirectories(root.resolve(name).getParent());
+        Files.writeString(root.resolve(name), text);
+    }
+
+    @Test
+    void a_limit_is_a_warning_from_nine_tenths_on() throws IOException {
+        write("proc/net/stat/arp_cache", "entries allocs\n00000384 00000001\n");
+        write("proc/sys/net/ipv4/neigh/default/gc_thresh3", "1000\n");
+        write("proc/sys/net/netfilter/nf_conntrack_count", "899\n");
+        write("proc/sys/net/netfilter/nf_conntrack_max", "1000\n");
+        write("proc/meminfo", "MemTotal:  102400 kB\nMemAvailable:  1024 kB\n");
+        write("proc/7/limits", "Max open files   1   4096   files\n");
+        write("proc/7/fd/0", "");
+        assertThat(new KernelChecks(root).limits(Optional.of(7L)))
+                .containsExactly(
+                        warning(
+                                "900 of 1000 ipv4 neighbours are in use: sysctl -w net.ipv4.neigh.default.gc_thresh3=2000"),
+                        good("899 of 1000 connections that the firewall tracks are in use"),
+                        warning("99 of 100 MB of memory are in use: add some, or lower :max-connections"),
+                        warning("1 of 1 open files of weir is in use: raise LimitNOFILE with 'systemctl edit weir'"));
+    }
+
+    @Test
+    void a_kernel_needs_btf_and_its_jit() throws IOException {
+        assertThat(new KernelChecks(root).features().getFirst().text()).contains("has no BTF");
+        write("sys/kernel/btf/vmlinux", "");
+        write("proc/sys/net/core/bpf_jit_enable", "0\n");
+        assertThat(new KernelChecks(root).features().getFirst().text()).contains("JIT is off");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "false, false, PROBLEM, no carrier",
+        "true, true, WARNING, ethtool -K eth0 lro off",
+        "true, false, GOOD, why not as native"
+    })
+    void a_card_is_judged_by_its_link_and_offloads(boolean isUp, boolean merges, Finding.Level level, String text) {
+        NetworkLink link =
+                new NetworkLink(2, "eth0", 1, Optional.empty(), 1, 1500, 0, 0, isUp, false, Optional.of("pci"));
+        Finding finding = DataPathChecks.card(link, XdpMode.TC, Optional.of("igb"), merges);
+        assertThat(finding.level()).isEqualTo(level);
+        assertThat(finding.text()).contains("eth0 (igb)", text);
+    }
+
+    @Test
+    void of_the_counters_only_those_with_a_remedy_are_told() {
+        assertThat(DataPathChecks.counts(new Table(190, 200), Map.of(Reason.NO_ROOM, 3L, Reason.NOT_IP, 9L)))
+                .containsExactly(
+                        warning("95 of 100 places for connections are in use: raise :max-connections"),
+                        warning(
+                                "3 packets were counted as no_room: if that still rises in 'weir status', raise :max-connections"));
+    }
+}

@@ -1,0 +1,141 @@
+package io.weir.cli.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.cli.Finding;
+import io.weir.cli.Finding.Level;
+import io.weir.config.ConfigFile;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** With a systemd of the test's own; src/test/machines/package.sh asks a real one. */
+class ServiceChecksTest {
+
+    @TempDir
+    private Path directory;
+
+    private final Map<String, String> properties = new HashMap<>();
+    private final Set<String> withheld = new HashSet<>();
+    private Path file;
+
+    @BeforeEach
+    void install() throws IOException {
+        file = Files.writeString(directory.resolve("weir.edn"), """
+                {:proxies []
+                 :settings {:vrrp-notify-fifo "/run/weir/vrrp" :admin-api {:enabled true :port 18081 :api-key-file "%s"}
+                            :cluster {:enabled true :bind-port 17946 :keyring-file "%s"}}}""".formatted(
+                Files.createFile(directory.resolve("api-key")), Files.createFile(directory.resolve("keyring"))));
+        properties.put(
+                "ExecStart weir.service", "{ path=/usr/bin/weir ; argv[]=/usr/bin/weir run -c " + file + " ; }\n");
+        properties.put("WorkingDirectory weir.service", "/var/lib/weir\n");
+        properties.put("RuntimeDirectory weir.service", "weir\n");
+        properties.put("LogsDirectory weir.service", "weir\n");
+        properties.put("ProtectSystem weir.service", "strict\n");
+        properties.put("User weir.service", "weir\n");
+        properties.put("UnitFileState weir.service", "enabled\n");
+        properties.put("UnitFileState keepalived.service", "enabled\n");
+    }
+
+    private List<Finding> examine() {
+        return service().examine(file, ConfigFile.read(file).desired().settings());
+    }
+
+    private List<String> obstacles(String settings) {
+        return service()
+                .obstacles(ConfigFile.parse("{:proxies [] :settings {" + settings + "}}", "")
+                        .settings());
+    }
+
+    private ServiceChecks service() {
+        return new ServiceChecks(words -> words[0].equals("systemctl")
+                ? Optional.ofNullable(properties.get(words[words.length - 2] + " " + words[words.length - 1]))
+                : Optional.of("").filter(_ -> !withheld.contains(words[words.length - 1])));
+    }
+
+    @Test
+    void a_service_as_the_package_leaves_it_is_well() {
+        assertThat(examine()).extracting(Finding::level).containsExactly(Level.GOOD);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"weir.edn", "api-key", "keyring"})
+    void a_file_that_only_root_may_read_is_a_problem(String name) {
+        withheld.add(directory.resolve(name).toString());
+        assertThat(examine()).singleElement().satisfies(finding -> {
+            assertThat(finding.level()).isEqualTo(Level.PROBLEM);
+            assertThat(finding.text()).contains("chgrp weir " + directory.resolve(name));
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"weir", "keepalived"})
+    void a_service_that_does_not_start_at_boot_is_named(String service) {
+        properties.put("UnitFileState " + service + ".service", "disabled\n");
+        assertThat(examine()).singleElement().satisfies(finding -> {
+            assertThat(finding.level()).isEqualTo(Level.WARNING);
+            assertThat(finding.text()).endsWith("systemctl enable " + service);
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                ":admin-api {:enabled true :port 18081 :api-key-file \"no.key\"} | the service finds no file /var/lib/weir/no.key",
+                ":access-log {:enabled true :path \"/var/log/access.log\"} | the service cannot write /var/log/access.log (ProtectSystem",
+                ":dns-cache-path \"/home/me/dns\" | the service cannot write /home/me/dns (ProtectHome",
+                ":vrrp-notify-fifo \"/tmp/no-fifo\" | the service cannot write /tmp/no-fifo (PrivateTmp",
+                ":dns-cache-path \"/usr/weir/dns\" | the service's user weir may not write to /usr:"
+            })
+    void what_the_sandbox_forbids_is_named(String settings, String beginning) {
+        properties.put("ProtectHome weir.service", "yes");
+        properties.put("PrivateTmp weir.service", "yes");
+        properties.put("ReadWritePaths weir.service", "/sys/fs/bpf -/usr/weir");
+        withheld.add("/usr");
+        assertThat(obstacles(settings)).singleElement().asString().startsWith(beginning);
+    }
+
+    @Test
+    void what_systemd_provides_is_no_obstacle() {
+        assertThat(obstacles("""
+                :access-log {:enabled true :path "/var/log/weir/access.log"}
+                :admin-api {:enabled true :port 18081 :api-key-file "/run/credentials/weir.service/key"}""")).isEmpty();
+    }
+
+    @Test
+    void a_port_is_taken_unless_the_service_itself_has_it() throws IOException {
+        try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            String settings = ":metrics {:enabled true :port " + other.getLocalPort() + "}";
+            assertThat(obstacles(settings))
+                    .singleElement()
+                    .asString()
+                    .startsWith("another program listens on :port " + other.getLocalPort() + " of :metrics");
+            properties.put("UID weir.service", String.valueOf(Files.getAttribute(file, "unix:uid")));
+            assertThat(obstacles(settings)).isEmpty();
+        }
+    }
+
+    @Test
+    void nothing_is_said_of_a_file_that_no_service_runs() {
+        withheld.add(file.toString());
+        properties.put("ExecStart weir.service", "{ argv[]=/usr/bin/weir run -c " + file + ".other ; }\n");
+        assertThat(examine()).isEmpty();
+        properties.clear();
+        assertThat(examine()).isEmpty();
+    }
+}

@@ -1,0 +1,170 @@
+package io.weir.cli.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.cli.Finding;
+import io.weir.config.ConfigFile;
+import io.weir.config.setup.Network.Held;
+import io.weir.model.Cidr;
+import io.weir.model.Desired;
+import io.weir.model.IpAddress;
+import io.weir.node.vip.KeepalivedFile;
+import io.weir.policy.VipRole;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class VipChecksTest {
+
+    private static final String FILE = """
+            global_defs { vrrp_notify_fifo "/run/weir/vrrp" }
+            global_defs { vrrp_garp_master_refresh 2 }
+            static_ipaddress {
+                192.0.2.80
+            }
+            vrrp_instance clients
+            {
+                virtual_ipaddress_excluded { ! a comment }
+                    LINE
+                }
+            }
+            """;
+
+    @TempDir
+    private Path directory;
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            192.0.2.80/32 dev eth0 | MASTER | 192.0.2.80 | ''
+            192.0.2.80             | BACKUP | 192.0.2.1  | ''
+            include */*.vips       | BACKUP | 192.0.2.1  | ''
+            192.0.2.80             | BACKUP | 192.0.2.80 | PROBLEM .* ip address del 192.0.2.80/24 dev eth0.*
+            192.0.2.80             | MASTER | 192.0.2.1  | PROBLEM this host lacks 192.0.2.80 .*
+            192.0.2.80             | FAULT  | 192.0.2.1  | PROBLEM .* has a fault.*
+            192.0.2.80             | none   | 192.0.2.80 | WARNING weir knows no role .*
+            ! 192.0.2.80           | BACKUP | 192.0.2.1  | PROBLEM the VIP 192.0.2.80 of web is missing .*
+            192.0.2.8              | BACKUP | 10.0.0.1   | WARNING .* unless routers lead it .*
+            ${VIP}                 | BACKUP | 192.0.2.1  | WARNING .* not followed here.*
+            """)
+    void file_role_and_addresses_must_agree(String line, String role, String held, String expected) throws IOException {
+        Files.writeString(Files.createDirectory(directory.resolve("more")).resolve("web.vips"), "192.0.2.80");
+        assertThat(findings(FILE.replace("LINE", line), role, held)).matches(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            # global_defs              | the instance                | its second address  | is found
+            ''                         | ''                          | ''                  | true
+            vrrp_garp_master_refresh 2 | ''                          | ''                  | false
+            vrrp_garp_master_refresh 2 | garp_master_refresh 0       | ''                  | true
+            vrrp_garp_master_refresh 0 | garp_master_refresh 60      | ''                  | false
+            ''                         | ! garp_master_refresh 2     | ''                  | true
+            ''                         | garp_master_refresh_repeat 2| ''                  | true
+            ''                         | @lb-1 garp_master_refresh 2 | ''                  | false
+            ''                         | use_vmac                    | 192.0.2.81 dev eth0 | false
+            ''                         | use_vmac                    | 10.0.0.254 dev eth1 | true
+            ''                         | use_vmac                    | 2001:db8::80        | true
+            ''                         | use_vmac;vmac_xmit_base     | ''                  | true
+            """)
+    void announcements_that_are_not_repeated_are_found(String global, String instance, String second, boolean isFound)
+            throws IOException {
+        String file = "global_defs {;%s;};vrrp_instance clients {;interface eth0;%s;virtual_ipaddress {;192.0.2.80;};"
+                + "virtual_ipaddress_excluded {;%s;};}";
+        String found = findings(file.formatted(global, instance, second).replace(';', '\n'), "BACKUP", "192.0.2.1");
+        assertThat(found.contains("WARNING keepalived does not repeat the announcements of clients"))
+                .isEqualTo(isFound);
+    }
+
+    @Test
+    void the_examples_repeat_their_announcements() {
+        for (String host : List.of("lb-1", "lb-2")) {
+            KeepalivedFile file = new KeepalivedFile(Path.of("cluster-config/keepalived-" + host + ".conf"));
+            assertThat(file.devices()).hasSize(4).containsEntry(IpAddress.parse("2001:db8:1::fe"), "eth1");
+            assertThat(file.withoutRefresh()).isEmpty();
+        }
+    }
+
+    @Test
+    void another_fifo_is_noticed() throws IOException {
+        assertThat(findings(FILE.replace("LINE", "192.0.2.80").replace("/weir/", "/"), "MASTER", "192.0.2.80"))
+                .contains("add 'vrrp_notify_fifo /run/weir/vrrp'");
+    }
+
+    @Test
+    void keepalived_still_configured_for_haproxy_is_diagnosed() throws IOException {
+        String file = """
+                vrrp_script check { script "SCRIPT" }
+                vrrp_instance clients { virtual_ipaddress { ADDRESS } }
+                """;
+        assertThat(findingsWithoutFifo(file.replace("SCRIPT", "pgrep haproxy").replace("ADDRESS", "192.0.2.80")))
+                .contains(
+                        "PROBLEM the VIP 192.0.2.81 of new is missing in",
+                        "WARNING weir does not know which host has the VIPs",
+                        "runs weir-ready, so this host can take the VIPs")
+                .doesNotContain("192.0.2.80");
+        assertThat(findingsWithoutFifo(
+                        file.replace("SCRIPT", "/usr/bin/weir-ready").replace("ADDRESS", "192.0.2.80")))
+                .doesNotContain("runs weir-ready");
+        assertThat(findingsWithoutFifo(file.replace("ADDRESS", "192.0.2.53")))
+                .as("a keepalived that moves only another program's address")
+                .isEmpty();
+    }
+
+    @Test
+    void a_file_that_includes_itself_is_refused() {
+        assertThatThrownBy(() -> findings("include *.conf", "MASTER", "192.0.2.80"))
+                .hasMessageContaining("includes itself");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "--dont-fork, /etc/keepalived/keepalived.conf",
+        "-n -f /a, /a",
+        "-nf/a, /a",
+        "--use-file=/a -n, /a",
+        "--use-file /a, /a"
+    })
+    void the_file_is_that_of_the_command_line(String arguments, Path file) {
+        assertThat(KeepalivedFile.namedBy(List.of(arguments.split(" ")))).isEqualTo(file);
+    }
+
+    private String findingsWithoutFifo(String keepalived) throws IOException {
+        Desired desired = ConfigFile.read(Files.writeString(directory.resolve("weir.edn"), """
+                {:proxies [{:name "old" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 80} :default-target "10.0.0.1:80"}
+                           {:name "new" :listen {:interfaces ["eth0"] :address "192.0.2.81" :port 80} :default-target "10.0.0.1:80"}]}"""))
+                .desired();
+        IpAddress own = IpAddress.parse("192.0.2.1");
+        return text(new VipChecks(desired, List.of(new Held("eth0", own, new Cidr(own, 24))))
+                .compareWithoutFifo(
+                        new KeepalivedFile(Files.writeString(directory.resolve("keepalived.conf"), keepalived))));
+    }
+
+    private static String text(List<Finding> findings) {
+        return findings.stream()
+                .map(finding -> finding.level() + " " + finding.text())
+                .collect(Collectors.joining("\n"));
+    }
+
+    private String findings(String keepalived, String role, String held) throws IOException {
+        Desired desired = ConfigFile.read(Files.writeString(directory.resolve("weir.edn"), """
+                {:proxies [{:name "web" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 80}
+                            :default-target {:ip "10.0.0.1" :port 80}}]
+                 :settings {:vrrp-notify-fifo "/run/weir/vrrp"}}"""))
+                .desired();
+        IpAddress own = IpAddress.parse(held);
+        return text(new VipChecks(desired, List.of(new Held("eth0", own, new Cidr(own, 24))))
+                .compare(
+                        new KeepalivedFile(Files.writeString(directory.resolve("keepalived.conf"), keepalived)),
+                        VipRole.Told.of(role)
+                                .map(told -> Map.of("clients", VipRole.first(told, 0)))
+                                .orElse(Map.of())));
+    }
+}

@@ -1,0 +1,109 @@
+package io.weir.cli.local;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import io.weir.cli.CommandFailure;
+import io.weir.cli.Finding;
+import io.weir.cli.doctor.Doctor;
+import io.weir.cli.setup.SetupHost;
+import io.weir.config.ConfigFile;
+import io.weir.engine.facts.Event;
+import io.weir.engine.image.Tallies;
+import io.weir.engine.loop.Engine;
+import io.weir.testing.MemoryDataplane;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** {@code weir check} and files that are too large for the data path. */
+class RoomCheckTest {
+
+    private static final String PAIR = "{:ip \"10.0.0.1\" :port # :weight 50} {:ip \"10.0.0.2\" :port # :weight 50}";
+
+    @TempDir
+    private Path directory;
+
+    private final LocalServices program = new LocalServices();
+
+    private static String numbered(int times, String text) {
+        return IntStream.rangeClosed(1, times)
+                .mapToObj(number -> text.replace("#", String.valueOf(number)))
+                .collect(Collectors.joining());
+    }
+
+    /** @param targets of each route; # is its number */
+    private Path file(int routes, String targets) throws IOException {
+        String route = "{:sni-hostname \"n#.example\" :targets [" + targets + "]}\n";
+
+        return Files.writeString(directory.resolve("weir.edn"), """
+                {:proxies [{:name "web" :listen {:interfaces ["elsewhere0"] :port 443}
+                            :default-target {:ip "10.0.0.9" :port 443} :sni-routes [%s]}]}
+                """.formatted(numbered(routes, route)));
+    }
+
+    @Test
+    void listeners_are_counted_on_interfaces_that_this_host_lacks() throws IOException {
+        Path file = Files.writeString(
+                directory.resolve("weir.edn"), """
+                {:proxies [{:name "web" :listen {:interfaces [%s] :ports [%s]} :default-target {:ip "10.0.0.9" :port 1}}]}
+                """.formatted(numbered(600, "\"elsewhere#\" "), numbered(60, "#0 ")));
+
+        assertThat(catchThrowableOfType(CommandFailure.class, () -> program.check(file))
+                        .problems())
+                .containsExactly("72000 listeners are too many: the data path holds 65536");
+    }
+
+    @Tag("slow")
+    @ParameterizedTest
+    @CsvSource({"6000, " + PAIR + ", slots are taken", "16383, {:ip \"10.0.0.1\" :port #}, no room for target"})
+    void what_has_no_room_is_refused_in_the_words_of_a_start(int routes, String targets, String why)
+            throws IOException {
+        Path file = file(routes, targets);
+        String said = catchThrowableOfType(CommandFailure.class, () -> program.check(file))
+                .problems()
+                .getFirst();
+
+        assertThat(said).startsWith("proxy 'web', route for n").contains(why);
+        try (Engine engine = new Engine(new MemoryDataplane(), _ -> 0, Tallies.NONE).start()) {
+            engine.tell(new Event.LinksChanged(Map.of("elsewhere0", new Event.Link(2))));
+            assertThatThrownBy(engine.submit(new Event.Apply(ConfigFile.load(file)))::join)
+                    .hasRootCauseMessage(said);
+        }
+    }
+
+    @Test
+    void thousands_of_routes_fit_if_they_share_a_table() throws IOException {
+        assertThat(program.check(file(6000, PAIR.replace("#", "443"))).warnings())
+                .isEmpty();
+    }
+
+    @Tag("slow")
+    @Test
+    void what_depends_on_the_addresses_of_host_names_is_a_warning() throws IOException {
+        assertThat(program.check(file(6000, PAIR.replace(":ip \"10.0.0.2\"", ":host \"app.example\"")))
+                        .warnings())
+                .anySatisfy(line -> assertThat(line).contains("if each host name", "slots are taken"));
+    }
+
+    @Test
+    void the_doctor_finds_a_shortage_and_goes_on() throws IOException {
+        Path file = Files.writeString(
+                directory.resolve("weir.edn"), """
+                {:proxies [{:name "web" :listen {:interfaces [%s] :ports [%s]} :default-target {:host "a.invalid" :port 1}}]}
+                """.formatted(numbered(600, "\"elsewhere#\" "), numbered(60, "#0 ")));
+
+        assertThat(new Doctor(new SetupHost(), false).examine(file, () -> program.loadForDoctor(file)))
+                .contains(Finding.problem("72000 listeners are too many: the data path holds 65536"))
+                .anyMatch(finding -> finding.text().contains("elsewhere600"));
+    }
+}

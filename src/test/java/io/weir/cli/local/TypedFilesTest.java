@@ -1,0 +1,178 @@
+package io.weir.cli.local;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.cli.CommandFailure;
+import io.weir.cli.ExitCode;
+import io.weir.cluster.link.Keyring;
+import io.weir.testing.Run;
+import java.io.IOException;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** The files that a configuration names, as people save and confuse them. */
+class TypedFilesTest {
+
+    private static final String KEY = "a-key-for-tests-1";
+    private static final String RING_KEY = "mBbbRlEwyYUkqW0HwxVqLkH4u2pVjXu1cQb0R3Q0jvQ=";
+
+    @TempDir
+    private static Path directory;
+
+    private final LocalServices program = new LocalServices();
+
+    /** Pairs of an RSA, an EC and an Ed25519 key, and files that are made of them. */
+    @BeforeAll
+    static void make() throws IOException {
+        for (String kind : new String[] {"rsa:2048", "ec -pkeyopt ec_paramgen_curve:P-256", "ed25519"}) {
+            String name = kind.replaceFirst("\\W.*", "");
+            for (String which : new String[] {"", "-other"}) {
+                Run.command(("openssl req -x509 -nodes -days 2 -subj /CN=weir.example -newkey " + kind + " -keyout "
+                                + file(name + which + ".key") + " -out " + file(name + which + ".crt"))
+                        .split(" "));
+            }
+        }
+        write("both.pem", text("rsa.crt") + text("rsa.key"));
+        write("both-key-first.pem", text("rsa.key") + text("rsa.crt"));
+        write("chain-turned.pem", text("rsa-other.crt") + text("rsa.crt"));
+        write("old.key", text("rsa.key").replace("PRIVATE KEY", "RSA PRIVATE KEY"));
+        Run.command(
+                "openssl",
+                "x509",
+                "-in",
+                file("rsa.crt").toString(),
+                "-outform",
+                "DER",
+                "-out",
+                file("rsa.der").toString());
+    }
+
+    private static Path file(String name) {
+        return directory.resolve(name);
+    }
+
+    private static String text(String name) throws IOException {
+        return Files.readString(file(name));
+    }
+
+    private static void write(String name, String text) throws IOException {
+        Files.writeString(file(name), text);
+    }
+
+    private static Path config(String settings) throws IOException {
+        Path config = file("weir.edn");
+        Files.writeString(
+                config, "{:proxies []\n :settings\n {" + settings.replace("DIR", directory.toString()) + "}}");
+        return config;
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "rsa.crt, rsa.key",
+        "ec.crt, ec.key",
+        "ed25519.crt, ed25519.key",
+        "both.pem, both.pem",
+        "both-key-first.pem, both-key-first.pem",
+        "rsa.der, rsa.key",
+        "none.crt, none.key",
+    })
+    void a_certificate_with_its_own_key_is_taken(String certificate, String key) throws IOException {
+        Path config =
+                config(":admin-api {:enabled true :tls {:cert \"DIR/" + certificate + "\" :key \"DIR/" + key + "\"}}");
+
+        assertThatCode(() -> program.load(config).requireUsableFiles()).doesNotThrowAnyException();
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "rsa.crt | rsa-other.key | the TLS key DIR/rsa-other.key does not belong to the certificate DIR/rsa.crt: it is the key of another one",
+                "ec.crt | ec-other.key | the TLS key DIR/ec-other.key does not belong to the certificate DIR/ec.crt: it is the key of another one",
+                "ed25519.crt | ed25519-other.key | the TLS key DIR/ed25519-other.key does not belong to the certificate DIR/ed25519.crt: it is the key of another one",
+                "rsa.crt | ec.key | the TLS key DIR/ec.key is no RSA key, which its certificate has",
+                "chain-turned.pem | rsa.key | the TLS key DIR/rsa.key belongs to a later certificate in DIR/chain-turned.pem: put that one first",
+                "rsa.key | rsa.crt | the TLS certificate DIR/rsa.key holds none, but a key: are :cert and :key swapped?",
+                "rsa.crt | rsa.crt | the TLS key DIR/rsa.crt has no 'BEGIN PRIVATE KEY': name the PEM file that has the key",
+                "rsa.crt | old.key | the TLS key DIR/old.key has no 'BEGIN PRIVATE KEY': convert it with openssl pkcs8 -topk8 -nocrypt -in DIR/old.key",
+            })
+    void a_pair_that_cannot_work_is_refused_with_its_line(String certificate, String key, String why)
+            throws IOException {
+        Path config = config(
+                ":admin-api {:enabled true\n :tls {:cert \"DIR/" + certificate + "\" :key \"DIR/" + key + "\"}}");
+
+        assertThatThrownBy(() -> program.load(config).requireUsableFiles())
+                .isInstanceOfSatisfying(
+                        CommandFailure.class,
+                        refused -> assertThat(refused.exitCode()).isEqualTo(ExitCode.USAGE))
+                .hasMessage(config + ":4: settings.admin-api.tls: " + why.replace("DIR", directory.toString()));
+    }
+
+    /** Encodings that editors save in. */
+    static Stream<Arguments> encodings() {
+        return Stream.of("UTF-8", "UTF-16LE", "UTF-16BE")
+                .flatMap(charset -> Stream.of("", "\ufeff").map(mark -> Arguments.of(charset, mark)));
+    }
+
+    @ParameterizedTest
+    @MethodSource("encodings")
+    void every_file_is_read_in_every_usual_encoding(String charset, String mark) throws IOException {
+        save("own.key", KEY + "\r\n", charset, mark);
+        save("ring", RING_KEY + "\u00a0\r\n# the old one\r\n", charset, mark);
+        save("saved.crt", text("rsa.crt").replace("\n", "\r\n"), charset, mark);
+        save("saved.key", text("rsa.key").replace("\n", "\r\n"), charset, mark);
+        Path config = config(":admin-api {:enabled true :api-key-file \"DIR/own.key\""
+                + " :tls {:cert \"DIR/saved.crt\" :key \"DIR/saved.key\"}}"
+                + " :cluster {:enabled true :bind-address \"127.0.0.1\" :keyring-file \"DIR/ring\"}");
+        save("weir.edn", Files.readString(config), charset, mark);
+
+        assertThatCode(() -> program.load(config).requireUsableFiles()).doesNotThrowAnyException();
+        assertThat(program.missingOnHost(program.load(config).desired()))
+                .noneMatch(line -> line.contains(directory.toString()));
+        assertThat(Keyring.read(file("ring")).names())
+                .isEqualTo(Keyring.parse("", RING_KEY).names());
+    }
+
+    private static void save(String name, String text, String charset, String mark) throws IOException {
+        Files.write(file(name), (mark + text).getBytes(Charset.forName(charset)));
+        Files.setPosixFilePermissions(file(name), PosixFilePermissions.fromString("rw-r-----"));
+    }
+
+    @Test
+    void a_file_without_a_key_is_refused_and_never_quoted() throws IOException {
+        save("bad.key", "s3cret and more", StandardCharsets.UTF_8.name(), "");
+        save("bad-ring", "s3cret", StandardCharsets.UTF_8.name(), "");
+
+        assertThatThrownBy(() -> program.load(config(":admin-api {:enabled true :api-key-file \"DIR/bad.key\"}"))
+                        .requireUsableFiles())
+                .hasMessageContaining("bad.key holds no key")
+                .hasMessageNotContaining("s3cret");
+        assertThatThrownBy(() -> program.load(config(
+                                ":cluster {:enabled true :bind-address \"127.0.0.1\" :keyring-file \"DIR/bad-ring\"}"))
+                        .requireUsableFiles())
+                .hasMessageContaining("bad-ring, line 1: no key")
+                .hasMessageNotContaining("s3cret");
+    }
+
+    @Test
+    void a_key_that_stands_where_its_file_is_meant_is_not_shown() throws IOException {
+        Path config = config(":admin-api {:enabled true :api-key-file \"s3cret-key-0123\"}");
+
+        assertThat(String.join("\n", program.missingOnHost(program.load(config).desired())))
+                .contains("does not exist")
+                .doesNotContain("s3cret");
+    }
+}

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cluster.revision;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.config.ConfigFile;
+import io.weir.model.Desired;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class EffectsTest {
+
+    private static Desired web(String targets) {
+        return ConfigFile.parse(
+                "{:proxies [{:name \"web\" :listen {:address \"192.0.2.80\" :port 80} :default-target [" + targets
+                        + "]}]}",
+                "weir.edn");
+    }
+
+    private final Desired two = web("\"10.0.0.1:80\" \"10.0.0.2:80\"");
+
+    @Test
+    void a_third_target_takes_a_third() {
+        assertThat(Effects.between(two, web("\"10.0.0.1:80\" \"10.0.0.2:80\" \"10.0.0.3:80\""), Map.of()))
+                .containsExactly("web: 33 % of new connections go elsewhere");
+    }
+
+    @Test
+    void a_target_of_another_family_than_the_listener_takes_nothing() {
+        assertThat(Effects.between(two, web("\"10.0.0.1:80\" \"10.0.0.2:80\" \"[2001:db8::3]:80\""), Map.of()))
+                .isEmpty();
+    }
+
+    @Test
+    void connections_of_a_removed_target_are_counted() {
+        assertThat(Effects.between(two, web("\"10.0.0.1:80\""), Map.of("web", 120L)))
+                .containsExactly("web: 50 % of new connections go elsewhere; 120 connections stay on a removed target");
+    }
+}

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cluster.revision;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.cluster.revision.Revision.Header;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** Which revisions count as lost in a split. Revision N of the winning side is made at time N. */
+class HistoryTest {
+
+    private static Header revision(Optional<Header> parent, long time, String text, String... settles) {
+        return Revision.of(parent, new Revision.Origin("root", "lb-1", time, ""), 0, List.of(settles), text)
+                .header();
+    }
+
+    private static List<Header> chain(int length) {
+        List<Header> chain = new ArrayList<>();
+        for (int i = 1; i <= length; i++) {
+            chain.add(revision(chain.isEmpty() ? Optional.empty() : Optional.of(chain.getLast()), i, "text " + i));
+        }
+        return chain;
+    }
+
+    private static History of(List<Header> headers) {
+        History history = History.EMPTY;
+        for (Header header : headers) {
+            history = history.with(header);
+        }
+        return history;
+    }
+
+    @Test
+    void revisions_before_a_damaged_file_are_not_lost_and_keep_their_numbers() {
+        List<Header> chain = chain(6);
+        History history = of(chain).without(chain.get(1)).without(chain.get(3));
+
+        assertThat(history.lost()).isEmpty();
+        assertThat(history.ancestry()).extracting(Header::number).containsExactly(6, 5, 3, 1);
+        assertThat(history.called("3")).contains(chain.get(2));
+    }
+
+    @Test
+    void a_damaged_file_does_not_hide_a_later_split() {
+        List<Header> chain = chain(5);
+        Header other = revision(Optional.of(chain.get(2)), 9, "other");
+
+        assertThat(of(chain).without(chain.get(1)).with(other).lost()).containsExactly(other);
+    }
+
+    @Test
+    void a_node_that_was_replaced_or_away_for_more_revisions_than_are_kept_has_lost_nothing() {
+        List<Header> chain = chain(210);
+        History kept = of(chain.subList(10, 210));
+
+        assertThat(kept.with(revision(Optional.empty(), 999, "text 1")).lost()).isEmpty();
+        assertThat(kept.with(chain.get(0)).with(chain.get(1)).lost()).isEmpty();
+        assertThat(kept.with(chain.get(0)).floor()).isEqualTo(10);
+    }
+
+    @Test
+    void lists_of_first_revisions_are_compared_only_until_a_second_revision_exists() {
+        Header plain = revision(Optional.empty(), 1, "text\n");
+        Header first = revision(Optional.empty(), 1, "text\n;; weir-list 1 old\n");
+        Header later = revision(Optional.empty(), 9, "text\n;; weir-list 1 new\n");
+
+        assertThat(of(List.of(first, later)).lost()).containsExactly(later);
+        assertThat(of(List.of(plain, later)).lost()).isEmpty();
+        assertThat(of(List.of(first, revision(Optional.of(first), 2, "second"), later))
+                        .lost())
+                .isEmpty();
+    }
+
+    @Test
+    void the_same_file_makes_no_split_with_an_earlier_version_whichever_node_starts_first() {
+        for (String file : List.of("text\n", "text")) {
+            for (long time : List.of(1L, 9L)) {
+                Header plain = revision(Optional.empty(), time, file);
+                Header withList = revision(Optional.empty(), 5, "text\n;; weir-list 1 staff\n");
+
+                assertThat(of(List.of(plain, withList)).lost()).isEmpty();
+            }
+        }
+    }
+
+    @Test
+    void fewer_revisions_are_kept_if_they_are_large() {
+        List<Header> chain = chain(99);
+        Header large = revision(Optional.of(chain.getLast()), 100, "x".repeat(4_000_000));
+
+        assertThat(of(chain).with(large).floor()).isEqualTo(100 - 33);
+    }
+
+    @Test
+    void a_change_on_a_node_that_missed_more_revisions_than_are_kept_is_lost() {
+        List<Header> chain = chain(210);
+        Header other = revision(Optional.of(chain.getFirst()), 100, "other");
+
+        assertThat(of(chain.subList(10, 210)).with(chain.getFirst()).with(other).lost())
+                .containsExactly(other);
+    }
+
+    @Test
+    void a_first_revision_with_another_text_is_reported_once() {
+        Header first = chain(1).getFirst();
+        Header other = revision(Optional.empty(), 2, "other");
+        History history = of(List.of(first, other));
+        assertThat(history.lost()).containsExactly(other);
+
+        History settled = history.with(revision(Optional.of(first), 3, "text 1", other.id()));
+
+        assertThat(settled.with(revision(Optional.empty(), 4, "other")).lost()).isEmpty();
+    }
+}

@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cluster.revision;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class RevisionFilesTest {
+
+    /** As format 1 has stored it. Every later version must open this. */
+    private static final String FORMAT_1 = """
+            weir-revision 1
+            number 1
+            parent\s
+            author root from 127.0.0.1
+            node lb-1
+            time 1790000000000
+            note a file
+            confirm 0
+            settles\s
+
+            ;; ours
+            {:proxies []}
+            """;
+
+    private static final String ID = "1-741d34f3f4201b62";
+
+    @TempDir
+    Path directory;
+
+    @TempDir
+    Path state;
+
+    @Test
+    void the_first_format_opens_whole() throws IOException {
+        Files.writeString(directory.resolve(ID), FORMAT_1);
+        RevisionFiles files = open();
+
+        Revision read = files.read(files.history().head().orElseThrow());
+
+        assertThat(read.header().origin())
+                .isEqualTo(new Revision.Origin("root from 127.0.0.1", "lb-1", 1_790_000_000_000L, "a file"));
+        assertThat(read.text()).isEqualTo(";; ours\n{:proxies []}\n");
+        assertThat(read.id()).isEqualTo(ID);
+    }
+
+    @Test
+    void what_is_staged_damaged_or_of_a_later_format_is_left_out_and_stays() throws IOException {
+        Revision first = Revision.parse(FORMAT_1);
+        Revision second =
+                Revision.of(Optional.of(first.header()), first.header().origin(), 0, List.of(), "{:proxies [1]}");
+        RevisionFiles files = open();
+        files.add(first);
+        files.stage(second);
+        assertThat(open().history().head()).contains(first.header());
+
+        for (String stored :
+                List.of(second.stored().replace("[1]}", ""), second.stored().replace("revision 1", "revision 2"))) {
+            Files.writeString(directory.resolve(second.id()), stored);
+            assertThat(open().history().head()).contains(first.header());
+            assertThat(open().unreadable()).containsExactly(second.id());
+            assertThat(directory.resolve(second.id())).hasContent(stored);
+        }
+    }
+
+    /** As format 1 has stored it on the disk, without the padding. */
+    @Test
+    void the_first_format_of_the_run_record_opens() throws IOException {
+        Files.writeString(
+                state.resolve("running"),
+                "weir-running 1\n" + ID + " 0123456789abcdef db.example\n"
+                        + FORMAT_1.substring(0, FORMAT_1.indexOf(";; ours")));
+
+        assertThat(open().lastRun()).contains(ID);
+        assertThat(open().last().orElseThrow().unresolved()).containsExactly("db.example");
+    }
+
+    @Test
+    void a_running_node_stores_its_revision_and_the_parent_again_when_the_directory_is_emptied() throws IOException {
+        RevisionFiles files = open();
+        Revision first = Revision.parse(FORMAT_1);
+        Revision second = after(first, "second");
+        Revision third = after(second, "third");
+        for (Revision revision : List.of(first, second, third)) {
+            files.add(revision);
+            files.markRunning(revision, Set.of());
+        }
+        for (Revision revision : List.of(first, second, third)) {
+            Files.delete(directory.resolve(revision.id()));
+        }
+
+        assertThat(files.repair()).isTrue();
+
+        assertThat(files.history().chain()).containsExactly(third.header(), second.header());
+        assertThat(directory.resolve(third.id())).hasContent(third.stored());
+        assertThat(directory.resolve(second.id())).hasContent(second.stored());
+    }
+
+    @Test
+    void only_a_rollback_works_on_a_full_disk_and_it_survives_a_reboot() throws IOException {
+        RevisionFiles files = open();
+        Revision first = Revision.parse(FORMAT_1);
+        Revision bad = after(first, "bad");
+        Revision back = after(bad, first.text());
+        files.add(first);
+        files.add(bad);
+        files.markRunning(bad, Set.of());
+        Path obstacle = Files.createDirectories(directory.resolve("staged.new/full"));
+
+        assertThatIOException().isThrownBy(() -> files.stage(after(bad, "new")));
+        files.stage(back);
+        files.add(back);
+        files.markRunning(back, Set.of());
+
+        assertThat(files.storageError()).isPresent();
+        assertThat(open().candidates(0)).containsExactly(back.header());
+        assertThat(open().read(back.header())).isEqualTo(back);
+
+        Files.delete(obstacle);
+        files.repair();
+        assertThat(files.storageError()).isEmpty();
+        assertThat(directory.resolve(back.id())).hasContent(back.stored());
+    }
+
+    private static Revision after(Revision parent, String text) {
+        return Revision.of(Optional.of(parent.header()), parent.header().origin(), 0, List.of(), text);
+    }
+
+    private RevisionFiles open() throws IOException {
+        return new RevisionFiles(directory, new RunRecord(state.resolve("running"), state.resolve("copy"), false));
+    }
+}

@@ -1,0 +1,359 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** In the rows, ¶ ends a line. H, N and K stand for the beginning of a service of HAProxy, nginx and keepalived. */
+class ImportTest {
+
+    @TempDir
+    private Path directory;
+
+    private Import imported(String row) throws Exception {
+        String body = row.substring(2).replace("¶", "\n");
+        return Imports.of(
+                directory,
+                switch (row.charAt(0)) {
+                    case 'H' ->
+                        "listen s\nbind :80\n" + body + "\nserver a 10.0.0.1:81 check\nserver b 10.0.0.2:81 check\n";
+                    case 'N' ->
+                        "upstream s { server 10.0.0.1:81; server 10.0.0.2:81; }\nserver { listen 80; proxy_pass s;\n"
+                                + body + "\n}\n";
+                    case 'K' ->
+                        "virtual_server 192.0.2.80 80 {\nreal_server 10.0.0.1 80 {\n" + body
+                                + "\n}\nreal_server 10.0.0.2 80 {\n}\n}\n";
+                    case 'V' ->
+                        "virtual_server 192.0.2.80 80 {\n\n" + body
+                                + "\nreal_server 10.0.0.1 80\nreal_server 10.0.0.2 80\n}\n";
+                    default -> body;
+                });
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiterString = " => ", quoteCharacter = '`', textBlock = """
+            H retries 2 => :algorithm :round-robin :when-no-target :reject :health-check {:type :tcp :interval-ms 2000 :timeout-ms 2000 :healthy-threshold 2 :unhealthy-threshold 3}
+            H redispatch => :retries 3
+            H option redispatch¶no option redispatch¶timeout client 1m => :round-robin :connection-timeout-sec 60
+            H srvtimeout 90000 => :connection-timeout-sec 90
+            H bind 127.0.0.1:90 => :listen {:interfaces ["lo"] :address "127.0.0.1" :port 90
+            H bind :81-83,:90 => :ports [80 "81-83" 90]
+            H bind ":${PORT}" => :ports [80 5432]
+            H bind :$PORT => :ports [80 5432]
+            H bind ":${OTHER-99}" => :ports [80 99]
+            H .if !defined(PORT)¶bind :1¶.elif streq("$PORT",5432)¶bind :2¶.else¶bind :3¶.endif => :ports [80 2]
+            H server c 10.0.0.3 "${OPTIONS[*]}" => {:name "c" :ip "10.0.0.3" :port 80 :backup true}
+            H server c 10.0.0.3:+1000 check => {:name "c" :ip "10.0.0.3" :port 1080}
+            H server c 2001:db8::3:443 check disabled => {:name "c" :ip "2001:db8::3" :port 443 :weight 0}
+            H default-server inter 5s on-marked-down shutdown-sessions => :on-unhealthy :reset
+            H source 10.0.0.9 => :source-addresses ["10.0.0.9"]
+            H source 0.0.0.0 usesrc clientip => :mode :nat
+            H balance first => :port 81 :backup true}
+            H stick-table type ip size 1k expire 2h¶stick on src,ipmask(24) => :session-persistence {:timeout-sec 7200 :prefix-v4 24 :group "s"}
+            H option httpchk => :type :http :method "OPTIONS" :path "/" :expected-codes ["200-399"]
+            H option httpchk HEAD /up HTTP/1.1\\r\\nHost:\\ www.example.com => :method "HEAD" :path "/up" :expected-codes ["200-399"] :host "www.example.com"
+            H option httpchk¶http-check send meth GET uri /a hdr X-Y z¶http-check expect ! rstatus ^5 => :path "/a" :expected-codes ["200-499"] :headers {"X-Y" "z"}
+            H option httpchk /a¶http-check expect string ok¶default-server check-ssl verify none => :type :https :method "OPTIONS" :path "/a" :expected-codes ["200-599"] :expect "ok"
+            H option tcp-check¶tcp-check expect string +OK¶tcp-check send a\\x00¶tcp-check expect rstring ^b => :steps [{:expect "+OK"} {:send {:hex "6100"} :expect {:regex "^b"}}]
+            H option httpchk¶option mysql-check user probe => :type :mysql :user "probe"
+            H acl a req_ssl_sni -i A.example.com¶use-server b if a => {:sni-hostname "a.example.com" :targets [{:name "b"
+            H tcp-request content reject if { src 10.1.0.0/255.255.0.0 } !{ src 10.1.2.3 } => :allow ["0.0.0.0/0" "::/0" "10.1.2.3"] :deny ["10.1.0.0/16"]
+            H acl bad src 10.1.1.1¶tcp-request connection reject if bad¶acl bad src 10.2.2.2 => :deny ["10.1.1.1" "10.2.2.2"]
+            - listen s¶bind :::80 v6only¶tcp-request connection reject if { src 2001:db8::1 }¶server a app.example.com => :deny ["2001:db8::1" "0.0.0.0/0"]
+            H mode http¶http-request deny unless { src 10.0.0.0/8 } => :allow ["10.0.0.0/8"]
+            - defaults d¶default-server weight 3¶defaults¶listen s from d¶bind :80¶server a 10.0.0.1:1¶server b 10.0.0.2:1 weight 1 => :port 1 :weight 3}
+            - listen s :80¶server a db.example.com => {:name "a" :host "db.example.com" :port 80}
+            N proxy_next_upstream off; => :round-robin :circuit-breaker
+            N proxy_next_upstream_tries 3; => :retries 2
+            N proxy_bind $remote_addr transparent; => :mode :nat
+            N listen 80 udp; proxy_timeout 1m; => :protocols [:tcp :udp]
+            N allow 10.0.0.0/8; deny 10.1.0.0/16; deny all; => :allow ["10.0.0.0/8"] :default
+            - stream{deny 10.0.0.1;server{listen 1;proxy_pass a:1;}} => :deny ["10.0.0.1" "::/0"]
+            - map $server_port $to { 1 a:1; default "b:${server_port}"; } server { listen 1; listen 2; proxy_pass $to; } => :port 2 :protocols [:tcp]} :mode :full-nat :default-target [{:host "b" :port 2 :optional true}]
+            - map $ssl_preread_server_name $to { ~^a\\.example\\.com$ a:1; default b:1; } server { listen 1; ssl_preread on; proxy_pass $to; } => {:sni-hostname "a.example.com" :targets [{:host "a" :port 1 :optional true}]}
+            - map $ssl_preread_server_name $to { a.example.com a:1; default b:1; } server { listen 1; proxy_pass $to; } => :full-nat :default-target [{:host "b" :port 1 :optional true}]
+            - ssl_preread on; server { listen 1; server_name a.example.com; proxy_pass a:1; } server { listen 1 default_server; proxy_pass b:1; } => :sni-routes [{:sni-hostname "a.example.com" :targets ["a:1"]}] :default-target ["b:1"]
+            - ssl_preread on; server { listen 1; proxy_pass b:1; } server { listen 1; server_name .example.com; proxy_pass a:1; } server { listen 1; server_name c.example.com; proxy_pass c:1; } => {:sni-hostname "*.example.com" :targets ["a:1"]} {:sni-hostname "c.example.com" :targets ["c:1"]}
+            K TCP_CHECK {¶} => :mode :nat :algorithm :least-connections :when-no-target :reject :health-check {:type :tcp :interval-ms 60000 :timeout-ms 5000 :healthy-threshold 1 :unhealthy-threshold 2}
+            K SSL_GET{ url { path /a status_code 200-204 301 } nb_get_retry 4 } => :type :https :path "/a" :expected-codes ["200-204" 301] :interval-ms 60000 :timeout-ms 5000 :healthy-threshold 1 :unhealthy-threshold 5
+            K MISC_CHECK {¶misc_path "/bin/ask 'a b' c"¶} => :commands {"ask" ["/bin/ask" "a b" "c"]}
+            K notify_down "/bin/tell $(id)" => 10.0.0.1:80' unhealthy') exec /bin/tell '$(id)';;
+            K TCP_CHECK {¶nb_get_retry 4¶} => :unhealthy-threshold 2
+            H timeout check 1s¶timeout connect 5s¶default-server inter 3s => :interval-ms 3000 :timeout-ms 3000
+            H tcp-request content reject if { src 10.0.0.1 }¶tcp-request content accept if HTTP => :deny ["10.0.0.1"]
+            H option httpchk¶timeout check 10s => :interval-ms 2000 :timeout-ms 10000
+            H timeout check 10s¶timeout connect 1s => :interval-ms 2000 :timeout-ms 1000
+            K TCP_CHECK {¶delay_loop 2¶} => :interval-ms 2000 :timeout-ms 5000
+            H default-server send-proxy port 82 check-send-proxy => :port 82 :proxy-protocol true :interval-ms
+            H default-server send-proxy port 82 => :port 82 :interval-ms
+            H default-server send-proxy port 81 => {:type :tcp :proxy-protocol false
+            H default-server send-proxy => {:type :tcp :interval-ms
+            H default-server check-send-proxy => {:type :tcp :proxy-protocol true
+            H default-server send-proxy¶option tcp-check¶tcp-check connect => {:type :tcp :proxy-protocol false
+            H option httpchk¶http-check connect send-proxy => :proxy-protocol true
+            H default-server init-addr last,libc,none¶server c c.example.com:81 check => :port 81 :optional true} {:name "a" :ip "10.0.0.1" :port 81}
+            H server c c.example.com:81 check init-addr last,libc => :host "c.example.com" :port 81}
+            - upstream u { server a.example.com:1 resolve; } server { listen 1; proxy_pass u; } => {:host "a.example.com" :port 1 :optional true}
+            V alpha => :protocols [:udp]
+            V protocol TCP // not UDP¶// real_server 10.0.0.3 80 { => :protocols [:tcp]} :mode :nat :algorithm :least-connections :default-target ["10.0.0.1:80" "10.0.0.2:80"]
+            K HTTP_GET { //web¶url // page {¶path //a¶status_code 200 // or 204¶}¶} => :path "//a" :expected-codes [200]
+            - listen p¶bind :9¶mode http¶stats uri /s¶http-request redirect location /s if { path / }¶listen s¶bind :80¶server a 10.0.0.1 => [{:name "s"
+            - http { server { listen 9; auth_basic a; location /s { stub_status; } location / { return 404; } } } stream { server { listen 1; proxy_pass a:1; } } => :port 1
+            H retries 1 => {:name "s" :local-clients true :listen
+            N listen 192.0.2.80:81; => :local-clients true :listen {:address "192.0.2.80"
+            V protocol TCP => :local-clients true
+            V lb_kind DR => {:name "192.0.2.80-80-udp" :listen
+            H bind :81 interface eth1 => {:name "s-2" :listen {:interfaces ["eth1"]
+            K uthreshold 7 => :max-connections 7
+            V lvs_method TUN type gue port 6000 => :mode :dsr :encapsulation :gue :gue-port 6000
+            V lb_kind dr => :mode :nat
+            V persistence_timeout¶persistence_granularity 255.255.255.0 => {:timeout-sec 360 :prefix-v4 24}
+            V @lb-1 lb_algo rr¶@^lb-1 lb_algo lc => :round-robin
+            V ~SEQ(N, 3, 4) real_server 10.0.0.${N} 80 => ["10.0.0.3:80" "10.0.0.4:80" "10.0.0.1:80"
+            - virtual_server_group g {¶192.0.2.1-2 0¶}¶virtual_server group g {¶real_server 10.0.0.1 0¶} => {:addresses ["192.0.2.1" "192.0.2.2"] :port "1-65535"
+            """)
+    void a_directive_keeps_its_meaning(String input, String expected) throws Exception {
+        Import imported = imported(input);
+
+        assertThat(Imports.flat(imported)).contains(expected);
+        assertThat(imported.breaks()).as("%s", imported.remarks()).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiterString = " => ", quoteCharacter = '`', textBlock = """
+            H bind :443 ssl crt a.pem => TLS
+            H bind :81 accept-proxy => PROXY header
+            H bind [2001:db8::1]:80 => IPv6 servers
+            H bind ":$OTHER" => OTHER is not set
+            H option forwardfor¶mode http => HTTP
+            H monitor-uri /up¶mode http => /ready
+            H http-request deny => mode tcp
+            H tcp-request content accept if HTTP¶tcp-request content reject if { src 10.0.0.1 } => not by HTTP
+            H tcp-request connection reject if { src_conn_rate gt 9 } => :rate-limits
+            H tcp-request connection reject unless { src -f missing } => does not exist
+            H tcp-request connection reject if { src bad.example.com } => not names
+            H use_backend %[req.ssl_sni] => computed
+            H server c /run/socket => local sockets
+            H server c 10.0.0.3:1 agent-check => agent
+            H stick on req.payload(0,4) => by its address alone
+            N limit_conn zone 1; => :rate-limits
+            N proxy_ssl on; => TLS
+            N include missing.conf; => does not exist
+            N proxy_pass $ssl_preread_alpn_protocols; => $ssl_preread_alpn_protocols
+            K lvs_method DR => one way
+            K FILE_CHECK {¶} => unknown
+            V quorum_down /bin/true => quorum
+            H .if defined(OTHER)¶tcp-request connection reject¶.endif => the variable OTHER is not set here
+            N include deny.d/*.conf; => may keep clients out
+            V blklst_group_name bad => unknown
+            """)
+    void what_would_break_is_named_with_its_line_on_stderr_and_in_the_file(String input, String cause)
+            throws Exception {
+        Import imported = imported(input);
+
+        assertThat(imported.breaks()).isTrue();
+        assertThat(imported.remarks()).anySatisfy(line -> assertThat(line).contains("in:3: breaks: ", cause));
+        assertThat(imported.configuration(Map.of())).contains(";; BREAKS, line 3: ");
+        Imports.desired(imported);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiterString = " => ", quoteCharacter = '`', textBlock = """
+            H bind :70000 => in:3: '70000' is no port
+            H timeout client 5x => in:3: '5x' is no time
+            H default_backend none => in:3: there is no backend 'none'
+            H use_backend s if nobody => in:3: there is no ACL 'nobody'
+            H log "a => in:3: a quote is not closed
+            N proxy_timeout 1s => in:3: 'proxy_timeout' does not end with a ';'
+            N listen 81¶proxy_timeout 1s; => in:3: 'proxy_timeout' is no option of listen
+            - frontend f¶bind :1¶server a 10.0.0.1:1 => in:3: a frontend has no servers
+            - upstream u { server ${UP}:1; } server { listen 1; proxy_pass u; } => envsubst
+            N } => in:4: this '}' closes nothing
+            N include in; => nested too deeply
+            V real_server web 80 => in:3: 'web' is no IP address
+            K TCP_CHECK { => in:1: the file ends before the '}'
+            V $A=${A}${A}¶$A => expand without end
+            V ~SEQ(N, 1, 0, 2) alpha => expand without end
+            - {:proxies []} => looks like no file of
+            """)
+    void what_the_program_would_refuse_gets_file_line_and_cause(String input, String problem) {
+        assertThatThrownBy(() -> imported(input))
+                .isInstanceOf(Import.UnreadableException.class)
+                .hasMessageContaining(problem);
+    }
+
+    @Test
+    void includes_are_read_in_order_and_remarks_name_their_files() throws Exception {
+        Files.createDirectory(directory.resolve("parts"));
+        Files.writeString(directory.resolve("parts/b.conf"), "deny all;\nlimit_conn z 1;");
+        Files.writeString(directory.resolve("parts/a.conf"), "allow 10.0.0.0/8;");
+
+        Import imported = imported("N include parts/*.conf;");
+
+        assertThat(Imports.flat(imported)).contains(":allow [\"10.0.0.0/8\"]");
+        assertThat(imported.remarks()).anyMatch(line -> line.contains("parts/b.conf:2: breaks"));
+    }
+
+    @Test
+    void a_list_of_clients_stays_in_its_file() throws Exception {
+        Path list = Files.writeString(directory.resolve("bad"), "# spam\n10.0.0.0/8\n192.0.2.7\n");
+
+        assertThat(Imports.flat(imported("H tcp-request connection reject if { src -f bad }")))
+                .contains(":deny {:file \"" + list + "\"}");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiterString = " => ", quoteCharacter = '`', textBlock = """
+        H tcp-request connection reject if { src -f empty } => this list is empty
+        H tcp-request content reject if { req.ssl_sni -m end .internal.example.com } => names with more labels
+        - server { listen 1; proxy_pass b:1; } server { listen 1; server_name a.example.com; proxy_pass a:1; } => lacks 'ssl_preread on'
+        - server { listen 1; proxy_pass b:1; } server { listen 1; proxy_pass a:1; } => another server has its port
+        - ssl_preread on; server { listen 1; proxy_pass b:1; } server { listen 1; server_name a.example.com; deny 10.0.0.1; proxy_pass a:1; } => depends on the client too
+        - ssl_preread on; server { listen 1; proxy_pass b:1; } server { listen 1; server_name a.example.com; proxy_protocol on; proxy_pass a:1; } => make them the same
+        H tcp-request connection reject if { src -f bad }¶server c 2001:db8::3:81 => IPv6
+        - defaults¶mode http¶stats enable¶frontend old¶bind :80¶redirect scheme https¶listen s¶bind :81¶server a 10.0.0.1 => does not read HTTP
+        """)
+    void what_would_let_more_clients_in_or_lose_a_service_breaks(String input, String cause) throws Exception {
+        Files.createFile(directory.resolve("empty"));
+        Files.writeString(directory.resolve("bad"), "10.0.0.0/8\n");
+
+        assertThat(imported(input).remarks())
+                .anySatisfy(line -> assertThat(line).contains("breaks: ", cause));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiterString = " => ", quoteCharacter = '`', textBlock = """
+            H use-server b if { req.ssl_sni -m reg ^a\\.example\\.com } => names that go on after it
+            H option httpchk¶timeout check 90s => waits 60000 ms
+            H server c 127.0.0.1:81 => sees the client's address
+            H server c 10.0.0.3:81 maxconn 1 => Idle connections count too
+            H server c c.example.com:81 init-addr libc,10.0.0.3 => init-addr is not used
+            - frontend p¶bind :9¶mode http¶monitor-uri /up¶listen s¶bind :80¶server a 10.0.0.1 => /ready
+            V alpha => it is UDP
+            V // web => begin comments with #
+            - listen s¶bind :::80 v6only¶server a app.example.com:80 => also takes this port on the host's IPv4 addresses
+            - listen s¶bind 192.0.2.80:80¶server a 10.0.0.1¶server b [2001:db8::1]:80 => sends IPv4 clients only to IPv4 servers, so the others
+            - listen s¶bind 192.0.2.80:80¶server a 192.0.2.80:81 => a server on this host sees the client's address
+            - listen s¶bind :::80¶server a app.example.com:80 => only if the servers' names have IPv6 addresses
+            - frontend f¶bind :1¶default_backend b¶backend b¶mode http¶server a 10.0.0.1 => connections, not requests
+            - frontend f¶bind :1¶default_backend b¶backend b¶use_backend b if { hdr(a) b }¶server a 10.0.0.1 => ignores this in a backend
+            K TCP_CHECK {¶bindto 10.0.0.9¶} => let the server accept
+            K MISC_CHECK {¶} => keepalived skips it
+            K weigth 3 => 'weight' may be meant
+            V lb_algo balance => wlc holds
+            """)
+    void a_harmless_difference_is_named(String input, String cause) throws Exception {
+        Import imported = imported(input);
+
+        assertThat(imported.remarks()).anySatisfy(line -> assertThat(line).contains("differs: ", cause));
+        assertThat(imported.breaks()).as("%s", imported.remarks()).isFalse();
+    }
+
+    @Test
+    void the_ipv4_half_of_a_dual_stack_bind_is_kept() throws Exception {
+        Import imported = imported("- listen s¶bind :::80¶server a 10.0.0.1");
+
+        assertThat(Imports.desired(imported).proxies()).hasSize(1);
+        assertThat(imported.remarks()).singleElement().asString().contains("breaks", "IPv6 servers");
+        assertThat(Imports.desired(imported("- listen s¶bind :::80 v6only¶server a 10.0.0.1"))
+                        .proxies())
+                .isEmpty();
+    }
+
+    @Test
+    void a_remark_about_several_proxies_appears_once_with_their_lines() throws Exception {
+        Import imported = imported("- "
+                + IntStream.rangeClosed(1, 14)
+                        .mapToObj(port -> "listen s%d¶bind :%<d¶server a 10.0.0.1 check fastinter 1s¶".formatted(port))
+                        .collect(Collectors.joining()));
+
+        assertThat(imported.remarks())
+                .singleElement()
+                .asString()
+                .contains("in:3: differs: ")
+                .endsWith("(also lines 6, 9, 12, 15, 18, 21, 24, 27, 30, 33, 36 and 2 more)");
+        assertThat(imported.configuration(Map.of()))
+                .containsOnlyOnce(";; Differs")
+                .contains("36, 39, 42: ");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "H, log a¶, 250000, directives",
+        "N, a;, 250000, directives",
+        "V, alpha¶, 250000, directives",
+        "H, ¶, 1250000, lines",
+        "H, 'a ', 3000000, words"
+    })
+    void a_huge_file_is_refused(String dialect, String part, int count, String unit) {
+        assertThatThrownBy(() -> imported(dialect + " " + part.repeat(count)))
+                .isInstanceOf(Import.UnreadableException.class)
+                .hasMessageContaining(unit + "; split it");
+    }
+
+    @Test
+    void a_virtual_server_that_is_not_carried_over_stays_with_keepalived() throws Exception {
+        String text = imported("- vrrp_instance one {¶}¶virtual_server 192.0.2.80 80 {¶real_server 10.0.0.1 80¶}"
+                        + "¶virtual_server 192.0.2.80 99 {¶protocol SCTP¶real_server 10.0.0.1 99¶}")
+                .keepalived()
+                .orElseThrow();
+
+        assertThat(text).contains("protocol SCTP").doesNotContain("192.0.2.80 80");
+    }
+
+    @Test
+    void a_proxy_that_weir_would_refuse_becomes_a_comment_and_the_rest_stays() throws Exception {
+        Import imported =
+                imported("- listen one\nbind :80\nserver a 10.0.0.1\nlisten two\nbind :80\nserver a 10.0.0.2");
+
+        assertThat(Imports.desired(imported).proxies())
+                .extracting(io.weir.model.Proxy::name)
+                .containsExactly("one");
+        assertThat(imported.remarks()).singleElement().asString().contains("in:4: breaks", "listened on twice");
+    }
+
+    @Test
+    void text_of_the_input_stays_text() throws Exception {
+        String hostile = "\"\\\"}]\\n{:name\\x1b[2J;\"";
+        Import imported = imported("H server " + hostile + " 10.0.0.3:1\noption tcp-check\ntcp-check send " + hostile
+                + "\nunknown " + hostile);
+
+        assertThat(Imports.desired(imported).proxies())
+                .singleElement()
+                .satisfies(proxy -> assertThat(proxy.defaultGroup().targets()).hasSize(3));
+        assertThat(imported.configuration(Map.of()) + imported.remarks()).doesNotContain("\u001b");
+    }
+
+    @Test
+    void keepalived_keeps_its_vrrp_and_gets_the_lines_that_weir_needs() throws Exception {
+        String text = imported("""
+                - vrrp_instance one {
+                    interface lo
+                    virtual_router_id 5
+                    priority 100
+                    virtual_ipaddress {
+                        192.0.2.80
+                    }
+                }
+                virtual_server 192.0.2.80 80 {
+                    real_server 10.0.0.1 80
+                }
+                """).keepalived().orElseThrow();
+
+        assertThat(text.replaceAll("\\s+", " "))
+                .startsWith("global_defs { vrrp_notify_fifo /run/weir/vrrp")
+                .contains("enable_script_security script_user root", "vrrp_script weir_ready {")
+                .contains("virtual_ipaddress { 192.0.2.80 } notify_master", "weir-vips 192.0.2.80\" root")
+                .endsWith("track_script { weir_ready weir_vips } } ");
+    }
+}

@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.model.Cidr;
+import io.weir.model.IpAddress;
+import io.weir.model.Prefixes;
+import io.weir.model.ProxyOption;
+import io.weir.testing.Seed;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What holds for whole files, however they are saved or damaged. */
+class ImportedFilesTest {
+
+    @TempDir
+    private Path directory;
+
+    @Test
+    void line_ends_tabs_and_encodings_change_nothing() throws Exception {
+        for (Path sample : Imports.samples()) {
+            Import plain = Imports.of(sample);
+            assertThat(plain.breaks()).as("%s", plain.remarks()).isFalse();
+            String text = Files.readString(sample)
+                    .replace("    ", "\t")
+                    .replaceAll("(?<![\\\\])\n", " # 注释 表\n")
+                    .replace("\n", "\r\n");
+            for (String charset : List.of("UTF-8", "UTF-16", "GBK", "Shift_JIS")) {
+                Import saved = Imports.of(Files.write(directory.resolve("saved"), text.getBytes(charset)));
+                assertThat(Imports.flat(saved)).as("%s in %s", sample, charset).isEqualTo(Imports.flat(plain));
+            }
+        }
+    }
+
+    @Test
+    void an_unknown_directive_is_named_wherever_it_stands() throws Exception {
+        for (Path sample : Imports.samples()) {
+            List<String> lines = Files.readAllLines(sample);
+            for (int i = 1; i < lines.size(); i++) {
+                if (lines.get(i)
+                        .matches(" +(server|listen|bind|real_server|lb_algo|weight|mode|connect_timeout) .*[^\\\\]")) {
+                    List<String> changed = new ArrayList<>(lines);
+                    changed.add(i, "novel thing;");
+                    int number = i + 1;
+                    assertThat(Imports.of(Files.write(directory.resolve("in"), changed))
+                                    .remarks())
+                            .as("%s:%d", sample, number)
+                            .anyMatch(remark -> remark.contains("in:" + number + ": "));
+                }
+            }
+        }
+    }
+
+    @Test
+    @Timeout(300)
+    void random_edits_end_with_a_refusal_or_with_a_file_that_weir_reads() throws Exception {
+        List<List<String>> texts = new ArrayList<>();
+        for (Path sample : Imports.samples()) {
+            texts.add(List.of(
+                    Files.readString(sample).replaceAll("(?m)^#.*\n", "").split("(?<=[\\s;:])|(?=[\\s;])")));
+        }
+        List<String> odd = List.of(
+                "{",
+                "}",
+                ";",
+                "\"",
+                "'",
+                "\\",
+                "$",
+                "${",
+                "#",
+                "!",
+                "\n",
+                "0",
+                "-1",
+                "99999999999",
+                "",
+                "\0",
+                "*",
+                ":",
+                "/",
+                "é",
+                "include in",
+                "@",
+                "~SEQ(",
+                ",",
+                "\"\"");
+        Seed.times(8000, random -> {
+            List<String> words = new ArrayList<>(texts.get(random.nextInt(texts.size())));
+            for (int edits = 1 + random.nextInt(4); edits > 0; edits--) {
+                List<String> from = List.of(odd, words, texts.get(random.nextInt(texts.size())))
+                        .get(random.nextInt(3));
+                int at = random.nextInt(words.size());
+                words.set(at, (random.nextBoolean() ? words.get(at) : "") + from.get(random.nextInt(from.size())));
+            }
+            try {
+                Imports.desired(Imports.of(directory, String.join("", words)));
+            } catch (Import.UnreadableException refused) {
+                assertThat(refused.problems()).allMatch(problem -> problem.matches(".*in:[0-9]+: .+"));
+            }
+        });
+    }
+
+    /** The programs take the first rule that matches, and Weir the most specific prefix. */
+    @Test
+    void random_lists_of_clients_let_the_same_ones_in() {
+        Seed.times(800, random -> {
+            Map<Cidr, Boolean> rules = new LinkedHashMap<>();
+            for (int i = random.nextInt(6); i >= 0; i--) {
+                rules.putIfAbsent(
+                        Cidr.parse("10.0.0." + random.nextInt(16) + "/"
+                                + (random.nextInt(8) == 0 ? 0 : 28 + random.nextInt(5))),
+                        random.nextBoolean());
+            }
+            boolean isNginx = random.nextBoolean();
+            String lines = rules.entrySet().stream()
+                    .map(rule -> isNginx
+                            ? (rule.getValue() ? "allow " : "deny ") + rule.getKey() + ";"
+                            : "tcp-request connection " + (rule.getValue() ? "accept" : "reject") + " if { src "
+                                    + rule.getKey() + " }")
+                    .collect(Collectors.joining("\n"));
+            List<io.weir.model.Proxy> proxies = Imports.desired(Imports.of(
+                            directory,
+                            (isNginx
+                                            ? "server { listen 192.0.2.80:80; proxy_pass a:1;\n%s }"
+                                            : "listen s\nbind 192.0.2.80:80\nserver a a\n%s")
+                                    .formatted(lines)))
+                    .proxies();
+            for (int last = 0; last <= 16; last++) {
+                IpAddress client = IpAddress.parse("10.0.0." + last);
+                boolean wanted = rules.entrySet().stream()
+                        .filter(rule -> rule.getKey().contains(client))
+                        .findFirst()
+                        .map(Map.Entry::getValue)
+                        .orElse(true);
+                assertThat(proxies.stream().anyMatch(proxy -> admits(proxy, client)))
+                        .as("%s by %s", client, lines)
+                        .isEqualTo(wanted);
+            }
+        });
+    }
+
+    private static boolean admits(io.weir.model.Proxy proxy, IpAddress client) {
+        ToIntFunction<Optional<Prefixes>> longest = list -> list.stream()
+                .flatMap(prefixes -> prefixes.all().stream())
+                .filter(prefix -> prefix.contains(client))
+                .mapToInt(Cidr::prefixLength)
+                .max()
+                .orElse(-1);
+        int denied = longest.applyAsInt(proxy.option(ProxyOption.DENY));
+        return proxy.option(ProxyOption.ALLOW).isPresent()
+                ? longest.applyAsInt(proxy.option(ProxyOption.ALLOW)) > denied
+                : denied < 0;
+    }
+}

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.model.Cidr;
+import io.weir.model.PortRange;
+import io.weir.model.Protocol;
+import io.weir.testing.Seed;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
+import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class RuleListTest {
+
+    private static final Listener LISTENER = new Listener(
+            new Directive(new Line(Path.of("in"), 1), List.of("bind")),
+            Listener.ANY_V4,
+            PortRange.of(443),
+            Protocol.TCP,
+            "");
+    private static final List<String> NAMES = List.of("a.test", "b.test", "x.a.test", "y.x.a.test");
+    private static final List<Cidr> PREFIXES = Stream.of(
+                    "0.0.0.0/0", "10.0.0.0/8", "10.1.0.0/16", "10.2.0.0/16", "::/0", "fd00::/64")
+            .map(Cidr::parse)
+            .toList();
+
+    /** A condition, and its meaning without any index. */
+    private record Pair(Condition condition, Predicate<Connection> plain) {}
+
+    @Test
+    void the_work_for_a_connection_does_not_grow_with_the_number_of_rules() {
+        AtomicInteger tests = new AtomicInteger();
+        Cidr office = Cidr.parse("10.0.0.0/8");
+        Condition fromOffice = Condition.of(_ -> tests.incrementAndGet() > 0, Set.of(office));
+        RuleList<Integer> rules = new RuleList<>();
+        for (int i = 0; i < 1000; i++) {
+            rules.add(Condition.all(List.of(fromOffice, Condition.of(NamePattern.suffix("h" + i + ".test")))), i);
+        }
+
+        assertThat(rules.first(new Connection(LISTENER, office, "www.h999.test")))
+                .contains(999);
+        assertThat(tests).hasValueLessThan(3);
+    }
+
+    @Test
+    void random_rules_give_the_result_of_trying_them_in_order() {
+        Seed.times(800, random -> {
+            List<Pair> pairs = Stream.generate(() -> pair(random, 2)).limit(5).toList();
+            RuleList<Integer> rules = new RuleList<>();
+            IntStream.range(0, pairs.size()).forEach(i -> rules.add(pairs.get(i).condition(), i));
+            for (Cidr clients : PREFIXES) {
+                for (String name : Stream.concat(NAMES.stream(), Stream.of("*.a.test", "?", ""))
+                        .toList()) {
+                    Connection connection = new Connection(LISTENER, clients, name);
+                    assertThat(rules.first(connection))
+                            .isEqualTo(IntStream.range(0, pairs.size())
+                                    .filter(i -> pairs.get(i).plain().test(connection))
+                                    .boxed()
+                                    .findFirst());
+                }
+            }
+        });
+    }
+
+    private static Pair pair(RandomGenerator random, int depth) {
+        int kind = random.nextInt(depth == 0 ? 2 : 5);
+        if (kind == 0) {
+            NamePattern pattern = List.of(
+                            NamePattern.exact(name(random)),
+                            NamePattern.suffix(name(random)),
+                            NamePattern.suffix("." + name(random)))
+                    .get(random.nextInt(3));
+            return new Pair(Condition.of(pattern), connection -> pattern.matches(connection.name()));
+        }
+        if (kind == 1) {
+            Set<Cidr> prefix = Set.of(PREFIXES.get(random.nextInt(PREFIXES.size())));
+            Predicate<Connection> test = connection -> connection.within(prefix).isPresent();
+            return new Pair(Condition.of(test, prefix), test);
+        }
+        Pair one = pair(random, depth - 1);
+        Pair other = pair(random, depth - 1);
+        List<Condition> both = List.of(one.condition(), other.condition());
+        return switch (kind) {
+            case 2 -> new Pair(Condition.all(both), one.plain().and(other.plain()));
+            case 3 -> new Pair(Condition.any(both), one.plain().or(other.plain()));
+            default -> new Pair(one.condition().negate(), one.plain().negate());
+        };
+    }
+
+    private static String name(RandomGenerator random) {
+        return NAMES.get(random.nextInt(NAMES.size()));
+    }
+}

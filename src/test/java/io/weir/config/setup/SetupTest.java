@@ -1,0 +1,470 @@
+package io.weir.config.setup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.config.ConfigFile;
+import io.weir.model.Cidr;
+import io.weir.model.Desired;
+import io.weir.model.DirectReturn;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import io.weir.model.Mode;
+import io.weir.model.Protocol;
+import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
+import io.weir.model.Target;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+class SetupTest {
+
+    private static final List<String> TARGETS =
+            List.of("10.0.0.1:8443", "10.0.0.2:8443", "[2001:db8:1::1]:8443", "[2001:db8:1::2]:8443");
+
+    @TempDir
+    private Path directory;
+
+    /** The first load balancer of the manual's pair. */
+    private static class FirstHost implements Network {
+        @Override
+        public String hostName() {
+            return "lb-1";
+        }
+
+        @Override
+        public List<Held> addresses() {
+            return List.of(
+                    held("eth0", "192.0.2.251", 24),
+                    held("eth0", "2001:db8::251", 64),
+                    held("eth1", "10.0.0.251", 24),
+                    held("eth1", "2001:db8:1::251", 64));
+        }
+
+        private static Held held(String name, String address, int prefix) {
+            IpAddress own = IpAddress.parse(address);
+            return new Held(name, own, new Cidr(own, prefix));
+        }
+
+        @Override
+        public Optional<String> interfaceTo(IpAddress address) {
+            return addresses().stream()
+                    .filter(held -> held.network().contains(address))
+                    .map(Held::interfaceName)
+                    .findFirst();
+        }
+    }
+
+    private static Wish pair(List<String> vips, List<String> gateways) {
+        return new Wish(
+                "web",
+                vips.stream().map(IpAddress::parse).toList(),
+                List.of("443"),
+                Protocol.TCP,
+                TARGETS.stream().map(Endpoint::parse).toList(),
+                Optional.empty(),
+                Optional.of(IpAddress.parse("10.0.0.252")),
+                gateways.stream().map(IpAddress::parse).toList(),
+                false,
+                Mode.NAT,
+                List.of(),
+                Optional.empty());
+    }
+
+    private static Wish single(Protocol protocol, List<String> ports, String vip, String... targets) {
+        return new Wish(
+                "web",
+                List.of(IpAddress.parse(vip)),
+                ports,
+                protocol,
+                List.of(targets).stream().map(Endpoint::parse).toList(),
+                Optional.empty(),
+                Optional.empty(),
+                List.of(),
+                false,
+                Mode.NAT,
+                List.of(),
+                Optional.empty());
+    }
+
+    private Desired read(Setup setup) throws IOException {
+        return ConfigFile.read(Files.writeString(directory.resolve("weir.edn"), setup.configuration()))
+                .runnable();
+    }
+
+    private static Wish fullNatPair(String target, String... sources) {
+        return new Wish(
+                "web",
+                List.of(IpAddress.parse("192.0.2.10")),
+                List.of("443"),
+                Protocol.TCP,
+                List.of(Endpoint.parse(target)),
+                Optional.empty(),
+                Optional.of(IpAddress.parse("192.0.2.252")),
+                List.of(),
+                false,
+                Mode.FULL_NAT,
+                Stream.of(sources).map(IpAddress::parse).toList(),
+                Optional.empty());
+    }
+
+    @Test
+    void a_pair_in_full_nat_needs_no_gateway_and_takes_its_VIP_as_the_source() throws IOException {
+        Setup setup = Setup.of(fullNatPair("192.0.2.21:8443"), new FirstHost());
+
+        assertThat(read(setup).proxies().getFirst().option(ProxyOption.MODE)).isEqualTo(Mode.FULL_NAT);
+        assertThat(read(setup).proxies().getFirst().option(ProxyOption.LOCAL_CLIENTS))
+                .isTrue();
+        assertThat(setup.configuration()).contains(":source-addresses [\"192.0.2.10\"]");
+        assertThat(setup.keepalived().orElseThrow())
+                .containsOnlyOnce("vrrp_instance ")
+                .containsOnlyOnce("track_script")
+                .doesNotContain("vrrp_sync_group");
+        assertThat(setup.optionsOfPeer().orElseThrow()).contains("--mode full-nat");
+    }
+
+    @Test
+    void with_backends_behind_another_interface_it_needs_a_source_address_which_keepalived_moves() {
+        assertThatThrownBy(() -> Setup.of(fullNatPair("10.0.0.1:8443"), new FirstHost()))
+                .hasMessageEndingWith("with --source-address");
+
+        Setup setup = Setup.of(fullNatPair("10.0.0.1:8443", "10.0.0.81"), new FirstHost());
+        assertThat(setup.configuration()).contains(":source-addresses [\"10.0.0.81\"]");
+        assertThat(setup.keepalived().orElseThrow()).contains("10.0.0.81/32 dev eth1");
+    }
+
+    @Test
+    void direct_return_gets_a_tunnel_only_for_backends_behind_a_router_and_keeps_the_port() throws IOException {
+        Function<String, Setup> to = target -> Setup.of(
+                new Wish(
+                        "web",
+                        List.of(IpAddress.parse("192.0.2.10")),
+                        List.of("443"),
+                        Protocol.TCP,
+                        List.of(Endpoint.parse(target)),
+                        Optional.empty(),
+                        Optional.of(IpAddress.parse("192.0.2.252")),
+                        List.of(),
+                        false,
+                        Mode.DSR,
+                        List.of(),
+                        Optional.empty()),
+                new FirstHost() {
+                    @Override
+                    public Optional<String> interfaceTo(IpAddress address) {
+                        return super.interfaceTo(address).or(() -> Optional.of("eth0"));
+                    }
+                });
+
+        assertThat(read(to.apply("192.0.2.21:443")).proxies().getFirst().directReturn())
+                .contains(DirectReturn.BY_MAC);
+        assertThat(read(to.apply("10.9.0.1:443")).proxies().getFirst().directReturn())
+                .contains(DirectReturn.tunnel(0));
+        assertThat(to.apply("192.0.2.21:443").optionsOfPeer().orElseThrow()).contains("--mode dsr");
+        assertThatThrownBy(() -> to.apply("192.0.2.21:8443")).hasMessageEndingWith("give both the same");
+    }
+
+    private static Setup routed(Mode mode, String vip, String router) {
+        return Setup.of(
+                new Wish(
+                        "web",
+                        List.of(IpAddress.parse(vip)),
+                        List.of("443"),
+                        Protocol.TCP,
+                        List.of(Endpoint.parse(vip.contains(":") ? "[2001:db8:1::1]:443" : "10.0.0.1:443")),
+                        Optional.of("eth0"),
+                        Optional.of(IpAddress.parse("10.0.0.252")),
+                        List.of(),
+                        false,
+                        mode,
+                        List.of(),
+                        Optional.of(new Wish.Peering(
+                                List.of(IpAddress.parse(router)),
+                                4_200_000_000L,
+                                Optional.of(65_000L),
+                                List.of(IpAddress.parse("10.0.0.253"))))),
+                new FirstHost());
+    }
+
+    @Test
+    void with_BGP_a_node_has_all_nodes_as_seeds_a_source_address_of_its_own_and_no_keepalived() throws IOException {
+        Setup setup = routed(Mode.FULL_NAT, "203.0.113.80", "192.0.2.1");
+        Desired desired = read(setup);
+
+        assertThat(desired.settings().bgp().enabled()).isTrue();
+        assertThat(desired.settings().control().vrrpNotifyFifo()).isEmpty();
+        assertThat(desired.settings().control().cluster().seeds()).hasSize(3);
+        assertThat(desired.proxies().getFirst().sourceAddresses(desired.settings()))
+                .containsExactly(IpAddress.parse("10.0.0.251"));
+        assertThat(setup.keepalived()).isEmpty();
+        assertThat(setup.missingAddresses()).isEmpty();
+        assertThat(setup.bird().orElseThrow())
+                .contains("router id 192.0.2.251;", "local as 4200000000;", "neighbor 192.0.2.1 as 65000;");
+        assertThat(setup.optionsOfPeer().orElseThrow())
+                .endsWith("--peer 10.0.0.251 --peer 10.0.0.253 --bgp 192.0.2.1 --as 4200000000 --router-as 65000");
+        assertThat(routed(Mode.DSR, "2001:db8:80::1", "2001:db8::1").bird().orElseThrow())
+                .contains("router id 0.0.2.81;")
+                .doesNotContain("ipv4");
+    }
+
+    @Test
+    void BGP_is_refused_in_NAT_without_a_router_of_the_VIPs_family_and_with_one_that_is_no_neighbour() {
+        assertThatThrownBy(() -> routed(Mode.NAT, "203.0.113.80", "192.0.2.1"))
+                .hasMessageEndingWith("add --mode dsr or --mode full-nat");
+        assertThatThrownBy(() -> routed(Mode.DSR, "203.0.113.80", "2001:db8::1"))
+                .hasMessageEndingWith("name one by its IPv4 address with --bgp");
+        assertThatThrownBy(() -> routed(Mode.DSR, "203.0.113.80", "10.9.9.9"))
+                .hasMessageStartingWith("the router 10.9.9.9 is no neighbour");
+    }
+
+    @Test
+    void hairpin_is_written_where_backends_are_on_the_clients_link() {
+        assertThat(Setup.of(single(Protocol.TCP, List.of("80"), "192.0.2.10", "192.0.2.21:80"), new FirstHost())
+                        .configuration())
+                .contains(":hairpin true");
+        assertThat(Setup.of(single(Protocol.TCP, List.of("80"), "192.0.2.10", "10.0.0.1:80"), new FirstHost())
+                        .configuration())
+                .doesNotContain(":hairpin");
+    }
+
+    @Test
+    void a_pair_is_that_of_the_manual() throws IOException {
+        Setup setup = Setup.of(
+                pair(List.of("192.0.2.10", "2001:db8::10"), List.of("10.0.0.254", "2001:db8:1::fe")), new FirstHost());
+        assertThat(setup.keepalived()
+                        .orElseThrow()
+                        .lines()
+                        .filter(SetupTest::says)
+                        .toList())
+                .isEqualTo(Files.readAllLines(Path.of("cluster-config/keepalived-lb-1.conf")).stream()
+                        .filter(SetupTest::says)
+                        .map(line -> line.replace("virtual_router_id 51", "virtual_router_id 10")
+                                .replace("virtual_router_id 52", "virtual_router_id 254"))
+                        .toList());
+        Desired example = ConfigFile.read(Path.of("cluster-config/ha-pair.edn")).desired();
+        Desired written = read(setup);
+        assertThat(written.proxies()).isEqualTo(example.proxies());
+        assertThat(written.settings().control().cluster().seeds())
+                .isEqualTo(example.settings().control().cluster().seeds());
+        assertThat(setup.optionsOfPeer())
+                .contains("--vip 192.0.2.10 --vip 2001:db8::10 --port 443 "
+                        + "--target 10.0.0.1:8443 --target 10.0.0.2:8443"
+                        + " --target '[2001:db8:1::1]:8443' --target '[2001:db8:1::2]:8443'"
+                        + " --gateway 10.0.0.254 --gateway 2001:db8:1::fe --name web --peer 10.0.0.251");
+    }
+
+    @Test
+    void with_revisions_keepalived_follows_them_and_the_file_has_the_options_for_a_node_that_joins()
+            throws IOException {
+        Setup setup = Setup.of(wish("192.0.2.80", "80", "10.0.0.1:80", "10.0.0.252", "10.0.0.254"), new FirstHost())
+                .shared();
+
+        assertThat(read(setup).settings().revisions()).isTrue();
+        assertThat(Setup.optionsIn(setup.configuration()).orElseThrow())
+                .endsWith("--peer", "10.0.0.251", "--peer", "10.0.0.252", "--shared");
+        assertThat(setup.keepalived().orElseThrow())
+                .contains(
+                        "notify_master \"/usr/bin/bash /usr/lib/weir/weir-vips 192.0.2.80 10.0.0.254\"",
+                        "        weir_vips\n");
+    }
+
+    /** Whether a line of keepalived's file is more than a comment. */
+    private static boolean says(String line) {
+        return !line.isBlank() && !line.strip().startsWith("#");
+    }
+
+    @ParameterizedTest
+    @EnumSource(Protocol.class)
+    void the_keys_of_the_settings_stand_below_each_other(Protocol protocol) {
+        Setup setup = Setup.of(single(protocol, List.of("80"), "192.0.2.80", "10.0.0.1:80"), new FirstHost());
+        List<String> settings = setup.configuration()
+                .lines()
+                .dropWhile(line -> !line.equals(" :settings"))
+                .skip(2)
+                .toList();
+        assertThat(settings).isNotEmpty().allMatch(line -> line.startsWith("  :"));
+    }
+
+    @Test
+    void targets_have_equal_weights() throws IOException {
+        Proxy proxy = read(Setup.of(
+                        single(Protocol.TCP, List.of("80"), "192.0.2.80", "10.0.0.1:1", "10.0.0.2:1", "10.0.0.3:1"),
+                        new FirstHost()))
+                .proxies()
+                .getFirst();
+        assertThat(proxy.defaultGroup().targets()).extracting(Target::weight).containsExactly(100, 100, 100);
+    }
+
+    @Test
+    void the_service_adds_an_existing_address_only_if_an_earlier_setup_listed_it() {
+        Setup setup = Setup.of(single(Protocol.TCP, List.of("80"), "192.0.2.251", "10.0.0.1:80"), new FirstHost());
+        assertThat(setup.addressesToAdd(List.of())).isEmpty();
+        assertThat(setup.addressesToAdd(List.of("192.0.2.251/32 dev eth0", "192.0.2.99/32 dev eth0")))
+                .containsExactly("192.0.2.251/32 dev eth0");
+    }
+
+    @Test
+    void a_single_load_balancer_has_no_keepalived_and_must_have_the_VIP() throws IOException {
+        Setup setup = Setup.of(
+                single(Protocol.UDP, List.of("53", "5000-5010"), "198.51.100.7", "10.0.0.1:53"), new FirstHost() {
+                    @Override
+                    public Optional<String> interfaceTo(IpAddress address) {
+                        return super.interfaceTo(address).or(() -> Optional.of("eth0")); // the default route
+                    }
+                });
+        assertThat(setup.keepalived()).isEmpty();
+        assertThat(setup.optionsOfPeer()).isEmpty();
+        assertThat(read(setup).proxies().getFirst().listen().portsText()).isEqualTo("53,5000-5010");
+        assertThat(setup.missingAddresses()).containsExactly("198.51.100.7/32 dev eth0");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "10.0.0.252, 10.0.0.251, 192.0.2.10/32, 10.0.0.254/24",
+        "2001:db8:1::252, 2001:db8:1::251, 2001:db8::10/128, 2001:db8:1::fe/64"
+    })
+    void by_unicast_both_instances_speak_to_the_peers_address(String peer, String own, String vip, String gateway) {
+        Setup setup = Setup.of(unicast("192.0.2.10 2001:db8::10", peer), new FirstHost());
+        String adverts = "interface eth1 virtual_router_id %d priority 254 advert_int 0.05 unicast_src_ip " + own
+                + " unicast_peer { " + peer + " } virtual_ipaddress { %s }";
+        assertThat(setup.keepalived().orElseThrow().replaceAll("\\s+", " "))
+                .contains(adverts.formatted(10, vip + " dev eth0"), adverts.formatted(254, gateway + " dev eth1"));
+        assertThat(setup.optionsOfPeer().orElseThrow()).endsWith("--peer " + own + " --unicast");
+    }
+
+    @Test
+    void unicast_needs_a_peer_of_the_family_of_a_VIP() {
+        assertThatThrownBy(() -> Setup.of(unicast("192.0.2.10", null), new FirstHost()))
+                .hasMessageContaining("--unicast is for a pair");
+        assertThatThrownBy(() -> Setup.of(unicast("2001:db8::10", "10.0.0.252"), new FirstHost()))
+                .hasMessageContaining("name the peer's IPv6 address");
+    }
+
+    private static Wish unicast(String vips, @Nullable String peer) {
+        Wish pair = pair(words(vips).toList(), List.of("10.0.0.254", "2001:db8:1::fe"));
+        return new Wish(
+                pair.name(),
+                pair.vips(),
+                pair.ports(),
+                pair.protocol(),
+                pair.targets(),
+                pair.clients(),
+                words(peer).map(IpAddress::parse).findFirst(),
+                pair.gateways(),
+                true,
+                Mode.NAT,
+                List.of(),
+                Optional.empty());
+    }
+
+    @Test
+    void what_is_missing_is_said() {
+        assertThatThrownBy(() -> Setup.of(pair(List.of("192.0.2.10"), List.of()), new FirstHost()))
+                .isInstanceOf(SetupException.class)
+                .hasMessageContaining("10.0.0.1")
+                .hasMessageContaining("--gateway");
+        assertThatThrownBy(() -> Setup.of(pair(List.of("192.0.2.10"), List.of("172.16.0.1")), new FirstHost()))
+                .hasMessageContaining("the gateway 172.16.0.1 is in no network of this host");
+        assertThatThrownBy(() ->
+                        Setup.of(single(Protocol.TCP, List.of("80"), "2001:db8::80", "10.0.0.1:80"), new FirstHost()))
+                .hasMessageContaining("2001:db8::80")
+                .hasMessageContaining("IPv6");
+    }
+
+    private static Wish wish(String vips, String ports, String targets, String peer, String gateways) {
+        return new Wish(
+                "web",
+                words(vips).map(IpAddress::parse).toList(),
+                words(ports).toList(),
+                Protocol.TCP,
+                words(targets)
+                        .map(text -> text.matches("[0-9.]+|fe80.*") ? Endpoint.withoutPort(text) : Endpoint.parse(text))
+                        .toList(),
+                Optional.empty(),
+                words(peer).map(IpAddress::parse).findFirst(),
+                words(gateways).map(IpAddress::parse).toList(),
+                false,
+                Mode.NAT,
+                List.of(),
+                Optional.empty());
+    }
+
+    private static Stream<String> words(@Nullable String text) {
+        return text == null ? Stream.of() : Arrays.stream(text.split(" "));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "192.0.2.80 192.0.2.80,     80,         10.0.0.1:80 10.0.0.1:80",
+        "192.0.2.80,                80 80,      10.0.0.1:80",
+        "192.0.2.80,                80,         10.0.0.1",
+        "192.0.2.80,                80 443,     10.0.0.1 10.0.0.2",
+        "192.0.2.80,                1000-2000,  10.0.0.1",
+        "2001:db8::80,              80,         fe80::1%eth1",
+        "192.0.2.80 2001:db8::80,   80 443,     10.0.0.1 [2001:db8:1::1]:80",
+        "192.0.2.80,                80,         10.0.0.1:1 10.0.0.1:2 10.0.0.1:3 10.0.0.1:4 10.0.0.1:5 10.0.0.1:6 10.0.0.1:7 10.0.0.1:8 10.0.0.1:9 10.0.0.1:10",
+    })
+    void what_is_written_is_valid(String vips, String ports, String targets) throws IOException {
+        assertThat(read(Setup.of(wish(vips, ports, targets, null, null), new FirstHost()))
+                        .proxies())
+                .isNotEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "192.0.2.80, 10.0.0.1:80 [2001:db8:1::1]:80, ,           ,           2001:db8:1::1 | --vip",
+        "192.0.2.80, 192.0.2.80:80,                  ,           ,           192.0.2.80 | --target",
+        "192.0.2.80, 10.0.0.1:80,                    192.0.2.80, 10.0.0.254, 192.0.2.80 | --peer",
+        "192.0.2.80, 10.0.0.1:80,                    10.0.0.254, 10.0.0.254, 10.0.0.254 | --peer",
+        "192.0.2.80, 10.0.0.1:80,                    10.0.0.1,   10.0.0.254, 10.0.0.1 | --peer",
+        "192.0.2.80, 10.0.0.1:80,                    10.0.0.252, 192.0.2.80, 192.0.2.80 | --gateway",
+        "192.0.2.80, 10.0.0.1:80,                    10.0.0.252, 10.0.0.1,   10.0.0.1 | --gateway",
+        "2001:db8::80, fe80::1,                      ,           ,           fe80::1%eth1",
+    })
+    void an_address_has_one_part(String vips, String targets, String peer, String gateways, String words) {
+        assertThatThrownBy(() -> Setup.of(wish(vips, "80", targets, peer, gateways), new FirstHost()))
+                .isInstanceOf(SetupException.class)
+                .hasMessageContainingAll(words.split(" \\| "));
+    }
+
+    @Test
+    void each_VIP_is_on_the_interface_of_its_network() throws IOException {
+        Setup setup = Setup.of(
+                wish("192.0.2.80 10.0.0.80", "80", "10.0.0.1:80", "10.0.0.252", "10.0.0.254"), new FirstHost());
+        assertThat(read(Setup.of(wish("192.0.2.80 10.0.0.80", "80", "10.0.0.1:80", null, null), new FirstHost()))
+                        .proxies())
+                .extracting(proxy -> proxy.listen().interfaces())
+                .containsExactly(List.of("eth0"), List.of("eth1"));
+        assertThat(setup.keepalived().orElseThrow()).contains("192.0.2.80/32 dev eth0", "10.0.0.80/32 dev eth1");
+    }
+
+    @Test
+    void a_link_local_gateway_is_where_the_backends_are() {
+        Setup setup = Setup.of(
+                wish("2001:db8::80", "80", "[2001:db8:1::1]:80", "2001:db8:1::252", "fe80::1"), new FirstHost());
+        assertThat(setup.keepalived().orElseThrow()).contains("interface eth1", "fe80::1/64 dev eth1");
+    }
+
+    @Test
+    void keepalived_can_take_the_name_of_the_host() {
+        Setup setup = Setup.of(wish("192.0.2.80", "80", "10.0.0.1:80", "10.0.0.252", "10.0.0.254"), new FirstHost() {
+            @Override
+            public String hostName() {
+                return "my lb#1 {";
+            }
+        });
+        assertThat(setup.keepalived().orElseThrow()).contains("router_id my-lb-1-\n");
+    }
+}

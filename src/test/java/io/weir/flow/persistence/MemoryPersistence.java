@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.flow.persistence;
+
+import io.weir.model.Endpoint;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
+
+/** A table of stored clients that behaves as the data path's does, on a clock of the test. */
+public final class MemoryPersistence implements PersistenceTable {
+
+    private record Stored(Optional<Endpoint> server, long since, long expires, long changed) {}
+
+    private final Map<PersistenceEntry.Key, Stored> entries = new LinkedHashMap<>();
+    private final LongSupplier clock;
+
+    /** @param clock in milliseconds */
+    public MemoryPersistence(LongSupplier clock) {
+        this.clock = clock;
+    }
+
+    /** A client has connected. */
+    public synchronized void enter(PersistenceEntry.Key key, Endpoint server, Duration timeout) {
+        put(new PersistenceEntry(key, Optional.of(server), Duration.ZERO, timeout), clock.getAsLong());
+    }
+
+    public synchronized Optional<PersistenceEntry> get(PersistenceEntry.Key key) {
+        long now = clock.getAsLong();
+        return Optional.ofNullable(entries.get(key))
+                .filter(stored -> stored.expires() > now)
+                .map(stored -> new PersistenceEntry(
+                        key,
+                        stored.server(),
+                        Duration.ofMillis(now - stored.since()),
+                        Duration.ofMillis(stored.expires() - now)));
+    }
+
+    @Override
+    public synchronized void sweep(BiConsumer<PersistenceEntry, Duration> visitor) {
+        entries.keySet().removeIf(key -> get(key).isEmpty());
+        entries.forEach((key, stored) ->
+                visitor.accept(get(key).orElseThrow(), Duration.ofMillis(clock.getAsLong() - stored.changed())));
+    }
+
+    @Override
+    public synchronized void merge(List<PersistenceEntry> told) {
+        for (PersistenceEntry other : told) {
+            get(other.key())
+                    .ifPresentOrElse(
+                            own -> put(own.merged(other), entries.get(own.key()).changed()),
+                            () -> put(other, Integer.MIN_VALUE));
+        }
+    }
+
+    @Override
+    public synchronized void clear(List<PersistenceEntry> cleared) {
+        cleared.forEach(entry -> put(
+                new PersistenceEntry(entry.key(), Optional.empty(), Duration.ZERO, entry.left()), clock.getAsLong()));
+    }
+
+    private void put(PersistenceEntry entry, long changed) {
+        long now = clock.getAsLong();
+        entries.put(
+                entry.key(),
+                new Stored(
+                        entry.server(),
+                        now - entry.age().toMillis(),
+                        now + entry.left().toMillis(),
+                        changed));
+    }
+}

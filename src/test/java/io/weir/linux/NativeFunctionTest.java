@@ -1,0 +1,48 @@
+package io.weir.linux;
+
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import org.junit.jupiter.api.Test;
+
+/** Functions of all signatures are called by one. */
+class NativeFunctionTest {
+
+    private static final NativeFunction ATOI = NativeFunction.libc("atoi", JAVA_INT, ADDRESS);
+
+    @Test
+    void seven_arguments_of_all_kinds_reach_a_variadic_function() {
+        NativeFunction format = NativeFunction.libc(
+                "snprintf", JAVA_INT, ADDRESS, JAVA_LONG, ADDRESS, JAVA_INT, JAVA_LONG, ADDRESS, JAVA_INT);
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment text = arena.allocate(64);
+            format.call(text, 64L, arena.allocateFrom("%d %ld %s %d"), -1, 1L << 40, arena.allocateFrom("six"), -7);
+            assertThat(text.getString(0)).isEqualTo("-1 1099511627776 six -7");
+        }
+    }
+
+    @Test
+    void a_result_has_its_own_width_and_a_failure_its_errno() {
+        assertThat(NativeFunction.libc("labs", JAVA_LONG, JAVA_LONG).callErrno(-1L << 40))
+                .isEqualTo(1L << 40);
+        assertThat(NativeFunction.libc("htonl", JAVA_INT, JAVA_INT).call(-1)).isEqualTo(-1);
+        assertThat(NativeFunction.libc("eventfd", JAVA_INT, JAVA_INT, JAVA_INT).callErrno(0, -1))
+                .isEqualTo(-Errno.EINVAL);
+    }
+
+    @Test
+    void wrong_arguments_and_freed_memory_never_reach_the_function() {
+        MemorySegment freed;
+        try (Arena arena = Arena.ofConfined()) {
+            freed = arena.allocateFrom("1");
+        }
+        assertThatThrownBy(() -> ATOI.call(freed)).hasMessage("calling atoi");
+        assertThatThrownBy(() -> ATOI.call(1)).hasMessage("calling atoi");
+        assertThatThrownBy(ATOI::call).hasRootCauseMessage("it takes 1 arguments, not 0");
+    }
+}

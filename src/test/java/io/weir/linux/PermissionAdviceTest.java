@@ -1,0 +1,31 @@
+package io.weir.linux;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class PermissionAdviceTest {
+
+    private static final String HOST = "user:[4026531837]";
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "root                                 | 000001ffffffffff | " + HOST + "        | true",
+                "root without CAP_SYS_RESOURCE        | 000001fffeffffff | " + HOST + "        | true",
+                "a service with just the three        | 000000c000001000 | " + HOST + "        | true",
+                "an old kernel's CAP_SYS_ADMIN        | 0000000000201000 | " + HOST + "        | true",
+                "nobody                               | 0000000000000000 | " + HOST + "        | false",
+                "CAP_PERFMON is missing               | 0000008000001000 | " + HOST + "        | false",
+                "CAP_NET_ADMIN is missing             | 000000c000000000 | " + HOST + "        | false",
+                "root of a container's own users      | 000001ffffffffff | user:[4026532201] | false"
+            })
+    void capabilities_are_called_missing_only_where_they_are(
+            String who, String effective, String users, boolean present) {
+        assertThat(PermissionAdvice.advice(List.of("Name:\tjava", "CapEff:\t" + effective), users))
+                .isEqualTo(present ? PermissionAdvice.REFUSED : PermissionAdvice.MISSING);
+    }
+}

@@ -1,0 +1,184 @@
+package io.weir.linux.bpf;
+
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+import static java.lang.foreign.ValueLayout.JAVA_SHORT;
+
+import io.weir.linux.Descriptor;
+import io.weir.linux.Errno;
+import io.weir.linux.KernelException;
+import io.weir.linux.Libc;
+import io.weir.linux.NativeFunction;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.invoke.VarHandle;
+
+/**
+ * An AF_XDP socket that only sends frames of zeros. All its descriptors point to the same memory, so sending only needs a new
+ * producer index. It works with any driver, because the kernel copies the frames.
+ */
+public final class XdpSocket implements AutoCloseable {
+
+    private static final int AF_XDP = 44;
+    private static final int SOCK_RAW_CLOEXEC = 0x80003;
+    private static final int MSG_DONTWAIT = 0x40;
+    private static final int SOL_XDP = 283;
+
+    // Options of linux/if_xdp.h
+    private static final int XDP_MMAP_OFFSETS = 1;
+    private static final int XDP_TX_RING = 3;
+    private static final int XDP_UMEM_REG = 4;
+    private static final int XDP_UMEM_FILL_RING = 5;
+    private static final int XDP_UMEM_COMPLETION_RING = 6;
+    private static final int XDP_MAX_TX_SKB_BUDGET = 9;
+    private static final short XDP_COPY = 2;
+    private static final long TX_RING_PAGE = 0x80000000L;
+    private static final long COMPLETION_RING_PAGE = 0x180000000L;
+
+    // struct xdp_umem_reg
+    private static final int MEMORY_BYTES = 32;
+    private static final int MEMORY_LENGTH = 8;
+    private static final int MEMORY_CHUNK = 16;
+
+    // struct sockaddr_xdp
+    private static final int ADDRESS_BYTES = 16;
+    private static final int ADDRESS_FLAGS = 2;
+    private static final int ADDRESS_INTERFACE = 4;
+
+    // struct xdp_mmap_offsets
+    private static final int OFFSETS_BYTES = 128;
+    private static final int SENT = 32;
+    private static final int COMPLETED = 96;
+
+    // struct xdp_ring_offset
+    static final int PRODUCER = 0;
+    static final int CONSUMER = 8;
+    static final int DESCRIPTORS = 16;
+
+    // struct xdp_desc
+    private static final int DESCRIPTOR_BYTES = 16;
+    private static final int DESCRIPTOR_LENGTH = 8;
+
+    /** The most frames under way. A veth has room for 256 and drops more. */
+    private static final int ENTRIES = 128;
+
+    private static final int CHUNK_BYTES = 2048;
+
+    private static final VarHandle INT = JAVA_INT.varHandle();
+
+    private static final NativeFunction SOCKET = NativeFunction.libc("socket", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT);
+    private static final NativeFunction SET =
+            NativeFunction.libc("setsockopt", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
+    private static final NativeFunction GET =
+            NativeFunction.libc("getsockopt", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, ADDRESS);
+    private static final NativeFunction BIND = NativeFunction.libc("bind", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
+    private static final NativeFunction SEND =
+            NativeFunction.libc("send", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT);
+
+    private final Arena arena = Arena.ofShared();
+    private final Descriptor socket =
+            new Descriptor((int) SOCKET.checkErrno("opening an AF_XDP socket", AF_XDP, SOCK_RAW_CLOEXEC, 0));
+    private final MemorySegment produced;
+    private final MemorySegment completed;
+    private final MemorySegment released;
+    private int handed;
+
+    /** @param interfaceIndex an interface in the calling thread's namespace */
+    public XdpSocket(int interfaceIndex, int frameBytes) {
+        try {
+            register();
+            MemorySegment entries = arena.allocateFrom(JAVA_INT, ENTRIES);
+            for (int ring : new int[] {XDP_UMEM_FILL_RING, XDP_UMEM_COMPLETION_RING, XDP_TX_RING}) {
+                set("making a ring", ring, entries);
+            }
+            // Since Linux 6.17, one call can send more than 32 frames; earlier kernels need more calls.
+            SET.callErrno(socket.number(), SOL_XDP, XDP_MAX_TX_SKB_BUDGET, entries, Integer.BYTES);
+            MemorySegment offsets = arena.allocate(OFFSETS_BYTES, 8);
+            GET.checkErrno(
+                    "asking for the rings of an AF_XDP socket",
+                    socket.number(),
+                    SOL_XDP,
+                    XDP_MMAP_OFFSETS,
+                    offsets,
+                    arena.allocateFrom(JAVA_INT, OFFSETS_BYTES));
+            long descriptors = offsets.get(JAVA_LONG, SENT + DESCRIPTORS);
+            MemorySegment sending = map(TX_RING_PAGE, descriptors + (long) ENTRIES * DESCRIPTOR_BYTES);
+            for (int i = 0; i < ENTRIES; i++) {
+                sending.set(JAVA_INT, descriptors + (long) i * DESCRIPTOR_BYTES + DESCRIPTOR_LENGTH, frameBytes);
+            }
+            MemorySegment done = map(
+                    COMPLETION_RING_PAGE,
+                    offsets.get(JAVA_LONG, COMPLETED + DESCRIPTORS) + (long) ENTRIES * Long.BYTES);
+            produced = sending.asSlice(offsets.get(JAVA_LONG, SENT + PRODUCER), Integer.BYTES);
+            completed = done.asSlice(offsets.get(JAVA_LONG, COMPLETED + PRODUCER), Integer.BYTES);
+            released = done.asSlice(offsets.get(JAVA_LONG, COMPLETED + CONSUMER), Integer.BYTES);
+            bind(interfaceIndex);
+        } catch (RuntimeException failed) {
+            close();
+            throw failed;
+        }
+    }
+
+    private void register() {
+        long page = Libc.pageSize();
+        MemorySegment memory = arena.allocate(MEMORY_BYTES, 8);
+        memory.set(ADDRESS, 0, arena.allocate(page, page));
+        memory.set(JAVA_LONG, MEMORY_LENGTH, page);
+        memory.set(JAVA_INT, MEMORY_CHUNK, CHUNK_BYTES);
+        set("registering memory", XDP_UMEM_REG, memory);
+    }
+
+    private void set(String what, int option, MemorySegment value) {
+        SET.checkErrno(what + " for an AF_XDP socket", socket.number(), SOL_XDP, option, value, (int) value.byteSize());
+    }
+
+    private MemorySegment map(long page, long bytes) {
+        return Libc.map(
+                "mapping a ring of an AF_XDP socket",
+                socket.number(),
+                page,
+                bytes,
+                Libc.PROT_READ | Libc.PROT_WRITE,
+                arena);
+    }
+
+    private void bind(int interfaceIndex) {
+        MemorySegment address = arena.allocate(ADDRESS_BYTES, 8);
+        address.set(JAVA_SHORT, 0, (short) AF_XDP);
+        address.set(JAVA_SHORT, ADDRESS_FLAGS, XDP_COPY);
+        address.set(JAVA_INT, ADDRESS_INTERFACE, interfaceIndex);
+        BIND.checkErrno(
+                "binding an AF_XDP socket to interface " + interfaceIndex, socket.number(), address, ADDRESS_BYTES);
+    }
+
+    /**
+     * Passes frames to the kernel, as many as it has room for, and lets it send them.
+     *
+     * @return the number of passed frames
+     */
+    public int send(int frames) {
+        int more = Math.min(frames, ENTRIES - underway());
+        handed += more;
+        INT.setRelease(produced, 0L, handed);
+        long result = SEND.callErrno(socket.number(), MemorySegment.NULL, 0L, MSG_DONTWAIT);
+        // These errors mean that some frames are left for the next call.
+        if (result < 0 && result != -Errno.EAGAIN && result != -Errno.EBUSY && result != -Errno.ENOBUFS) {
+            throw new KernelException("sending from an AF_XDP socket", (int) result);
+        }
+        return more;
+    }
+
+    /** Frames that were passed to the kernel, and not received or dropped yet. */
+    public int underway() {
+        int done = (int) INT.getAcquire(completed, 0L);
+        INT.setRelease(released, 0L, done);
+        return handed - done;
+    }
+
+    @Override
+    public void close() {
+        socket.close();
+        arena.close();
+    }
+}

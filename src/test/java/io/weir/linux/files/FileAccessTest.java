@@ -1,0 +1,83 @@
+package io.weir.linux.files;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What others may do with a file, by its mode and those of the folders above it. */
+final class FileAccessTest {
+
+    @TempDir
+    private Path directory;
+
+    private Path folder;
+    private Path file;
+
+    @BeforeEach
+    void a_file_in_a_folder() throws IOException {
+        mode(directory, "rwxr-xr-x");
+        folder = Files.createDirectory(directory.resolve("folder"));
+        file = Files.writeString(folder.resolve("file"), "");
+    }
+
+    private static void mode(Path path, String mode) throws IOException {
+        Files.setPosixFilePermissions(path, PosixFilePermissions.fromString(mode));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "rwxr-xr-x, rw-r--r--, true, ''",
+        "rwxr-xr-x, rw-rw----, false, ''",
+        "rwxr-xr-x, rw-rw-rw-, true, file",
+        "rwxr-xr-x, rw-----w-, false, file",
+        "rwxr-x---, rw-rw-rw-, false, ''",
+        "rwxr-xr--, rw-rw-rw-, false, ''",
+        "rwxrwxrwx, rw-------, false, folder",
+        "rwxrwx-wx, rw-r--r--, true, folder",
+        "rwxrwxrw-, rw-r--r--, false, ''",
+    })
+    void folders_can_close_a_file_and_open_it(String folderMode, String fileMode, boolean readable, String changeable)
+            throws IOException {
+        mode(folder, folderMode);
+        mode(file, fileMode);
+        Optional<Path> expected = Optional.of(changeable)
+                .filter(name -> !name.isEmpty())
+                .map(name -> (name.equals("file") ? file : folder).toAbsolutePath());
+        assertThat(FileAccess.of(file)).isEqualTo(new FileAccess(readable, expected));
+    }
+
+    @Test
+    void in_a_sticky_folder_nobody_replaces_what_belongs_to_others() throws Exception {
+        mode(folder, "rwxrwxrwx");
+        Files.setAttribute(folder, "unix:mode", 041777);
+        mode(file, "rw-------");
+        assertThat(FileAccess.of(file)).isEqualTo(FileAccess.NONE);
+    }
+
+    @Test
+    void a_link_is_as_open_as_its_folder_and_as_what_it_leads_to() throws IOException {
+        mode(folder, "rwxr-xr-x");
+        mode(file, "rw-r--r--");
+        Path open = Files.createDirectory(directory.resolve("open"));
+        Path link = Files.createSymbolicLink(open.resolve("link"), file);
+        mode(open, "rwxr-xr-x");
+        assertThat(FileAccess.of(link)).isEqualTo(new FileAccess(true, Optional.empty()));
+        mode(open, "rwxrwxrwx");
+        assertThat(FileAccess.of(link)).isEqualTo(new FileAccess(true, Optional.of(open.toAbsolutePath())));
+    }
+
+    @Test
+    void what_is_no_file_or_not_there_is_no_door() {
+        assertThat(FileAccess.of(folder)).isEqualTo(FileAccess.NONE);
+        assertThat(FileAccess.of(folder.resolve("missing"))).isEqualTo(FileAccess.NONE);
+    }
+}

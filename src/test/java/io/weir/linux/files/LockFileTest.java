@@ -1,0 +1,106 @@
+package io.weir.linux.files;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.testing.KernelTest;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Needs root, to be another user, too. */
+@KernelTest
+class LockFileTest {
+
+    /** Locks a byte of a file, says whether it has it, and keeps it until its input ends. */
+    private static final String LOCKER = """
+            use Fcntl; $| = 1;
+            my ($file, $mode, $byte) = @ARGV;
+            sysopen(my $f, $file, $mode eq "read" ? O_RDONLY : O_RDWR) or die;
+            my $lock = pack("s s x4 q q i x4", $mode eq "read" ? F_RDLCK : F_WRLCK, 0, $byte, 1, 0);
+            print fcntl($f, F_SETLK, $lock) ? "locked\\n" : "refused\\n";
+            <STDIN>;
+            """;
+
+    @TempDir
+    private Path directory;
+
+    private final List<Process> others = new ArrayList<>();
+    private Path former;
+    private LockFile file;
+
+    @BeforeEach
+    void leftByAnEarlierVersion() throws IOException {
+        Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
+        former = Files.createFile(directory.resolve("lock"));
+        Files.setPosixFilePermissions(former, PosixFilePermissions.fromString("rw-r--r--"));
+        file = new LockFile(directory.resolve("pins.lock"), former);
+    }
+
+    @AfterEach
+    void end() {
+        others.forEach(Process::destroyForcibly);
+    }
+
+    /** @return what it says */
+    private String other(String user, Path path, String mode, int position) throws IOException {
+        Process process = new ProcessBuilder(
+                        "setpriv",
+                        "--reuid=" + user,
+                        "--regid=" + user,
+                        "--clear-groups",
+                        "perl",
+                        "-e",
+                        LOCKER,
+                        path.toString(),
+                        mode,
+                        String.valueOf(position))
+                .redirectError(ProcessBuilder.Redirect.DISCARD)
+                .start();
+        others.add(process);
+        BufferedReader output = process.inputReader(StandardCharsets.US_ASCII);
+        return String.valueOf(output.readLine());
+    }
+
+    @Test
+    void a_stranger_who_shares_the_lock_of_an_earlier_version_keeps_nobody_out() throws IOException {
+        assertThat(other("65534", former, "read", 7)).isEqualTo("locked");
+        try (LockFile.Held _ = file.tryLock(7).orElseThrow()) {
+            assertThat(file.holder(7)).contains(ProcessHandle.current().pid());
+            assertThat(other("65534", former, "read", 7))
+                    .as("it can no longer be opened")
+                    .isEqualTo("null");
+            assertThat(other("65534", directory.resolve("pins.lock"), "read", 7))
+                    .isEqualTo("null");
+        }
+        assertThat(file.holder(7)).as("a stranger is no holder").isEmpty();
+    }
+
+    @Test
+    void an_earlier_version_and_this_one_exclude_each_other_on_the_same_byte_only() throws IOException {
+        assertThat(other("0", former, "write", 7)).isEqualTo("locked");
+        assertThat(file.tryLock(7)).isEmpty();
+        assertThat(file.holder(7)).isEqualTo(Optional.of(others.getFirst().pid()));
+        try (LockFile.Held _ = file.tryLock(8).orElseThrow()) {
+            assertThat(other("0", former, "write", 8)).isEqualTo("refused");
+            assertThat(other("0", former, "write", 9)).isEqualTo("locked");
+        }
+        assertThat(other("0", former, "write", 8)).isEqualTo("locked");
+    }
+
+    @Test
+    void processes_of_this_version_exclude_each_other() throws IOException {
+        file.tryLock(1).orElseThrow().close();
+        assertThat(other("0", directory.resolve("pins.lock"), "write", 7)).isEqualTo("locked");
+        assertThat(file.tryLock(7)).isEmpty();
+    }
+}

@@ -1,0 +1,176 @@
+package io.weir.linux.files;
+
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.testing.KernelTest;
+import java.io.IOException;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.ValueLayout;
+import java.lang.invoke.MethodHandle;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Only root can give files to others, as these tests do. */
+@KernelTest
+class OwnFilesTest {
+
+    private static final int STRANGER = 65534;
+
+    @TempDir
+    private Path root;
+
+    private static String mode(Path file) throws IOException {
+        return PosixFilePermissions.toString(Files.getPosixFilePermissions(file));
+    }
+
+    private static void set(String permissions, Path file) throws IOException {
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(permissions));
+    }
+
+    @Test
+    void a_new_log_is_for_its_group_and_an_existing_one_stays_as_it_is() throws IOException {
+        Path log = root.resolve("logs/access.log");
+        OwnFiles.open(log, OwnFiles.FOR_GROUP).channel().close();
+        assertThat(mode(log)).isEqualTo("rw-r-----");
+        set("rw-------", log);
+        OwnFiles.open(log, OwnFiles.FOR_GROUP).channel().close();
+        assertThat(mode(log)).isEqualTo("rw-------");
+    }
+
+    @Test
+    @SuppressWarnings("restricted") // umask(2) has no Java API
+    void directories_are_closed_to_others_also_where_the_process_has_no_umask() throws Throwable {
+        Linker linker = Linker.nativeLinker();
+        MethodHandle umask = linker.downcallHandle(
+                linker.defaultLookup().find("umask").orElseThrow(), FunctionDescriptor.of(JAVA_INT, JAVA_INT));
+        int before = (int) umask.invokeExact(0);
+        try {
+            OwnFiles.open(root.resolve("new/logs/access.log"), OwnFiles.FOR_GROUP)
+                    .channel()
+                    .close();
+        } finally {
+            int _ = (int) umask.invokeExact(before);
+        }
+        assertThat(mode(root.resolve("new"))).isEqualTo("rwxr-xr-x");
+        assertThat(mode(root.resolve("new/logs"))).isEqualTo("rwxr-xr-x");
+    }
+
+    @Test
+    void a_log_that_is_begun_anew_keeps_its_user_and_group_and_is_closed_to_others() throws IOException {
+        Path log = Files.createFile(root.resolve("access.log"));
+        set("rw-r--r--", log);
+        Files.setAttribute(log, "unix:gid", 4);
+        Files.setAttribute(log, "unix:uid", STRANGER);
+        OwnFiles.renew(log, Optional.of(root.resolve("access.log.1")), OwnFiles.FOR_GROUP);
+        assertThat(mode(log)).isEqualTo("rw-r-----");
+        assertThat(Files.getAttribute(log, "unix:gid")).isEqualTo(4);
+        assertThat(Files.getAttribute(log, "unix:uid")).isEqualTo(STRANGER);
+    }
+
+    @Test
+    void a_link_of_root_leads_to_the_log_and_one_of_a_stranger_to_nothing() throws IOException {
+        Path victim = Files.writeString(root.resolve("victim"), "as it was");
+        Path link = Files.createSymbolicLink(root.resolve("access.log"), victim);
+        OwnFiles.Opened opened = OwnFiles.open(link, OwnFiles.FOR_GROUP);
+        opened.channel().close();
+        assertThat(opened.file()).isEqualTo(victim.toRealPath());
+
+        Files.setAttribute(link, "unix:uid", STRANGER, LinkOption.NOFOLLOW_LINKS);
+        assertThatThrownBy(() -> OwnFiles.open(link, OwnFiles.FOR_GROUP)).isInstanceOf(UntrustedFileException.class);
+        assertThatThrownBy(() -> OwnFiles.read(link, 100)).isInstanceOf(UntrustedFileException.class);
+        assertThat(victim).hasContent("as it was");
+    }
+
+    @Test
+    void replacing_takes_the_place_of_a_link_and_of_what_a_stranger_prepared() throws IOException {
+        Path victim = Files.writeString(root.resolve("victim"), "as it was");
+        Path file = Files.createSymbolicLink(root.resolve("record"), victim);
+        Path unfinished = Files.createSymbolicLink(root.resolve("record.new"), victim);
+        Files.setAttribute(unfinished, "unix:uid", STRANGER, LinkOption.NOFOLLOW_LINKS);
+
+        OwnFiles.replace(file, List.of("one", "two"), OwnFiles.FOR_OWNER);
+
+        assertThat(victim).hasContent("as it was");
+        assertThat(Files.isSymbolicLink(file)).isFalse();
+        assertThat(OwnFiles.read(file, 8)).isEqualTo("one\ntwo\n");
+        assertThat(mode(file)).isEqualTo("rw-------");
+        assertThat(unfinished).doesNotExist();
+    }
+
+    @Test
+    void what_weir_makes_is_closed_to_writers_without_a_umask_and_open_to_readers_under_run_with_a_narrow_one()
+            throws Throwable {
+        Path log = root.resolve("logs/old/access.log");
+        Path run = OwnFiles.RUN.resolve("test-" + ProcessHandle.current().pid());
+        Path ready = run.resolve("ready");
+        int before = umask(0);
+        try {
+            OwnFiles.open(log, OwnFiles.FOR_GROUP).channel().close();
+            umask(077);
+            OwnFiles.replace(ready, "ready\n", OwnFiles.FOR_ALL);
+            assertThat(List.of(mode(log.getParent()), mode(log), mode(run), mode(ready)))
+                    .containsExactly("rwxr-xr-x", "rw-r-----", "rwxr-xr-x", "rw-r--r--");
+        } finally {
+            umask(before);
+            Files.deleteIfExists(ready);
+            Files.deleteIfExists(run);
+        }
+    }
+
+    /** Sets the umask of this process, and returns the former one. */
+    @SuppressWarnings("restricted")
+    private static int umask(int mask) throws Throwable {
+        Linker linker = Linker.nativeLinker();
+        return (int) linker.downcallHandle(
+                        linker.defaultLookup().find("umask").orElseThrow(),
+                        FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT))
+                .invokeExact(mask);
+    }
+
+    @Test
+    void what_a_process_without_a_umask_has_left_is_closed_with_its_directory() throws IOException {
+        Path directory = Files.createDirectory(root.resolve("records"));
+        Path own = Files.writeString(directory.resolve("own"), "");
+        Path theirs = Files.writeString(directory.resolve("theirs"), "");
+        for (Path open : List.of(own, theirs)) {
+            set("rw-rw-rw-", open);
+        }
+        Files.setAttribute(theirs, "unix:uid", STRANGER);
+        set("rwxrwxrwx", directory);
+        OwnFiles.closeAll(root);
+        assertThat(List.of(mode(directory), mode(own), mode(theirs)))
+                .containsExactly("rwxr-xr-x", "rw-r--r--", "rw-rw-rw-");
+        assertThat(OwnFiles.read(own, 1)).isEmpty();
+    }
+
+    @Test
+    void an_own_directory_is_closed_to_others_unless_it_is_like_tmp() throws IOException {
+        set("rwxrwxrwx", root);
+        OwnFiles.close(root);
+        assertThat(mode(root)).isEqualTo("rwxr-xr-x");
+        Files.setAttribute(root, "unix:mode", 01777);
+        OwnFiles.close(root);
+        assertThat(mode(root)).isEqualTo("rwxrwxrwx");
+    }
+
+    @Test
+    void what_is_too_large_or_could_be_written_by_others_is_not_read() throws IOException {
+        Path file = Files.writeString(root.resolve("record"), "12345");
+        assertThat(OwnFiles.read(file, 5)).isEqualTo("12345");
+        assertThatThrownBy(() -> OwnFiles.read(file, 4)).hasMessageContaining("larger than any that weir writes");
+        set("rw-rw-rw-", file);
+        assertThatThrownBy(() -> OwnFiles.read(file, 5)).hasMessageStartingWith("other users may write to ");
+        assertThatThrownBy(() -> OwnFiles.read(root, 5)).hasMessageContaining("no regular file");
+        assertThatThrownBy(() -> OwnFiles.read(root.resolve("none"), 5)).isInstanceOf(NoSuchFileException.class);
+    }
+}

@@ -1,0 +1,122 @@
+package io.weir.linux.files;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.testing.KernelTest;
+import java.io.IOException;
+import java.nio.file.FileSystemLoopException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Only root can give files to others, as these tests do. */
+@KernelTest
+class SafePathTest {
+
+    private static final int STRANGER = 65534;
+    private static final int PEOPLE = 1000;
+
+    @TempDir
+    private Path temporary;
+
+    private Path root;
+
+    @BeforeEach
+    void withoutLinks() throws IOException {
+        root = temporary.toRealPath();
+    }
+
+    private static Path to(int user, Path path) throws IOException {
+        return Files.setAttribute(path, "unix:uid", user, LinkOption.NOFOLLOW_LINKS);
+    }
+
+    private static Path mode(String permissions, Path path) throws IOException {
+        return Files.setPosixFilePermissions(path, PosixFilePermissions.fromString(permissions));
+    }
+
+    @Test
+    void links_of_root_are_followed_and_missing_parts_kept() throws IOException {
+        Path moved = Files.createDirectories(root.resolve("disk/logs"));
+        Files.createSymbolicLink(root.resolve("absolute"), moved);
+        Files.createSymbolicLink(root.resolve("relative"), Path.of("absolute/../logs/./access.log"));
+
+        assertThat(SafePath.resolve(root.resolve("absolute/new/file"))).isEqualTo(moved.resolve("new/file"));
+        assertThat(SafePath.resolve(root.resolve("relative"))).isEqualTo(moved.resolve("access.log"));
+        assertThat(SafePath.resolve(Path.of("/var/run/x"))).isEqualTo(Path.of("/run/x"));
+        Files.createSymbolicLink(root.resolve("loop"), Path.of("loop"));
+        assertThatThrownBy(() -> SafePath.resolve(root.resolve("loop"))).isInstanceOf(FileSystemLoopException.class);
+    }
+
+    @Test
+    void a_link_or_directory_of_a_lesser_user_is_refused_by_path_and_owner() throws IOException {
+        Path directory = Files.createDirectory(root.resolve("directory"));
+        Path link = Files.createSymbolicLink(root.resolve("link"), root.resolve("elsewhere"));
+        for (Path theirs : List.of(directory, link)) {
+            to(STRANGER, theirs);
+            assertThatThrownBy(() -> SafePath.resolve(theirs))
+                    .isInstanceOf(UntrustedFileException.class)
+                    .hasMessageStartingWith(theirs + " belongs to the user nobody")
+                    .hasMessageContaining("chown -h root " + theirs);
+        }
+        assertThatThrownBy(() -> SafePath.resolve(directory.resolve("new"))).hasMessageStartingWith(directory + " ");
+    }
+
+    @Test
+    void a_directory_that_others_may_write_is_taken_only_if_they_can_not_remove_what_is_not_theirs()
+            throws IOException {
+        Path open = mode("rwxrwxrwx", Files.createDirectory(root.resolve("open")));
+        assertThatThrownBy(() -> SafePath.resolve(open.resolve("file")))
+                .hasMessageStartingWith("other users may write to the directory " + open)
+                .hasMessageContaining("chmod go-w " + open);
+
+        Files.setAttribute(open, "unix:mode", 01777);
+        assertThat(SafePath.resolve(open.resolve("file"))).isEqualTo(open.resolve("file"));
+        Path other = Files.createFile(root.resolve("other"));
+        Files.createLink(open.resolve("file"), other);
+        assertThatThrownBy(() -> SafePath.resolve(open.resolve("file"))).hasMessageContaining("has another name");
+    }
+
+    @Test
+    void a_log_that_logrotate_gives_to_another_user_is_taken_unless_that_user_could_have_put_it_there()
+            throws IOException {
+        Path log = to(STRANGER, Files.createFile(root.resolve("access.log")));
+        assertThat(SafePath.resolve(log)).isEqualTo(log);
+        assertThatThrownBy(() -> OwnFiles.read(log, 100)).hasMessageStartingWith(log + " belongs to the user nobody");
+
+        Files.setAttribute(root, "unix:mode", 01777);
+        assertThatThrownBy(() -> SafePath.resolve(log)).hasMessageStartingWith(log + " belongs to the user nobody");
+    }
+
+    @Test
+    void groups_of_the_system_may_share_a_directory_and_people_may_not() throws IOException {
+        Path shared = mode("rwxrwxr-x", Files.createDirectory(root.resolve("shared")));
+        Files.setAttribute(shared, "unix:gid", 110); // such as syslog, which has /var/log on Ubuntu
+        assertThat(SafePath.resolve(shared)).isEqualTo(shared);
+        for (int people : new int[] {100, PEOPLE}) {
+            Files.setAttribute(shared, "unix:gid", people);
+            assertThatThrownBy(() -> SafePath.resolve(shared)).isInstanceOf(UntrustedFileException.class);
+        }
+    }
+
+    @Test
+    void who_called_sudo_may_have_the_logs_at_home() throws IOException {
+        Path home = to(PEOPLE, mode("rwxrwxr-x", Files.createDirectory(root.resolve("home"))));
+        Files.setAttribute(home, "unix:gid", PEOPLE);
+        List<String> asRoot = List.of("Uid:\t0\t0\t0\t0", "Gid:\t0\t0\t0\t0");
+        Map<String, String> sudo = Map.of("SUDO_UID", "1000", "SUDO_GID", "1000");
+
+        assertThat(SafePath.resolve(home, Trust.of(asRoot, sudo))).isEqualTo(home);
+        assertThatThrownBy(() -> SafePath.resolve(home, Trust.of(asRoot, Map.of())))
+                .isInstanceOf(UntrustedFileException.class);
+        List<String> asService = List.of("Uid:\t999\t999\t999\t999", "Gid:\t999\t999\t999\t999");
+        assertThatThrownBy(() -> SafePath.resolve(home, Trust.of(asService, sudo)))
+                .isInstanceOf(UntrustedFileException.class);
+    }
+}

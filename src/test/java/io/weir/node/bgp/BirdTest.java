@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.bgp;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.model.BgpStatus;
+import io.weir.model.BgpStatus.Session;
+import io.weir.model.IpAddress;
+import io.weir.model.Outage;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class BirdTest {
+
+    private static final Session UP = new Session("spine", "10.0.0.254", "established", List.of(), "");
+    private static final Session DOWN =
+            new Session("leaf", "fe80::1%eth0", "active", List.of(), "Socket: Connection refused");
+
+    @Test
+    void sessions_are_read_from_among_other_protocols() {
+        assertThat(Bird.parse("""
+                Name       Proto      Table      State  Since         Info
+                vips_ipv4  Kernel     master4    up     10:00:00.000
+                  Channel ipv4
+                    Routes:         2 imported, 7 exported, 2 preferred
+
+                spine      BGP        ---        up     10:00:01.000  Established
+                  BGP state:          Established
+                    Neighbor address: 10.0.0.254
+                  Channel ipv4
+                    Routes:         0 imported, 2 exported, 0 preferred
+                  Channel ipv6
+                    Routes:         0 imported, 4 filtered, 1 exported, 0 preferred
+
+                leaf       BGP        ---        start  10:00:00.000  Active        Socket: Connection refused
+                  BGP state:          Active
+                    Neighbor address: fe80::1%eth0
+                    Last error:       Socket: Connection refused
+                """)).containsExactly(UP, DOWN);
+    }
+
+    @Test
+    void a_BIRD_that_is_absent_or_hangs_is_named_with_what_to_do(@TempDir Path directory) throws Exception {
+        Path socket = directory.resolve("bird.ctl");
+        assertThatThrownBy(() -> Bird.sessions(socket)).hasMessageEndingWith("systemctl restart bird");
+        try (ServerSocketChannel silent = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+            silent.bind(UnixDomainSocketAddress.of(socket));
+            assertThatThrownBy(() -> Bird.sessions(socket)).hasMessageContaining("silent for 2 s");
+        }
+    }
+
+    @Test
+    void a_session_that_is_down_and_VIPs_that_BIRD_keeps_to_itself_are_outages() {
+        List<BgpStatus.Vip> one = List.of(new BgpStatus.Vip(IpAddress.parse("192.0.2.10"), Optional.empty()));
+        Session told = new Session("spine", "10.0.0.254", "established", Bird.hosts("""
+Table master4:
+192.0.2.10/32        blackhole [vips_ipv4 10:00:00.000] * (10)
+10.0.0.0/8           blackhole [aggregate 10:00:00.000] * (200)
+2001:db8::/32        blackhole [aggregate 10:00:00.000] * (200)
+"""), "");
+
+        assertThat(told.exported()).containsExactly("192.0.2.10");
+        assertThat(new BgpStatus(one, List.of(told), Optional.empty()).outages())
+                .isEmpty();
+        assertThat(new BgpStatus(one, List.of(told, DOWN), Optional.empty()).outages())
+                .extracting(Outage::subject)
+                .containsExactly("leaf");
+        for (List<Session> sessions : List.of(List.of(UP), List.<Session>of())) {
+            assertThat(new BgpStatus(one, sessions, Optional.empty()).outages())
+                    .singleElement()
+                    .extracting(Outage::text)
+                    .asString()
+                    .startsWith("BIRD tells no router of the VIP 192.0.2.10");
+        }
+    }
+}

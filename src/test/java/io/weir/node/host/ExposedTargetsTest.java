@@ -1,0 +1,73 @@
+package io.weir.node.host;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import io.weir.model.Listen;
+import io.weir.model.Protocol;
+import io.weir.node.host.Obstacles.Service;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** A host with clients on eth0 and targets behind eth1. */
+class ExposedTargetsTest {
+
+    private static final String OPEN = "{\"nftables\": []}";
+    private static final String CLOSED = """
+            {"nftables": [
+              {"chain": {"family": "inet", "table": "filter", "name": "forward", "hook": "forward", "policy": "drop"}}]}
+            """;
+
+    private static Optional<String> warning(String rules, String from, String to, String... targets)
+            throws IOException {
+        Map<Endpoint, String> paths = new HashMap<>();
+        for (String target : targets) {
+            paths.put(Endpoint.of(target, 8080), to);
+        }
+        Listen listen = new Listen(List.of(from), 80, Optional.of(IpAddress.parse("192.0.2.80")), Set.of(Protocol.TCP));
+        return new ExposedTargets(
+                        Firewall.parse(rules.getBytes(StandardCharsets.UTF_8))::passes,
+                        "",
+                        Set.of("lo", "eth0", "eth1")::contains)
+                .of(List.of(new Service(listen, paths.keySet())), paths);
+    }
+
+    @Test
+    void targets_that_this_host_leads_everyone_to_are_named_with_the_ways_to_close_it() throws IOException {
+        assertThat(warning(OPEN, "eth0", "eth1", "10.0.0.1", "10.0.0.2"))
+                .contains(
+                        "hosts on eth0 reach every port of 10.0.0.1, 10.0.0.2 past the listeners, because Weir"
+                                + " has this host forward: set :protect-targets true, or use the firewall rules in /usr/share/doc/weir/docs/firewall.md");
+        assertThat(warning(OPEN, "eth0", "eth1", "10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.4", "fd00::1"))
+                .hasValueSatisfying(
+                        text -> assertThat(text).contains("of 10.0.0.1, 10.0.0.2, 10.0.0.3 and 2 more past"));
+    }
+
+    @Test
+    void a_firewall_that_may_stop_them_is_enough() throws IOException {
+        assertThat(warning(CLOSED, "eth0", "eth1", "10.0.0.1")).isEmpty();
+    }
+
+    @Test
+    void targets_that_are_reached_without_this_host_or_not_at_all_are_no_matter() throws IOException {
+        assertThat(warning(OPEN, "eth0", "eth0", "10.0.0.1"))
+                .as("on the clients' own link")
+                .isEmpty();
+        assertThat(warning(OPEN, "lo", "eth1", "10.0.0.1"))
+                .as("for this host alone")
+                .isEmpty();
+        assertThat(warning(OPEN, "eth7", "eth1", "10.0.0.1"))
+                .as("on another host")
+                .isEmpty();
+        assertThat(warning(OPEN, "eth0", "eth1", "fe80::1%eth1"))
+                .as("link-local")
+                .isEmpty();
+    }
+}

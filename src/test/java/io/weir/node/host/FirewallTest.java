@@ -1,0 +1,183 @@
+package io.weir.node.host;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.linux.NetworkNamespace;
+import io.weir.model.IpAddress.Family;
+import io.weir.model.Protocol;
+import io.weir.testing.LabTest;
+import io.weir.testing.Namespaces;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Rules that nft has loaded, and a packet from a client to port 8080 of this host. */
+@LabTest
+class FirewallTest {
+
+    private static final FirewallPacket PACKET = new FirewallPacket(
+            "input", Family.V4, Protocol.TCP, "eth0", Optional.empty(), Optional.empty(), Optional.of(8080), "new");
+
+    private final Namespaces namespaces = new Namespaces("fw");
+
+    @BeforeEach
+    void prepare() {
+        namespaces.make("lb");
+        namespaces.in("lb", "ip link add eth0 type veth peer name other");
+    }
+
+    @AfterEach
+    void cleanUp() {
+        namespaces.close();
+    }
+
+    @ParameterizedTest(name = "{0}: {2}")
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "drop   |        | no rule accepts it",
+                "accept |        | the policy accepts it",
+                "drop   | passes | tcp dport 8080 accept",
+                "drop   | passes | tcp dport { 22, 8000-8100 } accept",
+                "drop   |        | tcp dport { 22, 80 } accept",
+                "drop   |        | udp dport 8080 accept",
+                "drop   | passes | iif eth0 accept",
+                "drop   | passes | iifname \"eth*\" accept",
+                "drop   |        | iif lo accept",
+                "drop   |        | ct state established,related accept",
+                "drop   |        | ct state vmap { established : accept, related : accept, invalid : drop }",
+                "drop   | passes | ct state vmap { new : accept }",
+                "drop   |        | meta l4proto { icmp, ipv6-icmp } accept",
+                "drop   | passes | ip saddr 10.0.0.0/8 accept",
+                "drop   |        | ip6 saddr fd00::/8 accept",
+                "drop   | passes | tcp dport @open accept",
+                "drop   | passes | tcp dport != 22 accept",
+                "drop   | passes | limit rate 10/second accept",
+                "accept |        | ct count over 10 drop",
+                "accept |        | tcp dport 8080 meter m { ip saddr limit rate over 10/second } drop",
+                "drop   |        | counter log prefix \"seen\"",
+                "drop   | passes | jump services",
+                "drop   |        | tcp dport 22 jump services",
+                "drop   | passes | ip saddr 10.0.0.1 goto nothing",
+                "accept | drops  | tcp dport 8080 drop",
+                "accept | drops  | iifname eth0 counter reject",
+                "accept |        | ip saddr 10.0.0.1 drop",
+                "accept | drops  | goto closed"
+            })
+    void it_is_said_to_drop_a_packet_only_if_it_certainly_does(String policy, String result, String rule)
+            throws Exception {
+        String text = rule.endsWith(" accepts it") ? "" : rule + ";";
+        namespaces.in(
+                "lb",
+                "nft 'table inet filter { set open { type inet_service; }; chain nothing { }; chain closed { drop; };"
+                        + " chain services { tcp dport 8080 accept; }; chain input { type filter hook input priority 0;"
+                        + " policy " + policy + "; " + text + " }; }'");
+        boolean drops = "drops".equals(result) || (result == null && policy.equals("drop"));
+
+        Firewall firewall = NetworkNamespace.run(namespaces.path("lb"), Firewall::ofThisHost)
+                .orElseThrow();
+
+        assertThat(firewall.dropping(PACKET)).isEqualTo(drops ? Optional.of("inet filter input") : Optional.empty());
+    }
+
+    /** From eth0 to eth1, towards any port. */
+    @ParameterizedTest(name = "{0}: {2}")
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "accept | passes | ",
+                "drop   |        | ",
+                "accept | passes | oifname eth2 drop",
+                "accept |        | iifname eth0 oifname eth1 drop",
+                "accept |        | ip daddr 10.0.0.0/24 drop",
+                "accept |        | tcp dport != 8080 drop",
+                "accept |        | tcp flags syn / syn,ack drop",
+                "accept |        | limit rate 10/second drop",
+                "accept |        | jump closed",
+                "accept | passes | udp dport 53 jump closed",
+                "accept | passes | ct state established,related accept",
+                "accept | passes | tcp dport 8080 counter accept",
+                "drop   |        | tcp dport 8080 accept",
+                "drop   | passes | iifname eth0 accept",
+                "drop   | passes | ct state vmap { new : accept }",
+                "drop   |        | ip saddr 10.0.0.0/8 accept"
+            })
+    void what_is_forwarded_is_said_to_pass_only_if_it_certainly_does(String policy, String result, String rule)
+            throws Exception {
+        namespaces.in(
+                "lb",
+                "nft 'table inet filter { chain closed { drop; }; chain forward { type filter hook forward priority 0;"
+                        + " policy " + policy + "; " + (rule == null ? "" : rule + ";") + " }; }'");
+
+        assertThat(passes()).isEqualTo("passes".equals(result));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "passes | ip     | type nat hook postrouting priority 100; masquerade",
+                "       | ip     | type nat hook prerouting priority -100; dnat to 10.0.0.9",
+                "       | ip     | type filter hook prerouting priority -300; drop",
+                "       | netdev | type filter hook ingress device eth0 priority 0; drop",
+                "passes | ip6    | type filter hook forward priority 0; drop",
+                "passes | ip     | type filter hook input priority 0; drop"
+            })
+    void each_place_on_its_way_counts(String result, String family, String chain) throws Exception {
+        namespaces.in("lb", "nft 'table " + family + " other { chain one { " + chain + "; }; }'");
+
+        assertThat(passes()).isEqualTo("passes".equals(result));
+    }
+
+    private boolean passes() throws Exception {
+        return NetworkNamespace.run(namespaces.path("lb"), Firewall::ofThisHost)
+                .orElseThrow()
+                .passes(new FirewallPacket(
+                        "forward",
+                        Family.V4,
+                        Protocol.TCP,
+                        "eth0",
+                        Optional.of("eth1"),
+                        Optional.empty(),
+                        Optional.empty(),
+                        "new"));
+    }
+
+    @Test
+    void a_dormant_table_drops_nothing() throws Exception {
+        namespaces.in(
+                "lb",
+                "nft 'table inet filter { flags dormant; chain input { type filter hook input priority 0; policy drop; }; }'");
+
+        assertThat(NetworkNamespace.run(namespaces.path("lb"), Firewall::ofThisHost)
+                        .orElseThrow()
+                        .dropping(PACKET))
+                .isEmpty();
+    }
+
+    @Test
+    void a_table_that_belongs_to_a_program_counts() throws Exception {
+        String rules = """
+                {"nftables": [{"table": {"family": "inet", "name": "firewalld", "flags": ["owner", "persist"]}},
+                 {"chain": {"family": "inet", "table": "firewalld", "name": "input", "hook": "input", "policy": "drop"}}]}""";
+
+        assertThat(Firewall.parse(rules.getBytes(StandardCharsets.UTF_8)).dropping(PACKET))
+                .contains("inet firewalld input");
+    }
+
+    @Test
+    void more_rules_than_the_heap_has_room_for_are_not_read() throws Exception {
+        namespaces.in(
+                "lb",
+                "(echo 'table inet filter { chain input { type filter hook input priority 0; policy drop;';"
+                        + " for i in $(seq 9000); do echo \"ip saddr 10.1.1.1 tcp dport $i counter accept\"; done; echo '}; }')"
+                        + " | nft -f -");
+
+        assertThat(NetworkNamespace.run(namespaces.path("lb"), Firewall::ofThisHost))
+                .isEmpty();
+    }
+}

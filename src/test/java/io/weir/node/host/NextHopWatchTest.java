@@ -1,0 +1,139 @@
+package io.weir.node.host;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.dataplane.attach.Detach;
+import io.weir.linux.NetworkNamespace;
+import io.weir.model.Endpoint;
+import io.weir.testing.LabTest;
+import io.weir.testing.Namespaces;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+@LabTest
+class NextHopWatchTest {
+
+    private static final Path PIN_PATH = Path.of("/sys/fs/bpf/weir-next-hops-test");
+    private static final Endpoint TARGET = Endpoint.of("10.9.0.2", 80);
+    private static final Endpoint TARGET_V6 = Endpoint.of("fd09::2", 80);
+    private static final Endpoint FAR_TARGET = Endpoint.of("10.20.0.2", 80);
+
+    private final Namespaces namespaces = new Namespaces("nh");
+
+    @BeforeEach
+    void prepare() {
+        namespaces.make("lb");
+        namespaces.make("peer");
+        namespaces.connect("lb", "front", "peer", "eth0");
+        namespaces.in("peer", "ip address add 10.9.0.2/24 dev eth0; ip address add 10.9.0.3/24 dev eth0");
+        namespaces.in("peer", "ip address add 10.9.0.4/24 dev eth0; ip address add fd09::2/64 dev eth0 nodad");
+        namespaces.in("lb", "ip address add 10.9.0.1/24 dev front; ip address add fd09::1/64 dev front nodad");
+        namespaces.in("lb", "ip route add 10.20.0.0/16 via 10.9.0.3; ip route add default via 10.9.0.4 table 100");
+    }
+
+    @AfterEach
+    void cleanUp() {
+        namespaces.close();
+    }
+
+    @Test
+    void targets_and_gateways_are_known_without_a_packet_and_stay_so_without_the_process() throws Exception {
+        try (NextHopWatch watch = watch()) {
+            watch.changed(Set.of(TARGET, TARGET_V6, FAR_TARGET));
+            for (String hop : List.of("10.9.0.2", "fd09::2", "10.9.0.3", "10.9.0.4")) {
+                await(hop, line -> line.contains("managed") && line.contains("REACHABLE"));
+            }
+            assertThat(neighbour("10.20.0.2")).isEmpty();
+        }
+        assertThat(neighbour("10.9.0.2")).contains("managed");
+    }
+
+    @Test
+    void a_machine_that_replaces_another_is_found_without_a_word_from_it() throws Exception {
+        String fast = "cd /proc/sys/net/ipv4/neigh/front; echo 1000 >base_reachable_time_ms; echo 1 >ucast_solicit;"
+                + " echo 1 >delay_first_probe_time";
+        namespaces.in("lb", fast);
+        try (NextHopWatch watch = watch()) {
+            watch.changed(Set.of(TARGET));
+            await("10.9.0.2", line -> line.contains("REACHABLE"));
+        }
+        namespaces.in("peer", "ip link set eth0 address 02:00:00:00:77:01");
+        await("10.9.0.2", line -> line.contains("02:00:00:00:77:01"));
+    }
+
+    @Test
+    void the_entries_of_others_are_left_alone() throws Exception {
+        namespaces.in("lb", "ip neighbour add 10.9.0.2 lladdr 02:00:00:00:00:01 dev front nud permanent");
+        namespaces.in("lb", "ip neighbour add 10.9.0.3 dev front managed");
+        namespaces.in("lb", "ip neighbour add 10.9.0.4 lladdr 02:00:00:00:00:04 dev front nud reachable extern_learn");
+        try (NextHopWatch watch = watch()) {
+            watch.changed(Set.of(TARGET, TARGET_V6, FAR_TARGET));
+            await("fd09::2", line -> line.contains("managed"));
+        }
+        detach();
+        assertThat(neighbour("10.9.0.2"))
+                .contains("02:00:00:00:00:01", "PERMANENT")
+                .doesNotContain("proto");
+        assertThat(neighbour("10.9.0.3")).contains("managed").doesNotContain("proto");
+        assertThat(neighbour("10.9.0.4")).contains("extern_learn").doesNotContain("managed", "proto");
+    }
+
+    @Test
+    void what_is_no_next_hop_any_more_is_released_and_a_lost_entry_comes_back() throws Exception {
+        try (NextHopWatch watch = watch()) {
+            watch.changed(Set.of(TARGET, TARGET_V6));
+            await("10.9.0.2", line -> line.contains("managed"));
+            await("fd09::2", line -> line.contains("managed"));
+
+            namespaces.in("lb", "ip neighbour del fd09::2 dev front");
+            watch.changed(Set.of(TARGET_V6));
+            await("10.9.0.2", line -> !line.contains("managed"));
+            await("fd09::2", line -> line.contains("managed"));
+        }
+        try (NextHopWatch later = watch()) { // another process
+            later.changed(Set.of(TARGET));
+            await("10.9.0.2", line -> line.contains("managed"));
+            await("fd09::2", line -> !line.contains("managed"));
+        }
+    }
+
+    @Test
+    void a_detach_leaves_none_managed() throws Exception {
+        try (NextHopWatch watch = watch()) {
+            watch.changed(Set.of(TARGET, Endpoint.of("10.9.0.77", 80)));
+            await("10.9.0.2", line -> line.contains("managed"));
+            await("10.9.0.77", line -> line.contains("managed"));
+        }
+        assertThat(detach()).anyMatch(line -> line.matches("released [0-9] neighbours .*"));
+        assertThat(namespaces.in("lb", "ip neighbour")).doesNotContain("managed");
+    }
+
+    private List<String> detach() throws Exception {
+        return NetworkNamespace.run(namespaces.path("lb"), () -> Detach.everythingUnder(PIN_PATH));
+    }
+
+    private NextHopWatch watch() throws Exception {
+        return NetworkNamespace.run(namespaces.path("lb"), () -> new NextHopWatch(PIN_PATH).start());
+    }
+
+    private String neighbour(String address) {
+        return namespaces.in("lb", "ip neighbour show " + address).strip();
+    }
+
+    private void await(String address, Predicate<String> condition) {
+        long deadline = System.nanoTime() + Duration.ofSeconds(40).toNanos();
+        String line = neighbour(address);
+        while (!condition.test(line)) {
+            assertThat(System.nanoTime()).as(address + ": " + line).isLessThan(deadline);
+            LockSupport.parkNanos(Duration.ofMillis(100).toNanos());
+            line = neighbour(address);
+        }
+    }
+}

@@ -1,0 +1,48 @@
+package io.weir.node.host;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.admin.metrics.Snapshots;
+import io.weir.engine.Snapshot;
+import io.weir.engine.Snapshot.HookStatus;
+import io.weir.engine.Snapshot.Purpose;
+import io.weir.model.Endpoint;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class NodeSummaryTest {
+
+    private static final Snapshot SERVES = new Snapshots()
+            .proxy(1, "web", 0, Endpoint.parse("10.0.0.1:80"), Endpoint.parse("10.0.0.2:80"))
+            .done();
+
+    private static Snapshot unattached(String why) {
+        return new Snapshot(
+                SERVES.generation(),
+                SERVES.synchronised(),
+                SERVES.settings(),
+                SERVES.proxies(),
+                List.of(new HookStatus("eth0", Set.of(Purpose.LISTEN), 2, Optional.empty(), why)),
+                SERVES.targets(),
+                SERVES.proxyNames(),
+                SERVES.conditions(),
+                SERVES.lastError(),
+                SERVES.errors(),
+                SERVES.refusals());
+    }
+
+    @Test
+    void it_says_how_much_is_served() {
+        assertThat(NodeSummary.of(Snapshot.NONE)).isEqualTo("no proxy, so nothing is forwarded");
+        assertThat(NodeSummary.of(SERVES)).isEqualTo("1 proxy, 2 targets");
+    }
+
+    /** systemd takes each line of a message for another fact. */
+    @Test
+    void it_is_one_line_whatever_the_kernel_said() {
+        assertThat(NodeSummary.of(unattached("loading weir_tc failed: EACCES\n  R1 is no pointer")))
+                .isEqualTo("1 proxy, 2 targets; the data path is not attached to eth0: loading weir_tc failed: EACCES");
+    }
+}

@@ -1,0 +1,120 @@
+package io.weir.node.host;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.model.Cidr;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import io.weir.model.Listen;
+import io.weir.model.PortRange;
+import io.weir.model.Protocol;
+import io.weir.node.host.Obstacles.Held;
+import io.weir.node.host.Obstacles.Service;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** A host with clients on eth0, a target behind eth1, and a firewall that drops what no rule accepts. */
+class ObstaclesTest {
+
+    private static final String CLOSED = """
+            {"nftables": [
+              {"chain": {"family": "ip", "table": "filter", "name": "INPUT", "hook": "input", "policy": "drop"}},
+              {"chain": {"family": "ip", "table": "filter", "name": "FORWARD", "hook": "forward", "policy": "drop"}},
+              {"rule": {"family": "ip", "table": "filter", "chain": "INPUT", "expr": [
+                {"match": {"op": "==", "left": {"payload": {"protocol": "tcp", "field": "dport"}}, "right": 81}},
+                {"accept": null}]}}]}
+            """;
+
+    private static final Endpoint REMOTE = Endpoint.of("10.1.0.2", 8080);
+    private static final Listen WEB = listen("10.0.0.80", Set.of(Protocol.TCP, Protocol.UDP));
+
+    private static Listen listen(String vip, Set<Protocol> protocols) {
+        return new Listen(List.of("eth0"), 80, Optional.of(IpAddress.parse(vip)), protocols);
+    }
+
+    private static Obstacles host(Map<String, String> sysctls) throws IOException {
+        return new Obstacles(
+                Optional.of(Firewall.parse(CLOSED.getBytes(StandardCharsets.UTF_8))),
+                List.of(held("eth0", "10.0.0.1/24"), held("eth1", "10.1.0.1/24"), held("lo", "10.0.0.80/32")),
+                name -> sysctls.getOrDefault(name, ""));
+    }
+
+    private static Held held(String name, String address) {
+        return new Held(name, IpAddress.parse(address.split("/")[0]), Cidr.parse(address), Set.of());
+    }
+
+    private static List<String> of(Listen listen, Endpoint target, boolean catchesReplies) throws IOException {
+        return host(Map.of())
+                .of(List.of(new Service(listen, Set.of(target))), Map.of(REMOTE, "eth1"), _ -> catchesReplies);
+    }
+
+    @Test
+    void a_firewall_does_not_matter_to_what_the_data_path_sends_itself() throws IOException {
+        assertThat(of(WEB, REMOTE, true)).isEmpty();
+    }
+
+    @Test
+    void a_target_on_this_host_needs_its_port_open_for_clients() throws IOException {
+        assertThat(of(WEB, Endpoint.of("127.0.0.1", 8080), true))
+                .containsExactly(
+                        "the firewall (ip filter INPUT) drops what clients send to the target 127.0.0.1:8080 on this"
+                                + " host: accept it there, as with nft insert rule ip filter INPUT iifname \"eth0\" tcp dport 8080"
+                                + " accept");
+        assertThat(of(WEB, Endpoint.of("10.1.0.1", 8080), true)).hasSize(1);
+        assertThat(of(WEB, Endpoint.of("127.0.0.1", 81), true))
+                .as("open for TCP, which may be all")
+                .isEmpty();
+        assertThat(of(listen("10.0.0.80", Set.of(Protocol.UDP)), Endpoint.of("127.0.0.1", 81), true))
+                .singleElement()
+                .asString()
+                .endsWith("udp dport 81 accept");
+    }
+
+    @Test
+    void a_target_without_a_port_needs_those_of_its_listener_open() throws IOException {
+        Endpoint open = Endpoint.withoutPort("127.0.0.1");
+        assertThat(of(listen(PortRange.of(5060), new PortRange(10000, 10100)), open, true))
+                .singleElement()
+                .asString()
+                .contains("the target 127.0.0.1:any on this host")
+                .endsWith("tcp dport { 5060,10000-10100 } accept");
+        assertThat(of(listen(new PortRange(82, 90)), open, true))
+                .singleElement()
+                .asString()
+                .endsWith("tcp dport 82-90 accept");
+        assertThat(of(listen(new PortRange(81, 90)), open, true)).isEmpty();
+    }
+
+    private static Listen listen(PortRange... ports) {
+        return new Listen(
+                List.of("eth0"), List.of(ports), Optional.of(IpAddress.parse("10.0.0.80")), Set.of(Protocol.TCP));
+    }
+
+    @Test
+    void replies_that_the_data_path_does_not_take_need_the_kernels_forwarding() throws IOException {
+        assertThat(of(WEB, REMOTE, false))
+                .containsExactly(
+                        "the firewall (ip filter FORWARD) drops the replies of the target 10.1.0.2:8080, which the data"
+                                + " path does not take on eth1: accept it there, as with nft insert rule ip filter FORWARD iifname"
+                                + " \"eth1\" tcp sport 8080 accept");
+    }
+
+    @Test
+    void arp_ignore_matters_for_a_vip_of_the_clients_network_on_another_interface() throws IOException {
+        List<Service> web = List.of(new Service(WEB, Set.of(REMOTE)));
+        Map<String, String> ignoring = Map.of("ipv4/conf/all/arp_ignore", "0", "ipv4/conf/eth0/arp_ignore", "1");
+        assertThat(host(ignoring).of(web, Map.of(), _ -> true))
+                .containsExactly(
+                        "net.ipv4.conf.eth0.arp_ignore keeps this host from answering ARP requests for 10.0.0.80 on"
+                                + " eth0, because lo has the address: set it to 0, or move the address to eth0");
+        assertThat(host(Map.of("ipv4/conf/eth0/arp_ignore", "0")).of(web, Map.of(), _ -> true))
+                .isEmpty();
+        List<Service> elsewhere = List.of(new Service(listen("192.0.2.80", Set.of(Protocol.TCP)), Set.of(REMOTE)));
+        assertThat(host(ignoring).of(elsewhere, Map.of(), _ -> true)).isEmpty();
+    }
+}

@@ -1,0 +1,47 @@
+package io.weir.node.host;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.testing.KernelTest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+@KernelTest
+class PinLockTest {
+
+    private static final Path PINS =
+            Path.of("/sys/fs/bpf", "weir-lock-" + ProcessHandle.current().pid());
+
+    @AfterEach
+    void clean() throws IOException {
+        Files.deleteIfExists(PINS);
+    }
+
+    @Test
+    void a_link_of_another_user_leads_to_no_other_pins() throws IOException {
+        Files.createSymbolicLink(PINS, Path.of("/sys/fs/bpf"));
+        PinLock.acquire(PINS).close();
+
+        Files.setAttribute(PINS, "unix:uid", 65534, LinkOption.NOFOLLOW_LINKS);
+
+        assertThatThrownBy(() -> PinLock.acquire(PINS))
+                .isInstanceOf(IllegalStateException.class)
+                .hasMessageStartingWith(
+                        "cannot use the pin path " + PINS + ": " + PINS + " belongs to the user nobody");
+    }
+
+    @Test
+    void pins_that_an_earlier_version_left_open_are_closed_and_used() throws IOException {
+        Files.createDirectory(PINS);
+        Files.setPosixFilePermissions(PINS, PosixFilePermissions.fromString("rwxrwxrwx"));
+        PinLock.acquire(PINS).close();
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(PINS)))
+                .isEqualTo("rwxr-xr-x");
+    }
+}

@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.host;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.config.ConfigFile;
+import io.weir.dataplane.host.RoutesToTargets.Route;
+import io.weir.model.Cidr;
+import io.weir.model.Desired;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import io.weir.model.Proxy;
+import io.weir.model.SourceUse;
+import io.weir.model.SourceUse.Origin;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** A host with 192.0.2.251 on eth0, one target beside it and one behind a router. */
+class SourceObstaclesTest {
+
+    private static final IpAddress OWN = IpAddress.parse("192.0.2.251");
+    private static final IpAddress VIP = IpAddress.parse("192.0.2.80");
+    private static final IpAddress SPARE = IpAddress.parse("192.0.2.81");
+    private static final Cidr NETWORK = Cidr.parse("192.0.2.0/24");
+    private static final Endpoint NEAR = Endpoint.of("192.0.2.21", 80);
+    private static final Endpoint FAR = Endpoint.of("10.0.0.1", 80);
+    private static final String FULL = ":mode :full-nat ";
+    private static final String LISTED = FULL + ":source-addresses [\"192.0.2.81\"]";
+    private static final String PAIR = ":vrrp-notify-fifo \"/run/weir/vrrp\"";
+
+    private record Node(Desired desired, Endpoint target, HostAddresses host) {
+
+        static Node of(String keys, String settings, Endpoint target, IpAddress... more) {
+            Map<IpAddress, String> own =
+                    Stream.concat(Stream.of(OWN), Stream.of(more)).collect(Collectors.toMap(one -> one, _ -> "eth0"));
+            return new Node(
+                    ConfigFile.parse("""
+                    {:proxies [{:name "web" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 80}
+                                :default-target {:ip "%s" :port 80} %s}] :settings {%s}}
+                    """.formatted(target.address(), keys, settings), "weir.edn"),
+                    target,
+                    new HostAddresses(own.keySet(), own, Set.of(NETWORK)));
+        }
+
+        Proxy proxy() {
+            return desired.proxies().getFirst();
+        }
+
+        static Optional<Route> route(Endpoint to) {
+            return Optional.of(new Route(OWN, Optional.of(NETWORK).filter(network -> network.contains(to.address()))));
+        }
+
+        SourceObstacles look() {
+            return new SourceObstacles(desired.settings(), host, Map.of(target, "eth0"), Node::route);
+        }
+
+        List<SourceUse> uses() {
+            return SourceUses.of(proxy(), desired.settings(), List.of(target), host, Node::route);
+        }
+
+        Stream<String> obstacles(boolean catchesReplies) {
+            return look().of(proxy(), Set.of(target), _ -> catchesReplies);
+        }
+
+        Stream<String> risks(IpAddress... moving) {
+            return look().risks(proxy(), Set.of(target), () -> Optional.of(Set.of(moving)));
+        }
+    }
+
+    private static SourceUse use(IpAddress address, Origin origin) {
+        return new SourceUse("web", Optional.of(address), origin, 1);
+    }
+
+    @Test
+    void a_target_sees_the_listed_address_or_else_the_VIP_of_its_network_or_else_the_host() {
+        assertThat(Node.of(LISTED, "", NEAR).uses()).containsExactly(use(SPARE, Origin.LISTED));
+        assertThat(Node.of(FULL, ":source-addresses [\"192.0.2.81\"]", NEAR).uses())
+                .containsExactly(use(SPARE, Origin.LISTED));
+        assertThat(Node.of(FULL + ":source-addresses :auto", ":source-addresses [\"192.0.2.81\"]", NEAR)
+                        .uses())
+                .containsExactly(use(VIP, Origin.VIP));
+        assertThat(Node.of(FULL, "", FAR).uses()).containsExactly(use(OWN, Origin.HOST));
+        assertThat(Node.of("", "", FAR).uses()).isEmpty();
+    }
+
+    @Test
+    void a_listed_address_is_missed_on_the_host_that_has_the_VIP_and_not_on_a_backup() {
+        assertThat(Node.of(LISTED, PAIR, NEAR, VIP).obstacles(true))
+                .singleElement()
+                .asString()
+                .contains("ip address add 192.0.2.81/32 dev eth0");
+        assertThat(Node.of(LISTED, PAIR, NEAR, VIP, SPARE).obstacles(true)).isEmpty();
+        assertThat(Node.of(LISTED, PAIR, NEAR).obstacles(true)).isEmpty();
+    }
+
+    @Test
+    void nobody_is_told_to_take_the_address_of_a_target() {
+        assertThat(Node.of(FULL + ":source-addresses [\"192.0.2.21\"]", "", NEAR, VIP)
+                        .obstacles(true))
+                .singleElement()
+                .asString()
+                .contains("is that of a target");
+    }
+
+    @Test
+    void direct_return_by_MAC_needs_targets_on_the_link_and_no_hairpin() {
+        assertThat(Node.of(":mode :dsr", "", FAR).obstacles(true))
+                .singleElement()
+                .asString()
+                .endsWith("write :encapsulation :ipip");
+        assertThat(Node.of(":mode :dsr :encapsulation :ipip", "", FAR).obstacles(true))
+                .isEmpty();
+        assertThat(Node.of(":mode :dsr", "", NEAR).obstacles(true)).isEmpty();
+        assertThat(Node.of(":mode :dsr", "", NEAR).risks()).isEmpty();
+    }
+
+    @Test
+    void replies_need_the_data_path_on_their_interface() {
+        assertThat(Node.of(FULL, "", FAR).obstacles(false))
+                .singleElement()
+                .asString()
+                .endsWith("add it to :reply-interfaces");
+    }
+
+    @Test
+    void a_pair_is_warned_of_a_source_address_that_does_not_move() {
+        assertThat(Node.of(FULL, PAIR, FAR).risks(VIP))
+                .singleElement()
+                .asString()
+                .startsWith("the source address 192.0.2.251 of web does not move");
+        assertThat(Node.of(LISTED, PAIR, FAR).risks(VIP))
+                .singleElement()
+                .asString()
+                .startsWith("the source address 192.0.2.81 of web does not move");
+        assertThat(Node.of(LISTED, PAIR, FAR).risks(VIP, SPARE)).isEmpty();
+        assertThat(Node.of(FULL, PAIR, NEAR).risks(VIP)).isEmpty();
+        assertThat(Node.of(FULL, "", FAR).risks()).isEmpty();
+    }
+
+    @Test
+    void hairpin_is_missed_where_targets_are_in_the_listeners_network() {
+        assertThat(Node.of("", "", NEAR).risks())
+                .singleElement()
+                .asString()
+                .startsWith("clients in 192.0.2.0/24 are not served")
+                .endsWith(":hairpin true");
+        assertThat(Node.of(":hairpin true", "", NEAR).risks()).isEmpty();
+        assertThat(Node.of("", "", FAR).risks()).isEmpty();
+    }
+}

@@ -1,0 +1,111 @@
+package io.weir.node.host;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.lab.Await;
+import io.weir.linux.Errno;
+import io.weir.linux.KernelException;
+import io.weir.linux.NotifySocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class SystemdNotifierTest {
+
+    @Test
+    void systemd_hears_that_the_node_is_ready_how_it_is_and_that_it_stops() {
+        List<String> told = new CopyOnWriteArrayList<>();
+        AtomicReference<String> status = new AtomicReference<>("1 proxy");
+        AtomicBoolean works = new AtomicBoolean(true);
+        try (SystemdNotifier _ = new SystemdNotifier(told::add, told::add, status::get, works::get)) {
+            assertThat(told).containsExactly("READY=1\nSTATUS=1 proxy");
+            status.set("2 proxies");
+            Await.until("the new status is told", () -> told.contains("WATCHDOG=1\nSTATUS=2 proxies"));
+        }
+        assertThat(told).last().isEqualTo("STOPPING=1");
+    }
+
+    @Test
+    void a_status_that_fails_once_does_not_end_the_watchdogs_messages() {
+        List<String> told = new CopyOnWriteArrayList<>();
+        Iterator<String> statuses = List.of("1 proxy", "", "2 proxies").iterator();
+        AtomicReference<String> last = new AtomicReference<>("");
+        try (SystemdNotifier _ = new SystemdNotifier(
+                told::add,
+                told::add,
+                () -> {
+                    last.set(statuses.hasNext() ? statuses.next() : last.get());
+                    if (last.get().isEmpty()) {
+                        throw new IllegalStateException("not now");
+                    }
+                    return last.get();
+                },
+                () -> true)) {
+            Await.until("it goes on", () -> told.contains("WATCHDOG=1\nSTATUS=2 proxies"));
+        }
+    }
+
+    @Test
+    void a_message_arrives_whole(@TempDir Path directory) throws Exception {
+        Path socket = directory.resolve("notify");
+        Path received = directory.resolve("received");
+        Process receiver = new ProcessBuilder("socat", "-u", "UNIX-RECVFROM:" + socket, "CREATE:" + received).start();
+        try {
+            Await.until("somebody listens", () -> Files.exists(socket));
+            NotifySocket.send(socket.toString(), "READY=1\nSTATUS=büro");
+            receiver.waitFor();
+            assertThat(Files.readString(received)).isEqualTo("READY=1\nSTATUS=büro");
+        } finally {
+            receiver.destroy();
+        }
+    }
+
+    @Test
+    void a_refresh_tells_a_new_status_at_once_and_does_not_feed_the_watchdog() {
+        List<String> told = new CopyOnWriteArrayList<>();
+        AtomicReference<String> status = new AtomicReference<>("no proxy");
+        try (SystemdNotifier notifier = new SystemdNotifier(told::add, told::add, status::get, () -> false)) {
+            status.set("1 proxy");
+            notifier.refresh();
+            notifier.refresh();
+            assertThat(told).containsExactly("READY=1\nSTATUS=no proxy", "STATUS=1 proxy");
+        }
+    }
+
+    @Test
+    void a_status_that_finds_the_queue_full_goes_with_the_next_message() {
+        List<String> told = new CopyOnWriteArrayList<>();
+        AtomicReference<String> status = new AtomicReference<>("no proxy");
+        Consumer<String> full = _ -> {
+            throw new KernelException("sending", Errno.EAGAIN);
+        };
+        try (SystemdNotifier notifier = new SystemdNotifier(told::add, full, status::get, () -> false)) {
+            status.set("1 proxy");
+            notifier.refresh();
+        }
+        assertThat(told).containsExactly("READY=1\nSTATUS=no proxy", "STOPPING=1\nSTATUS=1 proxy");
+    }
+
+    @Test
+    void a_refresh_does_not_wait_for_a_message_that_is_stuck() {
+        Semaphore room = new Semaphore(1);
+        SystemdNotifier notifier =
+                new SystemdNotifier(_ -> room.acquireUninterruptibly(), _ -> {}, () -> "1 proxy", () -> false);
+        Thread.ofPlatform().start(notifier::close);
+        try {
+            Await.until("the second message is stuck", room::hasQueuedThreads);
+            Thread refresh = Thread.ofPlatform().start(notifier::refresh);
+            Await.until("the refresh has returned", () -> !refresh.isAlive());
+        } finally {
+            room.release();
+        }
+    }
+}

@@ -1,0 +1,187 @@
+package io.weir.node.operations;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.model.Endpoint;
+import io.weir.model.Flow;
+import io.weir.model.IpAddress;
+import io.weir.model.Protocol;
+import io.weir.stats.ConnectionFilter;
+import io.weir.stats.Connections.Page;
+import io.weir.stats.Cursor;
+import io.weir.stats.Events;
+import io.weir.stats.IndexLookup;
+import io.weir.stats.TrackedFlows;
+import io.weir.stats.TrackedFlows.TrackedFlow;
+import io.weir.testing.Seed;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class ConnectionPagesTest {
+
+    private final Map<Cursor, TrackedFlow> table = new HashMap<>();
+    private final List<Runnable> whenIdle = new ArrayList<>();
+    private int walks;
+
+    private final TrackedFlows flows = new TrackedFlows() {
+        @Override
+        public void walk(Predicate<TrackedFlow> visitor) {
+            walks++;
+            table.values().forEach(visitor::test);
+            table.values().stream().limit(3).forEach(visitor::test); // a walk may see flows twice
+        }
+
+        @Override
+        public List<TrackedFlow> find(List<Cursor> positions) {
+            return positions.stream().map(table::get).filter(Objects::nonNull).toList();
+        }
+
+        @Override
+        public void end(List<Flow> ended) {
+            throw new AssertionError("a list ends nothing");
+        }
+    };
+
+    private final IndexLookup names = new IndexLookup() {
+        @Override
+        public Optional<String> proxy(int number) {
+            return Optional.of("web");
+        }
+
+        @Override
+        public Optional<Endpoint> target(int index) {
+            return Optional.of(Endpoint.of("10.0.0.1", 8080));
+        }
+    };
+
+    private ConnectionPages pages = pages(100_000);
+
+    private ConnectionPages pages(int readAhead) {
+        return new ConnectionPages(flows, names, readAhead, whenIdle::add);
+    }
+
+    private static Cursor at(int port) {
+        return new Cursor(Events.peer("192.0.2.9", port), Events.peer("192.0.2.80", 80), Protocol.TCP);
+    }
+
+    private void track(Cursor at, Flow.State state) {
+        Flow.Peer target = Events.peer("10.0.0.1", 8080);
+        Flow flow = new Flow(
+                at.client(), at.vip(), target, at.protocol(), state, Duration.ZERO, Duration.ZERO, Optional.empty());
+        table.put(at, new TrackedFlow(flow, 1, 1));
+    }
+
+    private void track(IntStream ports) {
+        ports.forEach(port -> track(at(port), Flow.State.ESTABLISHED));
+    }
+
+    private Page after(int port, int limit) {
+        return pages.page(ConnectionFilter.ALL, Optional.of(at(port)), limit);
+    }
+
+    private static List<Integer> ports(Page page) {
+        return page.connections().stream()
+                .map(entry -> entry.flow().client().port())
+                .toList();
+    }
+
+    private List<Cursor> list(int limit) {
+        List<Cursor> listed = new ArrayList<>();
+        Optional<Cursor> next = Optional.empty();
+        do {
+            Page page = pages.page(ConnectionFilter.ALL, next, limit);
+            page.connections().forEach(entry -> listed.add(Cursor.of(entry.flow())));
+            next = page.next();
+        } while (next.isPresent());
+        return listed;
+    }
+
+    @Test
+    void two_hundred_pages_take_two_walks() {
+        track(IntStream.range(0, 20_000));
+
+        assertThat(list(100)).isEqualTo(table.keySet().stream().sorted().toList());
+        assertThat(walks).isEqualTo(2);
+    }
+
+    @Test
+    void all_are_listed_once_and_in_order_however_little_is_read_ahead() {
+        Seed.times(30, random -> {
+            table.clear();
+            for (int i = random.nextInt(600); i > 0; i--) {
+                boolean v6 = random.nextBoolean();
+                Protocol protocol = random.nextBoolean() ? Protocol.TCP : Protocol.UDP;
+                track(new Cursor(peer(random, v6), peer(random, v6), protocol), Flow.State.ESTABLISHED);
+            }
+            pages = pages(2 + random.nextInt(100));
+
+            assertThat(list(1 + random.nextInt(200)))
+                    .isEqualTo(table.keySet().stream().sorted().toList());
+        });
+    }
+
+    /** Few values, on both sides of the sign bit. */
+    private static Flow.Peer peer(RandomGenerator random, boolean v6) {
+        IpAddress address = v6
+                ? new IpAddress(IpAddress.Family.V6, random.nextLong(-1, 2), random.nextLong(-1, 2))
+                : new IpAddress(IpAddress.Family.V4, 0, Integer.toUnsignedLong(random.nextInt(-1, 2)));
+        return new Flow.Peer(address, random.nextInt(-1, 2) & 0xffff);
+    }
+
+    @Test
+    void a_page_shows_its_connections_as_they_are_when_it_is_asked_for() {
+        track(IntStream.rangeClosed(1, 8));
+        assertThat(ports(after(0, 2))).containsExactly(1, 2);
+        table.remove(at(3));
+        table.remove(at(5));
+        track(at(4), Flow.State.CLOSING);
+
+        Page page = after(2, 2);
+
+        assertThat(ports(page)).containsExactly(4, 6);
+        assertThat(page.connections().getFirst().flow().state()).isEqualTo(Flow.State.CLOSING);
+        assertThat(walks).isEqualTo(1);
+    }
+
+    @Test
+    void a_new_list_has_the_connections_that_began_after_an_earlier_one() {
+        track(IntStream.of(1, 2, 3, 5));
+        after(1, 1);
+        track(IntStream.of(4));
+
+        assertThat(list(2)).containsExactly(at(1), at(2), at(3), at(4), at(5));
+    }
+
+    @Test
+    void two_callers_in_step_do_not_take_each_others_listing_away() {
+        track(IntStream.rangeClosed(1, 50));
+        for (int port = 0; port < 50; port++) {
+            assertThat(ports(after(port, 1))).containsExactly(port + 1).isEqualTo(ports(after(port, 1)));
+        }
+        assertThat(walks).isEqualTo(2);
+    }
+
+    @Test
+    void a_listing_is_dropped_when_it_is_idle_or_the_oldest_of_five_and_its_cursor_still_works() {
+        track(IntStream.rangeClosed(1, 100));
+        IntStream.of(10, 20, 30, 40, 50).forEach(port -> after(port, 1));
+        assertThat(ports(after(21, 1))).containsExactly(22);
+        assertThat(walks).isEqualTo(5);
+
+        assertThat(ports(after(11, 1))).containsExactly(12);
+        assertThat(walks).isEqualTo(6);
+
+        whenIdle.forEach(Runnable::run);
+        assertThat(ports(after(12, 1))).containsExactly(13);
+        assertThat(walks).isEqualTo(7);
+    }
+}

@@ -1,0 +1,133 @@
+package io.weir.node.peers;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.flow.FlowListener;
+import io.weir.flow.FlowRecord;
+import io.weir.model.Endpoint;
+import io.weir.model.Flow;
+import io.weir.model.IpAddress;
+import io.weir.model.Protocol;
+import io.weir.stats.FlowEvent;
+import io.weir.stats.FlowEvent.Connection;
+import io.weir.stats.RawEvent;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class FlowEventAdapterTest {
+
+    private static final Flow.Peer CLIENT = new Flow.Peer(IpAddress.parse("fe80::9"), 4711);
+    private static final Flow.Peer VIP = new Flow.Peer(IpAddress.parse("2001:db8::80"), 80);
+
+    private final List<FlowRecord> opened = new ArrayList<>();
+    private final List<FlowRecord> changed = new ArrayList<>();
+    private final List<FlowRecord> closed = new ArrayList<>();
+    private final FlowEventAdapter adapter = new FlowEventAdapter(new Heard());
+
+    private final class Heard implements FlowListener {
+        @Override
+        public void opened(FlowRecord flow, long nanos) {
+            opened.add(flow);
+        }
+
+        @Override
+        public void closeFlagsChanged(FlowRecord flow, long nanos) {
+            changed.add(flow);
+        }
+
+        @Override
+        public void closed(FlowRecord flow, long nanos) {
+            closed.add(flow);
+        }
+    }
+
+    private static Connection to(Optional<Endpoint> target) {
+        return new Connection(Protocol.TCP, CLIENT, VIP, Optional.of("web"), target);
+    }
+
+    private static FlowEvent closing(Connection connection) {
+        return new FlowEvent.Closed(
+                Instant.EPOCH, connection, Duration.ofSeconds(3), new Flow.Totals(0, 0, 0, 0), FlowEvent.Ending.FIN);
+    }
+
+    /** The flow table has no zones, and events and walks must yield the same flow. */
+    @Test
+    void a_flow_is_told_without_the_zone_of_its_target() {
+        Connection connection = to(Optional.of(Endpoint.of("fe80::2%eth0", 8080)));
+        adapter.seen(new FlowEvent.Opened(Instant.EPOCH, connection, Optional.empty()), at(1));
+        adapter.seen(closing(connection), at(2));
+        assertThat(opened).singleElement().satisfies(flow -> {
+            assertThat(flow.target()).isEqualTo(Endpoint.of("fe80::2", 8080));
+            assertThat(flow.client()).isEqualTo(CLIENT);
+            assertThat(flow.vip()).isEqualTo(VIP);
+            assertThat(flow.proxy()).isEqualTo("web");
+        });
+        assertThat(closed).extracting(FlowRecord::target).containsExactly(Endpoint.of("fe80::2", 8080));
+    }
+
+    @Test
+    void a_flow_of_a_loopback_client_is_not_replicated() {
+        Flow.Peer client = new Flow.Peer(IpAddress.parse("127.0.0.1"), 4711);
+        Connection connection = new Connection(
+                Protocol.TCP,
+                client,
+                new Flow.Peer(client.address(), 80),
+                Optional.of("web"),
+                Optional.of(Endpoint.of("10.0.0.1", 8080)));
+        adapter.seen(new FlowEvent.Opened(Instant.EPOCH, connection, Optional.empty()), at(1));
+        adapter.seen(closing(connection), at(2));
+        assertThat(opened).isEmpty();
+        assertThat(closed).isEmpty();
+    }
+
+    /** Peers use the age to distinguish two connections of the same client port. */
+    @Test
+    void a_flow_that_a_peer_carried_is_told_with_the_age_it_had_there() {
+        Connection connection = to(Optional.of(Endpoint.of("fe80::2", 8080)));
+        adapter.seen(
+                new FlowEvent.Opened(Instant.EPOCH, connection, Optional.empty(), true, Duration.ofMinutes(7)), at(1));
+        assertThat(opened).extracting(FlowRecord::age).containsExactly(Duration.ofMinutes(7));
+    }
+
+    /** Flows of a removed proxy stay open until they end. */
+    @Test
+    void a_flow_of_a_proxy_that_was_removed_is_told_without_a_name() {
+        Connection connection =
+                new Connection(Protocol.TCP, CLIENT, VIP, Optional.empty(), Optional.of(Endpoint.of("10.0.0.1", 8080)));
+        adapter.seen(closing(connection), at(1));
+        assertThat(closed).extracting(FlowRecord::proxy).containsExactly("");
+    }
+
+    @Test
+    void a_flow_whose_target_is_forgotten_is_left_to_the_next_walk() {
+        adapter.seen(new FlowEvent.Opened(Instant.EPOCH, to(Optional.empty()), Optional.empty()), at(1));
+        assertThat(opened).isEmpty();
+    }
+
+    @Test
+    void a_spliced_flow_is_told_with_its_splice() {
+        Optional<Flow.Splice> splice = Optional.of(new Flow.Splice(-7, 8));
+        Connection connection = new Connection(
+                Protocol.TCP, CLIENT, VIP, Optional.of("web"), Optional.of(Endpoint.of("fe80::2", 8080)), splice);
+        adapter.seen(new FlowEvent.Opened(Instant.EPOCH, connection, Optional.empty()), at(1));
+        assertThat(opened).extracting(FlowRecord::splice).containsExactly(splice);
+    }
+
+    /** The adapter takes only the time and the mode from it. */
+    private static RawEvent at(long nanos) {
+        Flow.Peer any = new Flow.Peer(IpAddress.parse("192.0.2.1"), 1);
+        return new RawEvent(
+                nanos,
+                Protocol.TCP,
+                any,
+                any,
+                0,
+                0,
+                Optional.empty(),
+                new RawEvent.Opening(Optional.empty(), false, Duration.ZERO));
+    }
+}

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.peers;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.config.StoredList;
+import io.weir.model.Cidr;
+import io.weir.model.Prefixes;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ListUpdateTest {
+
+    private static final long BEFORE_THE_FILE = 1;
+    private static final long AFTER_THE_FILE = Long.MAX_VALUE;
+
+    @TempDir
+    Path directory;
+
+    /** Reloads on lb-1 a list that the given node loaded at the given time. */
+    private ListUpdate reload(Path file, String node, long time) {
+        Prefixes inForce = Prefixes.of(List.of(Cidr.parse("10.0.0.0/8")), file);
+        String text = StoredList.attach("", List.of(StoredList.of(inForce, node, time)));
+        return ListUpdate.read(text, Map.of(file, inForce), Optional.of(directory), "lb-1");
+    }
+
+    @Test
+    void a_changed_file_is_loaded_unless_another_node_has_loaded_a_newer_one() throws IOException {
+        Path file = Files.writeString(directory.resolve("list"), "192.0.2.1\n");
+
+        assertThat(reload(file, "lb-1", AFTER_THE_FILE).summary()).isEqualTo(file + " has 1 prefix");
+        assertThat(reload(file, "lb-2", BEFORE_THE_FILE).changed()).containsOnlyKeys(file);
+        assertThat(reload(file, "lb-2", AFTER_THE_FILE).changed()).isEmpty();
+        assertThat(reload(file, "lb-2", AFTER_THE_FILE).ignored())
+                .singleElement()
+                .asString()
+                .contains("lb-2 has loaded a newer one");
+    }
+
+    @Test
+    void a_replaced_node_can_reload_without_the_file_of_a_list() {
+        Path file = directory.resolve("missing");
+
+        assertThat(reload(file, "lb-2", BEFORE_THE_FILE)).isEqualTo(new ListUpdate(Map.of(), List.of()));
+        assertThat(reload(file, "lb-1", BEFORE_THE_FILE))
+                .isEqualTo(
+                        new ListUpdate(Map.of(), List.of(file + " does not exist, so the stored list stays in force")));
+    }
+
+    @Test
+    void an_invalid_line_is_refused() throws IOException {
+        Path file = Files.writeString(directory.resolve("list"), "<html>\n");
+
+        assertThatThrownBy(() -> reload(file, "lb-2", BEFORE_THE_FILE)).hasMessageContaining("line 1 is no prefix");
+    }
+
+    @Test
+    void a_stored_list_cannot_make_the_node_read_another_directory(@TempDir Path other) throws IOException {
+        Path file = Files.writeString(other.resolve("list"), "192.0.2.1\n");
+
+        assertThat(reload(file, "lb-1", BEFORE_THE_FILE).changed()).isEmpty();
+    }
+}

@@ -1,0 +1,227 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.peers;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.admin.Rig;
+import io.weir.cluster.revision.Agreement;
+import io.weir.cluster.revision.ConfigFrame;
+import io.weir.cluster.revision.Revision;
+import io.weir.cluster.revision.RevisionFiles;
+import io.weir.cluster.revision.RunRecord;
+import io.weir.config.ConfigException;
+import io.weir.config.ConfigFile;
+import io.weir.config.StoredList;
+import io.weir.config.keys.PrefixFiles;
+import io.weir.model.Cidr;
+import io.weir.model.Desired;
+import io.weir.model.NodeId;
+import io.weir.node.reload.ConfigSource;
+import io.weir.node.reload.OwnFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The revision and lists that a node starts with after files were lost or damaged. */
+class StoredRevisionsTest {
+
+    private static final Cidr STAFF = Cidr.parse("198.51.100.0/24");
+
+    @TempDir
+    Path directory;
+
+    private Path file;
+    private Path list;
+    private Path revisions;
+    private KeptLists kept;
+    private RevisionFiles files;
+    private String allowing;
+
+    @BeforeEach
+    void run_the_first_revision() throws IOException {
+        list = Files.writeString(directory.resolve("staff.txt"), STAFF + "\n");
+        allowing = "{" + proxies(":allow {:file \"" + list + "\"}") + "}";
+        file = Files.writeString(directory.resolve("weir.edn"), "{" + proxies("") + " :settings {:revisions true}}");
+        revisions = directory.resolve("revisions");
+        kept = new KeptLists(directory.resolve("lists"));
+        StoredRevisions first = start(false);
+        first.keep(first.desired());
+        files = first.files();
+    }
+
+    private static String proxies(String keys) {
+        return ":proxies [{:name \"web\" :listen {:port 80} :default-target \"10.0.0.1:80\" " + keys + "}]";
+    }
+
+    private StoredRevisions start(boolean isAdopted) {
+        Desired own = PrefixFiles.unread(() -> ConfigFile.load(file));
+        RunRecord record = new RunRecord(directory.resolve("running"), directory.resolve("copy"), isAdopted);
+        return StoredRevisions.of(own, Optional.of(file), revisions, record, kept);
+    }
+
+    private Revision store(String text, int confirmSeconds) throws IOException {
+        Revision revision = Revision.of(
+                files.history().head(), new Revision.Origin("root", "lb-1", 0, ""), confirmSeconds, List.of(), text);
+        files.add(revision);
+        return revision;
+    }
+
+    private Revision run(String text) throws IOException {
+        Revision revision = store(text, 0);
+        files.markRunning(revision, Set.of());
+        return revision;
+    }
+
+    private Revision runWithList() throws IOException {
+        return run(StoredList.attach(allowing, List.of(StoredList.of(PrefixFiles.read(list)))));
+    }
+
+    private List<Cidr> allowed(StoredRevisions start) {
+        return StoredList.usedBy(start.desired()).get(list).all();
+    }
+
+    @Test
+    void an_invalid_list_file_does_not_replace_the_stored_list() throws IOException {
+        runWithList();
+        Files.writeString(list, "198.51.100.0/244\n");
+
+        assertThat(allowed(start(false))).containsExactly(STAFF);
+        assertThat(start(false).listWarnings()).singleElement().asString().contains("line 1 is no prefix");
+    }
+
+    @Test
+    void the_first_revision_stores_its_lists_identically_on_all_nodes() throws IOException {
+        Files.writeString(file, "{" + proxies(":deny {:file \"" + list + "\"}") + " :settings {:revisions true}}");
+        revisions = directory.resolve("empty");
+
+        assertThat(StoredList.in(start(false).revision().orElseThrow().text(), "")
+                        .values())
+                .containsExactly(StoredList.of(PrefixFiles.read(list), "", 0));
+    }
+
+    @Test
+    void a_revision_of_an_earlier_version_needs_the_file_or_the_kept_list() throws IOException {
+        store(allowing, 0);
+        assertThat(allowed(start(false))).containsExactly(STAFF);
+        kept.write(List.of(PrefixFiles.read(list)));
+
+        Files.writeString(list, "typo\n");
+        assertThat(allowed(start(false))).containsExactly(STAFF);
+
+        kept.write(List.of());
+        assertThatThrownBy(() -> start(false))
+                .isInstanceOf(ConfigException.class)
+                .hasMessageContainingAll("revision 2", "line 1 is no prefix");
+    }
+
+    @Test
+    void the_first_reload_of_a_list_after_an_upgrade_can_be_rolled_back() throws IOException {
+        // The runner keeps its lists in the state directory, under a name that depends on the pin path.
+        Files.writeString(file, "{:proxies [] :settings {:revisions true :pin-path \"/sys/fs/bpf/upgraded-lists\"}}");
+        store(allowing, 0);
+        StoredRevisions start = start(false);
+        Desired own = ConfigFile.load(file);
+        try (Rig rig = new Rig()) {
+            rig.operations.replace(start.desired());
+            RevisionRunner runner = new RevisionRunner(start, rig.operations, _ -> Set.of(), rig.counted);
+            try (RevisionService service = new RevisionService(start, runner, new NoPeers(), "lb-1")) {
+                Files.writeString(list, "");
+                new ConfigSource(file, false, new OwnFile(service, service::replaceOwn, own))
+                        .read()
+                        .installer()
+                        .orElseThrow()
+                        .accept(own);
+                assertThat(StoredList.usedBy(runner.present()).get(list).all()).isEmpty();
+
+                service.rollback(Optional.empty(), false);
+
+                assertThat(StoredList.usedBy(runner.present()).get(list).all()).containsExactly(STAFF);
+            }
+        }
+    }
+
+    private record NoPeers() implements Agreement.Peers {
+        @Override
+        public Set<NodeId> living() {
+            return Set.of();
+        }
+
+        @Override
+        public boolean send(NodeId peer, ConfigFrame frame) {
+            return false;
+        }
+
+        @Override
+        public String nameOf(NodeId peer) {
+            return peer.name();
+        }
+
+        @Override
+        public boolean isSelfOut() {
+            return false;
+        }
+    }
+
+    @Test
+    void a_lost_directory_is_survived_until_a_reboot_and_then_stops_the_start() throws IOException {
+        Revision running = runWithList();
+        Files.move(revisions, directory.resolve("gone"));
+
+        assertThat(start(true).revision()).contains(running);
+        assertThatThrownBy(() -> start(false))
+                .hasMessageContainingAll(running.id() + " is missing", "remove " + directory.resolve("running"));
+
+        Files.delete(directory.resolve("running"));
+        assertThat(start(false).revision().orElseThrow().header().number()).isOne();
+    }
+
+    @Test
+    void a_lost_directory_stops_the_start_even_if_the_record_is_damaged() throws IOException {
+        Revision running = runWithList();
+        Files.writeString(directory.resolve("running"), "");
+        assertThat(start(false).revision()).contains(running);
+
+        Files.move(revisions, directory.resolve("gone"));
+
+        assertThatThrownBy(() -> start(false))
+                .hasMessageContainingAll(revisions + " has no revision", "remove " + directory.resolve("running"));
+    }
+
+    @Test
+    void a_damaged_newest_revision_stops_the_start_with_or_without_a_record() throws IOException {
+        Revision running = runWithList();
+        Files.writeString(revisions.resolve(running.id()), "");
+
+        assertThatThrownBy(() -> start(false)).hasMessageContaining(running.id() + " is damaged");
+        Files.delete(directory.resolve("running"));
+        assertThatThrownBy(() -> start(false)).hasMessageContaining(running.id() + " is damaged");
+    }
+
+    @Test
+    void the_node_starts_with_its_last_revision_if_a_fetched_one_cannot_run() throws IOException {
+        Revision running = runWithList();
+        store("{" + proxies(":notify \"unknown\"") + "}", 0);
+
+        assertThat(start(false).revision()).contains(running);
+    }
+
+    @Test
+    void names_need_no_address_if_the_timer_has_expired_while_the_node_was_down() throws IOException {
+        Revision good = run("{" + proxies("").replace("10.0.0.1", "old.example") + "}");
+        assertThat(start(false).optionalHosts()).isEmpty();
+        Revision unconfirmed = store("{" + proxies("") + "}", 60);
+        files.markRunning(unconfirmed, Set.of());
+        Files.setLastModifiedTime(revisions.resolve(unconfirmed.id()), FileTime.fromMillis(0));
+
+        assertThat(start(false).revision()).contains(good);
+        assertThat(start(false).optionalHosts()).containsExactly("old.example");
+    }
+}

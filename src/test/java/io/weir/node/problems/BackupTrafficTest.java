@@ -1,0 +1,81 @@
+package io.weir.node.problems;
+
+import static io.weir.node.problems.Hosts.ROUTED;
+import static io.weir.node.problems.Hosts.VIP;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.engine.Snapshot;
+import io.weir.model.Outage;
+import io.weir.policy.VipRole;
+import io.weir.testing.FakeCounts;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** Which traffic is out of place on a backup. */
+class BackupTrafficTest {
+
+    private static final Snapshot NODE = Hosts.node("");
+    private static final int TARGET = 7;
+
+    private final FakeCounts counts = new FakeCounts();
+    private final BackupTraffic traffic = new BackupTraffic(counts);
+    private Map<String, VipRole> roles = Map.of("clients", new VipRole.Backup(0));
+
+    private List<String> at(int second) {
+        return traffic.find(NODE, roles, Hosts.host(), second * 1000L).stream()
+                .map(Outage::subject)
+                .toList();
+    }
+
+    @Test
+    void packets_of_a_lasting_connection_are_named_until_they_have_stopped_for_ten_seconds() {
+        counts.connect(0, TARGET, 1, 1);
+        counts.put(TARGET, 1, 100);
+        assertThat(at(10)).isEmpty();
+        assertThat(at(11)).isEmpty();
+        counts.put(TARGET, 1, 101);
+        assertThat(at(12)).containsExactly(VIP);
+        assertThat(at(21)).containsExactly(VIP);
+        assertThat(at(22)).isEmpty();
+    }
+
+    @Test
+    void short_connections_are_named_until_the_node_is_master() {
+        at(10);
+        counts.connect(1, TARGET, 1, 0);
+        assertThat(at(11)).containsExactly(ROUTED);
+        roles = Map.of("clients", new VipRole.Master(0));
+        counts.connect(1, TARGET, 2, 0);
+        assertThat(at(12)).isEmpty();
+    }
+
+    @Test
+    void the_last_packets_of_a_failover_are_not_named() {
+        for (int second = 0; second <= 3; second++) {
+            counts.connect(0, TARGET, 10 + second, 1);
+            counts.put(TARGET, 1, 100 + second);
+            assertThat(at(second)).isEmpty();
+        }
+        assertThat(at(4)).isEmpty();
+    }
+
+    @Test
+    void traffic_of_the_hosts_own_address_is_not_named_although_it_has_the_same_target() {
+        counts.connect(0, TARGET, 1, 1);
+        for (int second = 10; second < 13; second++) {
+            counts.connect(2, TARGET, second, 1);
+            counts.put(TARGET, 2, second);
+            assertThat(at(second)).isEmpty();
+        }
+    }
+
+    @Test
+    void a_master_of_one_instance_may_get_routed_VIPs() {
+        roles = Map.of("a", new VipRole.Master(0), "b", new VipRole.Backup(0));
+        at(10);
+        counts.connect(0, TARGET, 1, 0);
+        counts.connect(1, TARGET, 1, 0);
+        assertThat(at(11)).containsExactly(VIP);
+    }
+}

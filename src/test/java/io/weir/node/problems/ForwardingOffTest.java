@@ -1,0 +1,42 @@
+package io.weir.node.problems;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.model.Outage;
+import io.weir.node.host.Forwarding;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What forwarding that is switched off means for a node. */
+class ForwardingOffTest {
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # targets,                  switched off,      named, unready, gives the VIPs up
+            10.0.0.1,                   ipv4/conf/eth0,    true,  true,    true
+            2001:db8::1,                ipv6/conf/all,     true,  true,    true
+            2001:db8::1,                ipv6/conf/eth0,    true,  true,    true
+            10.0.0.1,                   ipv4/conf/eth1,    true,  true,    false
+            10.0.0.1 2001:db8::1,       ipv6/conf/all,     true,  true,    false
+            10.0.0.1 127.0.0.1,         ipv4/conf/eth0,    true,  true,    false
+            10.0.0.1,                   ipv4/conf/vrrp.51, true,  false,   false
+            10.0.0.1,                   ipv6/conf/all,     false, false,   false
+            10.0.0.1,                   ipv4/conf/eth2,    false, false,   false
+            127.0.0.1 192.0.2.251,      ipv4/conf/eth0,    false, false,   false
+            """)
+    void only_what_stops_all_clients_takes_the_VIPs_away(
+            String targets, String off, boolean named, boolean unready, boolean givesUp) {
+        Forwarding forwarding = new Forwarding(
+                name -> name.equals(off + "/forwarding") ? "0" : "1",
+                name -> name.equals("eth0") ? List.of("vrrp.51") : List.of());
+        ForwardingOff watch = new ForwardingOff();
+
+        List<Outage> outages = watch.find(Hosts.node("", targets.split(" ")), forwarding, Hosts.host());
+
+        String text = "somebody has switched forwarding off: sysctl -w net/" + off + "/forwarding=1";
+        assertThat(outages).map(Outage::text).isEqualTo(named ? List.of(text) : List.of());
+        assertThat(outages.stream().anyMatch(Outage::unready)).isEqualTo(unready);
+        assertThat(watch.standstill().isPresent()).isEqualTo(givesUp);
+    }
+}

@@ -1,0 +1,65 @@
+package io.weir.node.problems;
+
+import io.weir.config.ConfigFile;
+import io.weir.engine.Snapshot;
+import io.weir.engine.Snapshot.HookStatus;
+import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.engine.Snapshot.Purpose;
+import io.weir.model.Cidr;
+import io.weir.model.Desired;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import io.weir.model.Settings.XdpMode;
+import io.weir.node.host.HostAddresses;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** A node with clients in 192.0.2.0/24 on eth0 and targets on eth1. */
+final class Hosts {
+
+    static final String VIP = "192.0.2.10";
+    static final String ROUTED = "203.0.113.10";
+    static final String OWN = "192.0.2.251";
+
+    private Hosts() {}
+
+    /** The proxies 0, 1 and 2 listen on {@link #VIP}, {@link #ROUTED} and {@link #OWN}. */
+    static Snapshot node(String settings, String... targets) {
+        String proxies = Stream.of(VIP, ROUTED, OWN)
+                .map(address -> """
+                        {:name "%s" :listen {:interfaces ["eth0"] :address "%<s" :port 80}
+                         :default-target {:ip "10.0.0.1" :port 80}}""".formatted(address))
+                .collect(Collectors.joining());
+        Desired desired = ConfigFile.parse("{:proxies [" + proxies + "] :settings {" + settings + "}}", "weir.edn");
+        return new Snapshot(
+                1,
+                true,
+                Optional.of(desired.settings()),
+                IntStream.range(0, 3)
+                        .mapToObj(i -> new ProxyStatus(desired.proxies().get(i), i, List.of(), List.of()))
+                        .toList(),
+                List.of(
+                        new HookStatus("eth0", Set.of(Purpose.LISTEN), 2, Optional.of(XdpMode.TC), ""),
+                        new HookStatus("eth1", Set.of(Purpose.REPLY), 3, Optional.of(XdpMode.TC), "")),
+                IntStream.range(0, targets.length)
+                        .boxed()
+                        .collect(Collectors.toMap(i -> i, i -> Endpoint.of(targets[i], 80))),
+                Map.of(),
+                Snapshot.NONE.conditions(),
+                Optional.empty(),
+                0,
+                0);
+    }
+
+    /** @param more addresses on eth0 besides its own */
+    static HostAddresses host(String... more) {
+        Map<IpAddress, String> ethernet =
+                Stream.concat(Stream.of(OWN), Stream.of(more)).collect(Collectors.toMap(IpAddress::parse, _ -> "eth0"));
+        return new HostAddresses(ethernet.keySet(), ethernet, Set.of(Cidr.parse("192.0.2.0/24")));
+    }
+}

@@ -1,0 +1,80 @@
+package io.weir.node.problems;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.weir.model.Outage;
+import io.weir.model.Outage.Kind;
+import io.weir.model.Outage.Ongoing;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+/** When an outage begins and ends. */
+class OutageWatchTest {
+
+    private static final Outage LOST = new Outage(Kind.VIP_MISSING, "192.0.2.77", "192.0.2.77 is gone");
+
+    private long now;
+    private Supplier<List<Outage>> source = () -> List.of(LOST);
+    private final OutageWatch watch = new OutageWatch(() -> now).add(Kind.VIP_MISSING, () -> source.get());
+
+    private List<Ongoing> at(int second) {
+        now = Duration.ofSeconds(second).toNanos();
+        watch.look();
+        return watch.all();
+    }
+
+    @Test
+    void it_is_logged_once_when_it_has_lasted_and_once_when_it_is_over() {
+        Logger logger = (Logger) LoggerFactory.getLogger(OutageWatch.class);
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        logger.setLevel(Level.INFO);
+        logger.addAppender(log);
+        try {
+            assertThat(at(0)).isEmpty();
+            assertThat(at(2)).isEmpty();
+            assertThat(at(3)).containsExactly(new Ongoing(LOST, Duration.ofSeconds(3)));
+            assertThat(at(4)).containsExactly(new Ongoing(LOST, Duration.ofSeconds(4)));
+            source = List::of;
+            assertThat(at(5)).isEmpty();
+        } finally {
+            logger.detachAppender(log);
+            logger.setLevel(null);
+        }
+        assertThat(log.list)
+                .map(ILoggingEvent::toString)
+                .filteredOn(line -> line.contains(LOST.subject()))
+                .containsExactly(
+                        "[WARN] outage vip_missing: 192.0.2.77 is gone",
+                        "[INFO] outage vip_missing 192.0.2.77 is over after 5 s");
+    }
+
+    @Test
+    void moments_do_not_add_up() {
+        at(0);
+        source = List::of;
+        at(2);
+        source = () -> List.of(LOST);
+        assertThat(at(3)).isEmpty();
+        assertThat(at(5)).isEmpty();
+    }
+
+    @Test
+    void a_source_that_fails_ends_no_outage_and_hides_no_other() {
+        at(0);
+        at(3);
+        source = () -> {
+            throw new IllegalStateException("too many open files");
+        };
+        watch.addSingle(Kind.RELOAD_FAILED, () -> Optional.of("a typo"));
+        assertThat(at(4)).map(ongoing -> ongoing.outage().text()).containsExactly(LOST.text(), "a typo");
+    }
+}

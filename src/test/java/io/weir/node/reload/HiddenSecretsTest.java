@@ -1,0 +1,110 @@
+package io.weir.node.reload;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.config.Changes;
+import io.weir.config.ConfigException;
+import io.weir.config.ConfigFile;
+import io.weir.config.ConfigParts;
+import io.weir.config.schema.Keyword;
+import io.weir.model.Change;
+import io.weir.model.Desired;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class HiddenSecretsTest {
+
+    private static final Desired RUNNING = ConfigFile.parse("""
+            {:proxies []
+             :settings {:hash-seed "s3cret-of-the-nodes" :admin-api {:enabled true :api-key "s3cret-key"}}}
+            """, "weir.edn");
+
+    private static Desired sent(Map<String, Object> tree) {
+        return ConfigParts.file(HiddenSecrets.keep(tree, RUNNING)).desired();
+    }
+
+    @Test
+    void a_configuration_is_shown_without_its_secrets_and_sent_back_changes_nothing() {
+        Map<String, Object> shown = new FileCodec().tree(RUNNING);
+        assertThat(shown.toString()).contains("admin-api").doesNotContain("s3cret");
+        Map<String, Object> json = asInJson(shown);
+        assertThat(sent(json)).isEqualTo(RUNNING);
+        assertThat(RunningConfig.fromAdminApi(json).changesTo(RUNNING)).isEmpty();
+    }
+
+    private static Map<String, Object> asInJson(Map<?, ?> tree) {
+        Map<String, Object> plain = new LinkedHashMap<>();
+        tree.forEach((key, value) -> plain.put(
+                key.toString(),
+                value instanceof Map<?, ?> below
+                        ? asInJson(below)
+                        : value instanceof Keyword word ? word.name() : value));
+        return plain;
+    }
+
+    @Test
+    void a_secret_can_be_replaced_and_removed() {
+        Map<String, Object> settings = new HashMap<>(Map.of("hash-seed", "another-s3cret-of-all"));
+        Map<String, Object> tree = new LinkedHashMap<>(Map.of("proxies", List.of(), "settings", settings));
+        assertThat(sent(tree).settings().guards().hashSeed().orElseThrow().text())
+                .isEqualTo("another-s3cret-of-all");
+        settings.put("hash-seed", Optional.empty()); // null in JSON
+        assertThat(sent(tree).settings().guards().hashSeed()).isEmpty();
+    }
+
+    @Test
+    void a_key_in_a_file_takes_the_place_of_the_key() {
+        Map<String, Object> settings = Map.of("admin-api", Map.of("enabled", true, "api-key-file", "/etc/weir/key"));
+        assertThat(sent(Map.of("proxies", List.of(), "settings", settings))
+                        .settings()
+                        .control()
+                        .adminApi()
+                        .apiKey())
+                .isEmpty();
+    }
+
+    private static Desired withCommands(String commands) {
+        return ConfigFile.parse("{:proxies [] :settings {:commands {" + commands + "}}}", "weir.edn");
+    }
+
+    @Test
+    void changes_and_errors_do_not_show_the_arguments_of_programs() {
+        Desired one = withCommands("\"db\" [\"/bin/check\" \"-p\" \"s3cret\"]");
+        Desired other = withCommands("\"db\" [\"/bin/check\" \"-p\" \"new-s3cret\"]");
+
+        assertThat(Changes.between(one, other))
+                .extracting(Change::line)
+                .containsExactly("settings.commands.db: [\"/bin/check\" \"***\"] -> [\"/bin/check\" \"***\"]");
+        assertThat(Changes.between(one, withCommands("")).toString())
+                .contains("/bin/check")
+                .doesNotContain("s3cret");
+        assertThatThrownBy(() -> withCommands("\"db\" \"/bin/check -p s3cret\""))
+                .hasMessageContaining("settings.commands")
+                .hasMessageNotContaining("s3cret");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"s3cret]", "]\"s3cret\"", "s3cret\"]", "12s3cret]", "“s3cret”]", "#s3cret 1]"})
+    void a_mistyped_argument_of_a_program_is_not_quoted(String end) {
+        assertThatThrownBy(() -> withCommands("\"db\" [\"/bin/check\" " + end))
+                .isInstanceOf(ConfigException.class)
+                .hasMessageNotContaining("s3cret");
+    }
+
+    @Test
+    void hidden_arguments_are_no_difference() {
+        Desired one = withCommands("\"db\" [\"/bin/check\" \"s3cret\"]");
+        RunningConfig shown = RunningConfig.fromAdminApi(asInJson(new FileCodec().readOnlyTree(one)));
+
+        assertThat(shown.changesTo(one)).isEmpty();
+        assertThat(shown.changesTo(withCommands("\"db\" [\"/bin/other\" \"s3cret\"]")))
+                .hasSize(1);
+    }
+}

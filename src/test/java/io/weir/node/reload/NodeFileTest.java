@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.reload;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.config.StoredList;
+import io.weir.model.Cidr;
+import io.weir.model.Prefixes;
+import io.weir.node.peers.KeptLists;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The lists of a node without revisions. */
+class NodeFileTest {
+
+    @TempDir
+    Path directory;
+
+    private Path list;
+    private Path file;
+    private KeptLists kept;
+
+    @BeforeEach
+    void write() throws IOException {
+        list = directory.resolve("blocked.txt");
+        kept = new KeptLists(directory.resolve("lists"));
+        file = Files.writeString(
+                directory.resolve("weir.edn"),
+                "{:proxies [{:name \"web\" :listen {:port 80} :default-target \"10.0.0.1:80\" :deny {:file \"" + list
+                        + "\"}}]}");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            192.0.2.9 | 192.0.2.9 | ''
+            ''        | 192.0.2.1 | is empty
+            <html>    | 192.0.2.1 | line 1 is no prefix
+                      | 192.0.2.1 | it does not exist
+            """)
+    void startup_uses_a_valid_file_and_otherwise_the_previous_list(String content, String denied, String why)
+            throws IOException {
+        kept.write(List.of(Prefixes.of(List.of(Cidr.parse("192.0.2.1")), list)));
+        if (content != null) {
+            Files.writeString(list, content);
+        }
+
+        NodeFile read = NodeFile.atStart(file, _ -> kept);
+
+        assertThat(StoredList.usedBy(read.content().desired()).get(list).all()).containsExactly(Cidr.parse(denied));
+        assertThat(read.listWarnings()).hasSize(why.isEmpty() ? 0 : 1).allMatch(line -> line.contains(why));
+    }
+
+    @Test
+    void an_invalid_list_without_a_saved_copy_stops_the_start() throws IOException {
+        Files.writeString(list, "<html>");
+
+        assertThatThrownBy(() -> NodeFile.atStart(file, _ -> kept)).hasMessageContaining("line 1 is no prefix");
+    }
+}

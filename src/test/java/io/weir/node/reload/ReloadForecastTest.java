@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.reload;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.config.ConfigFile;
+import io.weir.model.Desired;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ReloadForecastTest {
+
+    @TempDir
+    Path directory;
+
+    private static Desired config(int port, String settings) {
+        return ConfigFile.parse(
+                "{:proxies [{:name \"web\" :listen {:port %d} :default-target \"10.0.0.1:80\"}] :settings {%s}}"
+                        .formatted(port, settings),
+                "weir.edn");
+    }
+
+    private List<String> refusals(Desired started, Desired served, Desired edited) {
+        Path file = directory.resolve("record");
+        ReloadRecord record = ReloadRecord.open(file);
+        record.recordConfiguration(started);
+        record.recordOwnFile(started);
+        return ReloadForecast.refusals(file, edited, () -> served);
+    }
+
+    @Test
+    void only_settings_that_need_a_restart_are_named() {
+        Desired started = config(80, ":max-connections 1000");
+
+        assertThat(refusals(started, started, config(81, ":max-connections 2000 :udp-timeout-sec 5")))
+                .containsExactly("settings.max-connections: 1000 -> 2000 needs a restart");
+    }
+
+    @Test
+    void with_revisions_the_proxies_may_be_those_of_the_start_or_those_in_force() {
+        Desired started = config(80, ":revisions true");
+        Desired served = config(81, ":revisions true");
+
+        assertThat(refusals(started, served, started)).isEmpty();
+        assertThat(refusals(started, served, served)).isEmpty();
+        assertThat(refusals(started, served, config(82, ":revisions true")))
+                .singleElement()
+                .asString()
+                .contains("'weir edit'");
+    }
+}
